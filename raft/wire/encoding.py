@@ -10,6 +10,7 @@ import struct
 from collections.abc import Iterator, Sequence
 
 from raft.core.messages import AppendEntries, Entry, Index, ServerId, Term
+from raft.wire import forms
 from raft.wire.codec import (
     HEADER_SIZE,
     DecodeError,
@@ -46,7 +47,7 @@ _CELL = 24
 MAX_OBSERVATION = 64 * 1024 * 1024
 """Bytes of the largest frame an observer accepts: a ServerState holds the log."""
 
-_FRAMES = FrameCodec(UnionCodec(load_schema("raft").Envelope, Frame))
+_FRAMES = FrameCodec(UnionCodec(load_schema("raft").Envelope, Frame), forms.FRAMES)
 
 encode = _FRAMES.encode
 decode = _FRAMES.decode
@@ -130,6 +131,9 @@ class FrameSplitter:
 
     def feed(self, chunk: bytes) -> list[bytes]:
         """Add bytes, and return every frame that is complete now. Raises DecodeError."""
+        size = len(chunk)
+        if not self._buffer and size >= HEADER_SIZE and frame_size(chunk, self.limit) == size:
+            return [chunk]  # as nearly always
         self.push(chunk)
         frames = []
         while (frame := self.next_frame()) is not None:

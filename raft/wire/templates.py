@@ -1,249 +1,195 @@
-"""Fast encoding and decoding of the frames that every write or read needs.
+"""Fast encoding and decoding of the frames that come all the time.
 
-All frames of one form have the same words, except for a few numbers, and one byte string at the
-end::
+All frames of one *form* have the same bytes, except for a few numbers, and perhaps one byte string
+at the end::
 
-    words, and numbers among them │ pointer to the string │ string, zeros up to a word
+    bytes, and numbers among them │ pointer to the string │ string, zeros up to a word
 
-pycapnp builds these words again for every frame, and needs several calls to read each of them: that
-took a third of the time of a write. Frames that do not match a template exactly are left to
-``raft.wire.codec``. For those that do, the codec would give the same result.
+pycapnp builds these bytes again for every frame, and needs several calls to read each number. A
+template needs one call of ``struct`` for the whole frame, which is five to ten times as fast.
+
+A form is a value with gaps, such as ``ClientRequest(NUMBER, Propose(DATA))``. Its template lets the
+codec write one example, and looks where the gaps went; so it knows nothing of schemas. Then it
+compiles a function to write and one to read, as ``dataclasses`` does for a class. Whatever does not
+fit exactly is left to the codec. For all that does, the codec would give the same result.
 """
 
 from __future__ import annotations
 
+import math
 import struct
-from collections.abc import Callable, Sequence
-from operator import itemgetter
-from typing import Any, Final, TypeAlias
+from collections.abc import Callable, Iterable
+from dataclasses import fields, is_dataclass
+from typing import Any, Final, Generic, NamedTuple, TypeVar
 
 from raft.core.bounds import CERTAIN
-from raft.core.messages import (
-    Appended,
-    AppendEntries,
-    AppendEntriesReply,
-    Entry,
-    EntryKind,
-    Index,
-    ServerId,
-    Term,
-)
 from raft.wire.codec import UnionCodec
-from raft.wire.frames import (
-    ClientReply,
-    ClientRequest,
-    Consistency,
-    Frame,
-    Propose,
-    Read,
-    Result,
-)
+
+T = TypeVar("T")
+
+
+class _Gap(NamedTuple):
+    """A place in a form where a number varies."""
+
+    code: str
+    """How ``struct`` calls its type."""
+    example: float
+    """A value that no narrower field could hold, and that is easy to find in a frame."""
+    written: str = "{}"
+    """What is written for it, as source."""
+    check: str = ""
+    """Under which condition it needs no closer look by the codec, as source."""
+
+
+NUMBER: Final[Any] = _Gap("Q", 0x7A7B7C7D00, check=f"{{}} <= {CERTAIN}")
+"""Any UInt64; not for a field in which 0 stands for None."""
+SIZE: Final[Any] = _Gap("I", 0x6A6B6C00)
+"""Any UInt32."""
+TIME: Final[Any] = _Gap("d", math.pi, "{} or 0.0", "isfinite({})")
+"""Any Float64. The codec writes -0.0 as 0.0."""
+DATA: Final = b"any data"
+"""Any bytes but none. They must be the last thing in the frame."""
 
 _WORD: Final = 8
-_BEHIND: Final = 1 | 2 << 32
-"""A pointer to bytes that follow it at once, without their number."""
-_SIZE: Final = 35
-"""The bit at which the number of bytes begins in a pointer."""
-_WORDS: Final = 32
-"""The bit at which the number of words begins in the first word of a frame."""
 _KIND: Final = 16
 """The byte of a frame that tells its type."""
 
-Parts: TypeAlias = tuple[tuple[Any, ...], bytes]
-"""The numbers of a frame, in the order of its template, and the byte string, empty if it has none.
+_SOURCE: Final = """
+def write(value):
+    if {fits}:
+        return pack({written}){tail}
+
+def read(frame):
+    if len(frame) {is_long} {head}:
+        {parts}, = unpack(frame)
+        if {is_whole}:
+            return {value}
 """
 
 
-class Template:
-    """Frames that differ only in numbers, each in a word of its own, and in a byte string."""
+class Template(Generic[T]):
+    """Writes and reads the frames of one form."""
 
-    def __init__(self, example: bytes, numbers: Sequence[int], data: bytes) -> None:
-        """Learn from a frame with these numbers, all different, and this string.
+    write: Callable[[T], bytes | None]
+    """Returns None for a value of another form. Raises struct.error for a number that cannot be."""
+    read: Callable[[bytes], T | None]
+    """Returns None for a frame of another form."""
 
-        Raises ValueError if the frame is not made as this module says.
-        """
-        self._has_data = bool(data)
-        self._head = struct.Struct(f"<{(len(example) - _padded(len(data))) // _WORD}Q")
-        self._words = list(self._head.unpack_from(example))
-        self._places = [self._words.index(number) for number in numbers]
-        free = {*self._places, *((0, len(self._words) - 1) if data else ())}
-        self._numbers = itemgetter(*self._places, 0)  # with a second one it returns a tuple
-        self._others = itemgetter(*(at for at in range(len(self._words)) if at not in free))
-        self._constant = self._others(self._words)
-        if self.fill(numbers, data) != example:
-            raise ValueError("the example is not a frame of numbers with a byte string behind")
+    def __init__(self, form: T, codec: UnionCodec[T]) -> None:
+        """Learn from the codec. Raises ValueError if its frames are not as this module says."""
+        self._scope: dict[str, Any] = {"isfinite": math.isfinite}
+        self._fits: list[str] = []
+        """The conditions under which a value has this form. They give names to its parts."""
+        self._gaps: dict[str, _Gap] = {}
+        self._has_data = False
+        example, value = self._take_apart(form, "value")
+        frame = codec.encode(example)
+        self.kind = frame[_KIND]
+        exec(self._source(frame, value), self._scope)  # noqa: S102 - made of the form alone
+        self.write, self.read = self._scope["write"], self._scope["read"]
+        if self.write(example) != frame or self.read(frame) != example:
+            raise ValueError(f"{example} is not a frame of numbers with a byte string behind")
 
-    def fill(self, numbers: Sequence[int], data: bytes) -> bytes | None:
-        """Return the frame with these numbers and this string; None if it has another form."""
-        size = len(data)
-        if self._has_data != (size > 0):
-            return None
-        words = self._words.copy()
-        for place, number in zip(self._places, numbers, strict=True):
-            words[place] = number
-        if size:
-            words[0] = (len(words) - 1 + _padded(size) // _WORD) << _WORDS
-            words[-1] = _BEHIND | size << _SIZE
-        try:
-            head = self._head.pack(*words)
-        except struct.error:  # The codec says which number cannot be.
-            return None
-        return b"".join((head, data, bytes(-size % _WORD)))
+    def _take_apart(self, form: Any, path: str) -> tuple[Any, str]:
+        """Note what a value must have at ``path``. Return an example, and source that makes one."""
+        name = f"part{len(self._fits)}"
+        if isinstance(form, _Gap):
+            self._gaps[name] = gap = form._replace(example=form.example + len(self._gaps))
+            self._fits.append((gap.check or "{} >= 0").format(f"({name} := {path})"))
+            return gap.example, name
+        if form is DATA:
+            self._has_data = True
+            self._fits.append(f"(size := len(data := {path}))")
+            return DATA, "frame[head : head + size]"
+        if isinstance(form, tuple):
+            self._fits.append(f"len({name} := {path}) == {len(form)}")
+            parts = [self._take_apart(item, f"{name}[{at}]") for at, item in enumerate(form)]
+            return tuple(example for example, _ in parts), _listed(parts)
+        if is_dataclass(form):
+            kind: Any = type(form)
+            self._scope[f"{name}_type"] = kind
+            self._fits.append(f"type({name} := {path}) is {name}_type")
+            names = (field.name for field in fields(form))
+            parts = [self._take_apart(getattr(form, one), f"{name}.{one}") for one in names]
+            return kind(*(example for example, _ in parts)), f"{name}_type{_listed(parts)}"
+        self._scope[name] = form
+        self._fits.append(f"{path} == {name}")
+        return form, name
 
-    def parts(self, frame: bytes) -> Parts | None:
-        """Take a frame apart; None if it has another form, or a number that needs a closer look."""
-        end = self._head.size
-        if len(frame) < end:
-            return None
-        words = self._head.unpack_from(frame)
-        if self._others(words) != self._constant:
-            return None
-        *numbers, first = self._numbers(words)
-        size = words[-1] >> _SIZE if self._has_data else 0
-        whole = end + _padded(size)
-        if len(frame) != whole or first != (whole // _WORD - 1) << _WORDS or max(numbers) > CERTAIN:
-            return None
-        if self._has_data and (not size or words[-1] != _BEHIND | size << _SIZE):
-            return None
-        return tuple(numbers), frame[end : end + size]
-
-
-def _padded(size: int) -> int:
-    return size + -size % _WORD
-
-
-# --- The forms: how each is taken apart, and put together again ----------------------------------
-
-
-def _split_append(message: AppendEntries) -> Parts | None:
-    numbers = (
-        message.src,
-        message.dst,
-        message.term,
-        message.prev_log_index,
-        message.prev_log_term,
-        message.leader_commit,
-        message.round,
-        message.match_index,
-        message.recovered,
-    )
-    if not message.entries:
-        return numbers, b""
-    entry = message.entries[0]
-    if len(message.entries) > 1 or not entry.data:
-        return None
-    return (*numbers, entry.term, entry.kind), entry.data
+    def _source(self, frame: bytes, value: str) -> str:
+        """Return both functions, for the frame of the example and the source of its value."""
+        head = len(frame) - len(DATA) * self._has_data
+        places = {
+            frame.index(struct.pack(f"<{gap.code}", gap.example)): (name, gap)
+            for name, gap in self._gaps.items()
+        }
+        if self._has_data:  # its size stands in the segment table, and in its pointer
+            words = f"{head // _WORD - 1} + (size + 7) // 8"
+            places[4] = "words", _Gap("I", 0, words, "len(frame) == 8 + 8 * words")
+            is_right = f"pointer & 7 == 2 and (size := pointer >> 3) and words == {words}"
+            places[head - 4] = "pointer", _Gap("I", 0, "2 | size << 3", is_right)
+        parts = dict(_with_constants(frame[:head], places))
+        layout = struct.Struct("<" + "".join(gap.code for gap in parts.values()))
+        self._scope.update(pack=layout.pack, unpack=layout.unpack_from, head=head)
+        return _SOURCE.format(
+            fits=" and ".join(self._fits),
+            written=", ".join(gap.written.format(name) for name, gap in parts.items()),
+            tail=" + data + bytes(-size % 8)" if self._has_data else "",
+            is_long=">" if self._has_data else "==",
+            head=head,
+            parts=", ".join(parts),
+            is_whole=" and ".join(gap.check.format(n) for n, gap in parts.items() if gap.check),
+            value=value,
+        )
 
 
-def _join_append(numbers: tuple[Any, ...], data: bytes) -> AppendEntries | None:
-    src, dst, term, prev_index, prev_term, commit, round_, match, recovered, *of_entry = numbers
-    entries: tuple[Entry, ...] = ()
-    if of_entry:
-        entry_term, number = of_entry
-        if (kind := _ENTRY_KINDS.get(number)) is None:
-            return None
-        entries = (Entry(entry_term, kind, data),)
-    return AppendEntries(
-        src, dst, term, prev_index, prev_term, entries, commit, round_, match, recovered
-    )
+def _listed(parts: Iterable[tuple[Any, str]]) -> str:
+    return "(" + "".join(f"{source}, " for _, source in parts) + ")"
 
 
-_ENTRY_KINDS: Final = {kind.value: kind for kind in EntryKind}
+def _with_constants(head: bytes, places: dict[int, tuple[str, _Gap]]) -> Iterable[tuple[str, _Gap]]:
+    """Yield the gaps in the order of their places, and between them the bytes that never change."""
+    at = 0
+    for place in (*sorted(places), len(head)):
+        if place > at:
+            constant = "b'" + "".join(f"\\x{byte:02x}" for byte in head[at:place]) + "'"
+            yield f"bytes{at}", _Gap(f"{place - at}s", 0, constant, f"{{}} == {constant}")
+        if place in places:
+            yield places[place]
+            at = place + struct.calcsize(f"<{places[place][1].code}")
 
 
-def _split_append_reply(reply: AppendEntriesReply) -> Parts | None:
-    outcome = reply.outcome
-    if type(outcome) is not Appended:
-        return None
-    head = (reply.src, reply.dst, reply.term, outcome.match_index)
-    return (*head, reply.round, reply.patience, reply.recovery), b""
+class FrameCodec(Generic[T]):
+    """Writes and reads all frames: those of ``forms`` by templates, the others by ``codec``.
 
+    Forms are tried in their order, so the most frequent ones should be first.
+    """
 
-def _join_append_reply(numbers: tuple[Any, ...], _: bytes) -> AppendEntriesReply:
-    src, dst, term, match_index, *rest = numbers
-    return AppendEntriesReply(src, dst, term, Appended(match_index), *rest)
-
-
-def _split_propose(request: ClientRequest) -> Parts | None:
-    body = request.body
-    return ((request.id,), body.data) if type(body) is Propose else None
-
-
-def _split_read(request: ClientRequest) -> Parts | None:
-    body = request.body
-    if type(body) is not Read or body.consistency is not _LINEARIZABLE:
-        return None
-    return (request.id,), body.query
-
-
-_LINEARIZABLE: Final = Consistency.LINEARIZABLE  # slow to look up (Python 3.11)
-
-
-def _split_result(reply: ClientReply) -> Parts | None:
-    body = reply.body
-    return ((reply.id, reply.configuration), body.data) if type(body) is Result else None
-
-
-_Split: TypeAlias = Callable[[Any], Parts | None]
-_Join: TypeAlias = Callable[[tuple[Any, ...], bytes], Frame | None]
-
-_HEAD: Final = (ServerId(101), ServerId(102), Term(103), Index(104), Term(105))
-_TAIL: Final = (Index(106), 107, Index(108), 109)
-_ENTRY: Final = Entry(Term(110), EntryKind.BATCH, b"data")
-_REPLY: Final = (*_HEAD[:3], Appended(Index(104)), 105, 106, 107)
-
-_FORMS: tuple[tuple[Frame, _Split, _Join], ...] = (
-    (AppendEntries(*_HEAD, (_ENTRY,), *_TAIL), _split_append, _join_append),
-    (AppendEntries(*_HEAD, (), *_TAIL), _split_append, _join_append),
-    (AppendEntriesReply(*_REPLY), _split_append_reply, _join_append_reply),
-    (
-        ClientRequest(101, Propose(b"data")),
-        _split_propose,
-        lambda numbers, data: ClientRequest(numbers[0], Propose(data)),
-    ),
-    (
-        ClientRequest(101, Read(b"data")),
-        _split_read,
-        lambda numbers, data: ClientRequest(numbers[0], Read(data)),
-    ),
-    (
-        ClientReply(101, Result(b"data"), Index(102)),
-        _split_result,
-        lambda numbers, data: ClientReply(numbers[0], Result(data), numbers[1]),
-    ),
-)
-"""An example of each, in which no other word has the value of one of its numbers."""
-
-
-class FrameCodec:
-    """Writes and reads all frames: by templates where there is one, else by ``codec``."""
-
-    def __init__(self, codec: UnionCodec[Frame]) -> None:
+    def __init__(self, codec: UnionCodec[T], forms: Iterable[T]) -> None:
         self._codec = codec
-        self._writers: dict[type[Frame], list[tuple[_Split, Template]]] = {}
-        self._readers: dict[int, list[tuple[Template, _Join]]] = {}
-        for example, split, join in _FORMS:
-            frame, parts = codec.encode(example), split(example)
-            assert parts is not None
-            template = Template(frame, *parts)
-            self._writers.setdefault(type(example), []).append((split, template))
-            self._readers.setdefault(frame[_KIND], []).append((template, join))
+        self._writers: dict[type[T], list[Callable[[T], bytes | None]]] = {}
+        self._readers: dict[int, list[Callable[[bytes], T | None]]] = {}
+        for form in forms:
+            template = Template(form, codec)
+            self._writers.setdefault(type(form), []).append(template.write)
+            self._readers.setdefault(template.kind, []).append(template.read)
 
-    def encode(self, value: Frame) -> bytes:
+    def encode(self, value: T) -> bytes:
         """Return the value as one frame.
 
         Raises ValueError when a float is not finite or a str is not Unicode text.
         """
-        for split, template in self._writers.get(type(value), ()):
-            parts = split(value)
-            if parts is not None and (frame := template.fill(*parts)) is not None:
-                return frame
+        for write in self._writers.get(type(value), ()):
+            try:
+                if (frame := write(value)) is not None:
+                    return frame
+            except struct.error:  # The codec says which number cannot be.
+                break
         return self._codec.encode(value)
 
-    def decode(self, frame: bytes) -> Frame:
+    def decode(self, frame: bytes) -> T:
         """Return the value of one whole frame. Raises DecodeError, whatever the bytes are."""
-        for template, join in self._readers.get(frame[_KIND], ()) if len(frame) > _KIND else ():
-            parts = template.parts(frame)
-            if parts is not None and (value := join(*parts)) is not None:
+        for read in self._readers.get(frame[_KIND], ()) if len(frame) > _KIND else ():
+            if (value := read(frame)) is not None:
                 return value
         return self._codec.decode(frame)

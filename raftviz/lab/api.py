@@ -32,7 +32,9 @@ from raft.core.value import Unbounded, value
 from raft.printable import printable
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError, FrameSplitter, UnionCodec
 from raft.wire.schema import load_schema
+from raft.wire.templates import FrameCodec
 from raftviz.commands.reader import MAX_LENGTH, MAX_SCRIPT
+from raftviz.model import forms
 from raftviz.model.events import Event, Program
 from raftviz.model.timeline import Mark
 
@@ -324,7 +326,9 @@ ViewerFrame = (
     Attach | CommandRequest | CommandAnswer | Event | MachineClock | Recall | Recalled | Forking
 )
 
-VIEWER_FRAMES: UnionCodec[ViewerFrame] = UnionCodec(load_schema("lab").ViewerFrame, ViewerFrame)
+VIEWER_FRAMES = FrameCodec[ViewerFrame](
+    UnionCodec(load_schema("lab").ViewerFrame, ViewerFrame), forms.EVENTS
+)
 
 encode_frame = VIEWER_FRAMES.encode
 decode_frame = VIEWER_FRAMES.decode

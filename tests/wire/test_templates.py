@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import math
+import random
+from collections.abc import Iterator
+from dataclasses import fields, is_dataclass
+
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from raft.core.bounds import CERTAIN
 from raft.core.messages import (
@@ -12,14 +15,16 @@ from raft.core.messages import (
     AppendEntries,
     AppendEntriesReply,
     Entry,
-    EntryKind,
     Index,
     ServerId,
     StaleTerm,
     Term,
 )
-from raft.wire.codec import DecodeError, UnionCodec
+from raft.wire import forms
+from raft.wire.codec import UnionCodec
+from raft.wire.encoding import encode
 from raft.wire.frames import (
+    Carried,
     ClientReply,
     ClientRequest,
     Consistency,
@@ -28,53 +33,44 @@ from raft.wire.frames import (
     Read,
     Result,
     StatusQuery,
+    Turn,
 )
-from raft.wire.schema import load_schema
-from raft.wire.templates import FrameCodec, Template
+from raft.wire.schema import KjException, load_schema
+from raft.wire.templates import DATA, NUMBER, SIZE, TIME, FrameCodec, Template
+from raftviz.lab.api import ViewerFrame
+from raftviz.model.forms import EVENTS
 
 PLAIN: UnionCodec[Frame] = UnionCodec(load_schema("raft").Envelope, Frame)
+TO_VIEWERS = UnionCodec(load_schema("lab").ViewerFrame, ViewerFrame)
+FORMS = [
+    *(pytest.param(form, PLAIN, id=type(form).__name__) for form in forms.FRAMES),
+    *(pytest.param(form, TO_VIEWERS, id=type(form.what).__name__) for form in EVENTS),
+]
 
 
-class NoCodec(UnionCodec[Frame]):
-    """Writes the examples that templates learn from; then it is an error to need it."""
-
-    needed = True
-
-    def __init__(self) -> None:
-        super().__init__(load_schema("raft").Envelope, Frame)
-
-    def encode(self, value: Frame) -> bytes:
-        assert self.needed, f"{value} has no template"
-        return super().encode(value)
-
-    def decode(self, data: bytes) -> Frame:
-        raise AssertionError(f"{data!r} fits no template")
-
-
-NUMBERS = st.integers(0, CERTAIN)
-DATA = st.binary(min_size=1, max_size=40)
-ENTRIES = st.builds(Entry, NUMBERS.map(Term), st.sampled_from(EntryKind), DATA)
-FRAMES = (
-    st.builds(
-        AppendEntries,
-        *[NUMBERS] * 5,
-        st.lists(ENTRIES, max_size=1).map(tuple),
-        *[NUMBERS] * 4,
-    )
-    | st.builds(AppendEntriesReply, *[NUMBERS] * 3, st.builds(Appended, NUMBERS), *[NUMBERS] * 3)
-    | st.builds(ClientRequest, NUMBERS, st.builds(Propose, DATA) | st.builds(Read, DATA))
-    | st.builds(ClientReply, NUMBERS, st.builds(Result, DATA), NUMBERS)
-)
+def filled(form, chance: random.Random):
+    """Return a value of this form."""
+    if form is NUMBER or form is SIZE:
+        most = CERTAIN if form is NUMBER else 2**32 - 1
+        return chance.choice((0, 1, most, chance.randrange(most)))
+    if form is TIME:
+        return chance.choice((0.0, -0.0, 5e-324, -1e308, 3, chance.random()))
+    if form is DATA:
+        return chance.randbytes(chance.randint(1, 40))
+    if isinstance(form, tuple):
+        return tuple(filled(item, chance) for item in form)
+    if is_dataclass(form):
+        return type(form)(*(filled(getattr(form, one.name), chance) for one in fields(form)))
+    return form
 
 
-@given(FRAMES)
-def test_the_frames_of_every_write_and_read_need_no_codec(value: Frame) -> None:
-    codec = NoCodec()
-    frames = FrameCodec(codec)
-    codec.needed = False
-    frame = frames.encode(value)
-    assert frame == PLAIN.encode(value)
-    assert frames.decode(frame) == value
+@pytest.mark.parametrize(("form", "codec"), FORMS)
+def test_a_template_does_what_the_codec_does(form, codec) -> None:
+    template, chance = Template(form, codec), random.Random(1)
+    for _ in range(100):
+        value = filled(form, chance)
+        assert template.write(value) == codec.encode(value)
+        assert template.read(codec.encode(value)) == value
 
 
 WAY = ServerId(1), ServerId(2), Term(3)
@@ -95,28 +91,39 @@ WAY = ServerId(1), ServerId(2), Term(3)
     ],
 )
 def test_other_frames_are_left_to_the_codec(value: Frame) -> None:
-    frames = FrameCodec(PLAIN)
+    frames = FrameCodec(PLAIN, forms.FRAMES)
     assert frames.encode(value) == PLAIN.encode(value)
     assert frames.decode(PLAIN.encode(value)) == value
 
 
-@given(FRAMES, st.data())
-def test_spoiled_frames_are_read_as_the_codec_reads_them(value: Frame, data: st.DataObject) -> None:
-    frame = bytearray(PLAIN.encode(value))
-    for _ in range(data.draw(st.integers(0, 3))):
-        frame[data.draw(st.integers(0, len(frame) - 1))] = data.draw(st.integers(0, 255))
-    cut = bytes(frame[: data.draw(st.integers(0, len(frame)) | st.just(len(frame)))])
-    assert outcome(FrameCodec(PLAIN), cut) == outcome(PLAIN, cut)
+def spoiled(frame: bytes) -> Iterator[bytes]:
+    """Yield a frame with each of its bits flipped, each word full of ones, and cut or longer."""
+    number = int.from_bytes(frame, "little")
+    for bit in range(8 * len(frame)):
+        yield (number ^ 1 << bit).to_bytes(len(frame), "little")
+    for at in range(0, len(frame), 8):
+        yield frame[:at] + b"\xff" * 8 + frame[at + 8 :]
+    for size in range(len(frame) + 9):
+        yield (frame + bytes(8))[:size]
 
 
-def outcome(codec: FrameCodec | UnionCodec[Frame], frame: bytes) -> Frame | str:
-    try:
-        return codec.decode(frame)
-    except DecodeError as error:
-        return str(error).partition(" is over the limit")[0]  # which rises with the time
+@pytest.mark.parametrize(("form", "codec"), FORMS)
+def test_spoiled_frames_are_read_as_the_codec_reads_them(form, codec) -> None:
+    template = Template(form, codec)
+    for frame in spoiled(codec.encode(filled(form, random.Random(2)))):
+        value = template.read(frame)
+        assert value is None or repr(value) == repr(codec.decode(frame))
 
 
-def test_an_example_of_another_make_is_refused() -> None:
-    frame = PLAIN.encode(ClientRequest(101, Propose(b"data")))
+@pytest.mark.parametrize(
+    "value", [Turn(math.nan), Turn(math.inf), Carried(-1, 1), Carried(1, 2**32)]
+)
+def test_what_the_codec_refuses_no_template_writes(value: Frame) -> None:
+    with pytest.raises((ValueError, KjException)):
+        encode(value)
+
+
+def test_a_form_whose_bytes_are_not_the_last_thing_is_refused() -> None:
+    entries = Entry(NUMBER, data=DATA), Entry(NUMBER, data=b"behind")
     with pytest.raises(ValueError, match="not a frame of numbers"):
-        Template(frame + bytes(8), (101,), b"data")
+        Template(AppendEntries(*WAY, NUMBER, NUMBER, entries, NUMBER), PLAIN)

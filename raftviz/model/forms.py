@@ -1,0 +1,15 @@
+"""The forms of the events of every heartbeat, write and read (``raft.wire.templates``)."""
+
+from __future__ import annotations
+
+from raft.wire import forms
+from raft.wire.templates import NUMBER, TIME
+from raftviz.model.events import Event, Happening, MessageDelivered, MessageSent
+
+_HAPPENINGS: tuple[Happening, ...] = (
+    MessageDelivered(NUMBER),
+    *(MessageSent(NUMBER, message, TIME) for message in forms.MESSAGES),
+    *forms.EVENTS,
+)
+
+EVENTS = tuple(Event(NUMBER, TIME, TIME, NUMBER, what) for what in _HAPPENINGS)
