@@ -97,6 +97,10 @@ class VirtualClock:
             return self.virtual
         return self.virtual + self.rate * (self._monotonic() - self.monotonic)
 
+    def machine_time(self) -> float:
+        """Return the monotonic clock by which this one runs."""
+        return self._monotonic()
+
     def settle(self) -> None:
         """Read the clock of the machine that runs this; do not find out each time which that is."""
         self._monotonic = machine_clock()

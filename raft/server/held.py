@@ -28,7 +28,8 @@ from raft.testing.machine import End, MachineLoop
 from raft.wire.encoding import MAX_FRAME, FrameSplitter, decode, encode
 from raft.wire.frames import Carried, Closed, Frame, Opened, Resting, Turn
 
-ROOM = 256 * 1024
+ROOM = 64 * 1024
+"""Bytes that are read at once. For much more, each read would ask the system for memory."""
 
 
 Said = Frame | tuple[int, bytes]
@@ -77,7 +78,7 @@ class Lines:
     def take(self, what: Said) -> None:
         """Take in what the other side said."""
         match what:
-            case (int(number), bytes(data)):
+            case (number, data):
                 if (end := self._ends.get(number)) is not None:
                     end.arrive(data)
             case Opened(number) if number in self._wanted:

@@ -152,6 +152,8 @@ class MachineLoop(asyncio.BaseEventLoop):
 
         That loop must not be in one of its tasks, but in a callback.
         """
+        if not self._ready:  # type: ignore[attr-defined]
+            return
         other, hooks = asyncio._get_running_loop(), sys.get_asyncgen_hooks()
         asyncio._set_running_loop(self)
         sys.set_asyncgen_hooks(None, None)  # the other loop has no part in ours

@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import TypeVar
 
 from raft.core.events import TimerArmed
 from raft.core.messages import ServerId
 from raft.wire.frames import DiskBusy, ObservedEvent, ServerState, SetClock, SetDisk
 from raftviz.model.events import DiskChanged
-
-_Told = TypeVar("_Told", bound=ObservedEvent)
 
 
 class ServerClock:
@@ -39,11 +36,11 @@ class ServerClock:
             self._to_own(cluster.virtual), cluster.monotonic, cluster.rate * self.factor
         )
 
-    def translated(self, what: _Told) -> _Told:
+    def translated(self, what: ObservedEvent) -> ObservedEvent:
         """Return what the server told with all its times by the cluster's clock."""
         if isinstance(what, TimerArmed):
             deadline, interval = self.to_cluster(what.deadline), what.interval / self.factor
-            return replace(what, deadline=deadline, interval=interval)
+            return TimerArmed(what.kind, deadline, interval)
         if isinstance(what, ServerState):
             deadline = self.to_cluster(what.timer_deadline) if what.timer_deadline else 0.0
             interval = what.timer_interval / self.factor

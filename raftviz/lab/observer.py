@@ -85,7 +85,7 @@ class Observer:
     def _take(self, frame: Frame) -> None:
         assert isinstance(frame, Observation)
         what = frame.event
-        self.heard = machine_time()
+        self.heard = self._stream.clock.machine_time()
         if self._is_held:
             told = min(frame.monotonic_time, self.heard)
             self._note_lag(self.heard - told)

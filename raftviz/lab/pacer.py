@@ -12,6 +12,7 @@ import asyncio
 import math
 import time
 from collections.abc import Callable, Coroutine
+from operator import attrgetter
 from typing import Any, Generic, Protocol, TypeVar
 
 from raft.core.messages import ServerId
@@ -22,6 +23,7 @@ SLICE = 0.010
 """Real seconds of work after which the other loop has its turn."""
 
 _Result = TypeVar("_Result")
+_WORKS, _HAS_NEWS = attrgetter("works"), attrgetter("news")
 
 
 class Held(Protocol):
@@ -184,7 +186,8 @@ class Pacer:
         if self._handle is not None:
             self._handle.cancel()
         if not self._closed:
-            self._handle = self.loop.call_later(delay, self._go)
+            loop = self.loop
+            self._handle = loop.call_later(delay, self._go) if delay else loop.call_soon(self._go)
 
     def _due(self) -> float:
         """Return when the next thing is due; infinite: nothing is."""
@@ -219,20 +222,18 @@ class Pacer:
         True: a server, or something outside, is still at work, and will wake us when it is done.
         """
         while True:
-            if any(held.works for held in self.held):
+            if any(map(_WORKS, self.held)):
                 return True
-            for held in list(self.held):
+            for held in list(filter(_HAS_NEWS, self.held)):
                 held.settle()
             self.machine.work_off()
-            if any(held.works for held in self.held):
+            if any(map(_WORKS, self.held)):
                 return True  # a signal is on its way: nobody has a turn before it is there
+            if any(map(_HAS_NEWS, self.held)):
+                continue
             now = self.machine.time()
             reached = [held for held in self.held if held.due <= now]
-            if any(held.news for held in self.held):
-                continue
             if not reached:
-                if any(held.works for held in self.held):
-                    return True
                 if not self._outside:
                     return False
                 if not self._come_back():

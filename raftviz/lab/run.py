@@ -74,6 +74,7 @@ class Run:
         self._servers = tuple(map(ServerId, range(1, options.servers + 1)))
         self._seed = options.seed
         clock = VirtualClock(rate=0.0)
+        clock.settle()
         self.time = ClusterTime(clock, pace)
         self._stream = stream
         stream.clock = clock

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
-from raft.clock import VirtualClock, machine_time
+from raft.clock import VirtualClock
 from raft.core.messages import ServerId
 from raftviz.model.events import Event, Happening
 from raftviz.model.view import ClusterView
@@ -64,7 +64,7 @@ class Stream:
 
     def tell(self, what: Happening, source: ServerId = LAB) -> None:
         """Add something that the lab saw or did, or knows of a server, at this moment."""
-        self.tell_of(source, self.now, machine_time(), what)
+        self.tell_of(source, self.clock.now(), self.clock.machine_time(), what)
 
     def tell_of(self, source: ServerId, virtual: float, monotonic: float, what: Happening) -> None:
         """Add what ``source`` told, with the times that it gave; its place is where it arrived."""

@@ -20,7 +20,7 @@ from raftviz.model.events import (
 )
 
 
-@dataclass(frozen=True, slots=True, order=True)
+@dataclass(slots=True, order=True)  # never changed; to freeze it would slow every message
 class Delivery:
     """A message from one end of a link to the other, due at ``due`` (virtual seconds).
 
