@@ -10,6 +10,7 @@ by the requests, hardly depends on what else the machine does.
 
 from __future__ import annotations
 
+from tests.bench.skeleton import skeleton
 import argparse
 import asyncio
 import itertools
@@ -202,6 +203,7 @@ def main() -> None:
     print(describe())
     floor = 2 * round_trip() + sync(options.directory)
     print(f"two loopback round trips and one fdatasync: {1000 * floor:.2f} ms")
+    print(f"four processes that do nothing else: {1000 * skeleton(options.directory):.2f} ms")
     serve = options.serve.split()
     with running(options.servers, options.directory, serve, tls=options.tls) as cluster:
         way = "TLS" if options.tls else "plain TCP"
