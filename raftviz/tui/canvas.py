@@ -7,8 +7,10 @@ A canvas tells which of its cells look different than in the picture before: onl
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
+from itertools import compress, count
+from operator import is_not, ne, or_
 from typing import NamedTuple
 
 from rich.cells import cell_len
@@ -26,6 +28,8 @@ _DOT = ((0x01, 0x08), (0x02, 0x10), (0x04, 0x20), (0x40, 0x80))
 """The bit of the dot at [y][x] of a braille character, two wide and four high."""
 
 Row = tuple[list[str], list[Style]]
+Dots = Sequence[tuple[int, int, int]]
+"""Braille dots: for each cell its column, its row, and a bit for each dot in it."""
 
 
 class Run(NamedTuple):
@@ -77,6 +81,31 @@ def clip(text: str, width: int) -> str:
     return "".join(taken) + "…" if width > 0 else ""
 
 
+@lru_cache(maxsize=8192)
+def _cells(text: str) -> tuple[str, ...]:
+    """Return what stands in each cell of a text: nothing in the second one of a wide character."""
+    if text.isascii() and text.isprintable():
+        return tuple(text)
+    return tuple(cell for glyph, width in glyphs(text) for cell in (glyph, "")[:width])
+
+
+def _inside(cells: tuple[str, ...], x: int, width: int) -> tuple[int, tuple[str, ...]]:
+    """Return which whole characters of cells from ``x`` on lie in a row, and where they begin."""
+    first, last = max(-x, 0), max(width - x, 0)
+    first += cells[first : first + 1] == ("",)
+    last -= cells[last : last + 1] == ("",)
+    return x + first, cells[first:last]
+
+
+def dots_at(places: Iterable[tuple[int, int]]) -> Dots:
+    """Return braille dots by their cells; (x, y) counts dots, two a cell across and four down."""
+    masks: dict[tuple[int, int], int] = {}
+    for x, y in places:
+        cell = x >> 1, y >> 2
+        masks[cell] = masks.get(cell, 0) | _DOT[y & 3][x & 1]
+    return [(*cell, mask) for cell, mask in masks.items()]
+
+
 class Canvas:
     """Cells of one character and one style each. Whatever lies outside is not drawn."""
 
@@ -101,36 +130,21 @@ class Canvas:
             text = clip(text, width)
         if not 0 <= y < self.height:
             return x + width_of(text)
-        if text.isascii() and text.isprintable():
-            return self._plain(x, y, text, style)
-        chars, styles = self.rows[y]
-        for glyph, cells in glyphs(text):
-            if x >= 0 and x + cells <= self.width:
-                self._free(chars, x, x + cells)
-                chars[x] = glyph
-                styles[x] = style
-                if cells == 2:
-                    chars[x + 1] = ""
-                    styles[x + 1] = style
-            x += cells
-        return x
-
-    def _plain(self, x: int, y: int, text: str, style: Style) -> int:
-        """Draw text of which every character is one cell: most text, and so the fast way."""
-        start, end = max(x, 0), min(x + len(text), self.width)
-        if start < end:
+        cells = _cells(text)
+        start, end = x, x + len(cells)
+        if start < 0 or end > self.width:
+            start, cells = _inside(cells, x, self.width)
+        if cells:
             chars, styles = self.rows[y]
-            self._free(chars, start, end)
-            chars[start:end] = text[start - x : end - x]
-            styles[start:end] = [style] * (end - start)
-        return x + len(text)
-
-    def _free(self, chars: list[str], start: int, end: int) -> None:
-        """Blank the other half of a wide character that is about to lose one half."""
-        if chars[start] == "" and start > 0:
-            chars[start - 1] = " "
-        if end < self.width and chars[end] == "":
-            chars[end] = " "
+            stop = start + len(cells)
+            # A wide character that loses one half loses the other, too.
+            if not chars[start] and start > 0:
+                chars[start - 1] = " "
+            if stop < self.width and not chars[stop]:
+                chars[stop] = " "
+            chars[start:stop] = cells
+            styles[start:stop] = (style,) * len(cells)
+        return end
 
     def spans(self, x: int, y: int, spans: Iterable[tuple[str, Style]]) -> int:
         """Draw pieces of text one after the other; return where they ended."""
@@ -138,19 +152,15 @@ class Canvas:
             x = self.text(x, y, text, style)
         return x
 
-    def dots(self, places: Iterable[tuple[int, int]], style: Style) -> None:
-        """Set braille dots; (x, y) counts dots, two a cell across and four down."""
-        for x, y in places:
-            self.braille(x >> 1, y >> 2, _DOT[y & 3][x & 1], style)
-
-    def braille(self, column: int, row: int, mask: int, style: Style) -> None:
-        """Add dots to a cell. Text that is already there stays."""
-        if 0 <= column < self.width and 0 <= row < self.height:
-            chars, styles = self.rows[row]
-            there = _MASKS.get(chars[column])
-            if there is not None:
-                chars[column] = _BRAILLE[there | mask]
-                styles[column] = style
+    def dots(self, dots: Dots, style: Style) -> None:
+        """Add braille dots. Text that is already there stays."""
+        rows, width, height = self.rows, self.width, self.height
+        for column, row, mask in dots:
+            if 0 <= column < width and 0 <= row < height:
+                chars, styles = rows[row]
+                if (there := _MASKS.get(chars[column])) is not None:
+                    chars[column] = _BRAILLE[there | mask]
+                    styles[column] = style
 
     def fade(self, ink: Style, filled: Style) -> None:
         """Take the colours away: ``filled`` is for cells that have a ground of their own."""
@@ -200,8 +210,11 @@ def _changes(y: int, row: Row, old: Row) -> Iterator[Run]:
     """
     chars, styles = row
     start = end = 0
-    for x, (char, style, was, wore) in enumerate(zip(chars, styles, *old, strict=True)):
-        if char == was and (style is wore or _is_alike(char, style, wore)):
+    was, wore = old
+    differs = map(or_, map(ne, chars, was), map(is_not, styles, wore))
+    for x in compress(count(), differs):  # few do, and the others cost no line of Python
+        char, style = chars[x], styles[x]
+        if char == was[x] and _is_alike(char, style, wore[x]):
             continue
         if not char:
             continue  # the second half of a wide character comes with the first

@@ -65,7 +65,7 @@ def _above(widget: Widget) -> list[Region]:
     front_to_back = widget.screen._compositor.visible_widgets.items()
     in_front = takewhile(lambda item: item[0] is not widget, front_to_back)
     seen = (region.intersection(clip) for _, (region, clip) in in_front)
-    return [region for region in seen if region.overlaps(widget.region)]
+    return list(filter(widget.region.overlaps, seen))
 
 
 class _Update(CompositorUpdate):

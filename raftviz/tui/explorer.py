@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from textual.timer import Timer
+from raftviz.tui.frame_rate import AWAKE, DOZE
 import asyncio
 import os
 import re
@@ -127,6 +129,9 @@ class Explorer(App[None]):
         self._given_now = now
         self._now = now or time.monotonic
         self._pace = pace
+        self._ticks: Timer | None = None
+        self._still = 0
+        """Ticks since anything moved, or anybody did something."""
         self._reached = ReachedRate()
         self._leaving = leaving
         self._unread: list[Event] = []
@@ -162,7 +167,14 @@ class Explorer(App[None]):
         if self._first:
             self.actions.give(self._first)
         if self._pace is not None:
-            self.set_interval(TICK, partial(self._tick, self._pace))
+            self._ticks = self.set_interval(TICK, partial(self._tick, self._pace))
+            self.set_interval(DOZE, self._ticks.resume)
+
+    def _stir(self) -> None:
+        """Look at every tick again, for a while: something happens."""
+        self._still = 0
+        if self._ticks is not None:
+            self._ticks.resume()
 
     def _take_colours(self) -> None:
         self.state.palette = Palette.of(self.current_theme)
@@ -186,6 +198,7 @@ class Explorer(App[None]):
         self.state.recorded = lab.recorded
         while events := await lab.next_events():
             self._unread += events
+            self._stir()
             if self.panels.lesson is not None:
                 self.panels.lesson.start(lab)
         self._end(None)
@@ -231,10 +244,13 @@ class Explorer(App[None]):
             self.state.forking, self.state.watching = lab.forking, lab.watching
             self.state.recorded = lab.recorded
         self.state.judge()
-        if pace.tick(covered=len(self.screen_stack) > 1):
+        if pace.tick(covered=len(self.screen_stack) > 1) or self._still > AWAKE:
             self.draw()
         else:
             self.on_idle()
+        self._still += 1
+        if self._still > AWAKE and self._ticks is not None:
+            self._ticks.pause()
 
     def on_idle(self) -> None:
         """Show at once what a key or a click did."""
@@ -274,15 +290,19 @@ class Explorer(App[None]):
         """Draw what looks different than in the last picture."""
         drawn, self._drawn = self._drawn, (self.state.user_state, self.state.moment)
         has_news, self._has_news = self._has_news, False
+        if has_news or drawn != self._drawn:
+            self._stir()
         if self.travel.away != self._away:
             self._away = self.travel.away
             self.panels.arrange(self.size)
         if has_news and isinstance(self.screen, MessagesScreen):
             self.screen.follow()
-        if has_news or drawn is None or drawn[0] != self._drawn[0]:
+        is_film = self._pace is not None and not self.state.frozen
+        if drawn is None or drawn[0] != self._drawn[0] or (has_news and not is_film):
             self.panels.repaint()
-        elif drawn != self._drawn or self.panels.lesson is not None:
-            self.panels.repaint(moving=True)
+        else:
+            moved = drawn != self._drawn or self.panels.lesson is not None
+            self.panels.animate(news=has_news, moved=moved)
 
     def _display(self, screen: Screen[Any], renderable: RenderableType | None) -> None:
         """Draw on the terminal, and let a room see it."""
@@ -395,6 +415,8 @@ class Explorer(App[None]):
 
         And let go of marked text with every key but the one that copies it.
         """
+        if isinstance(event, events.InputEvent | Paste):
+            self._stir()
         if isinstance(event, Key) and event.key not in COPY and self.screen.selections:
             self.screen.clear_selection()
         if not isinstance(event, Paste):

@@ -9,6 +9,8 @@ from dataclasses import dataclass, field
 
 TICK = 1 / 30
 """Seconds between two moments at which a picture may be drawn."""
+AWAKE, DOZE = 30, 0.25
+"""After this many ticks in which nothing happened, ticks are this many seconds apart."""
 SLOWEST = 8
 """Ticks from one picture to the next, at most."""
 BUSY, IDLE = 0.5, 0.3

@@ -108,6 +108,11 @@ class FeedLine:
     event: int = 0
     """Its number in the stream."""
 
+    def numbered(self, sequence: int) -> FeedLine:
+        """Return it with its place among all lines: ``replace`` is too slow for every event."""
+        said = self.at, self.tone, self.term, self.text, self.weight
+        return FeedLine(sequence, *said, self.round, self.step, self.event)
+
     def with_receiver_of(self, other: FeedLine) -> FeedLine | None:
         """Return this line with the other's receiver, None if that does not belong to it."""
         mine, new = self.round, other.round
@@ -179,7 +184,7 @@ class History:
         heaviest = None
         for line in sorted(self._batch, key=lambda line: line.at):
             self._count += 1
-            numbered = replace(line, sequence=self._count)
+            numbered = line.numbered(self._count)
             _add(self.everything, numbered)
             if line.weight:
                 _add(self.notable, numbered)

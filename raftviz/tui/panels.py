@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from textual.geometry import Region, Size
@@ -40,6 +41,8 @@ FROZEN_TITLE = "cluster · ❄ time stands still"
 PAST_TITLE = "cluster · ◀ THE PAST · , . go · f begin again here · Esc"
 WATCHED_PAST_TITLE = PAST_TITLE.replace(" · f begin again here", "")
 ENDED_TITLE = "cluster · last known"
+TEXTS_AT_ONCE = 3
+"""Panels with text that are drawn in one picture of a film: each about ten times a second."""
 
 
 class Panels:
@@ -80,6 +83,8 @@ class Panels:
             Timeline(state, travel, id="timeline"),
             self._notes,
         ]
+        self._stale: dict[Panel | LessonPanel | StoryPanel, None] = {}
+        """Those that wait for their turn to be drawn, in its order."""
         self.hint.display = self.line.display = False
 
     @property
@@ -114,8 +119,27 @@ class Panels:
             return ClassPanel(self.state, lesson, None, id="lesson")
         return LessonPanel(self.state, lesson, self._progress, id="lesson")
 
-    def repaint(self, *, moving: bool = False) -> None:
-        """Draw the moment: all of it, or only what moves by itself."""
+    def repaint(self) -> None:
+        """Draw the moment, all of it."""
+        self._stale.clear()
+        self._draw(self._panels)
+
+    def animate(self, *, news: bool, moved: bool) -> None:
+        """Draw the next picture of a film: there were ``news``, or time has ``moved``, or neither.
+
+        Nobody reads thirty texts a second. So the panels with text take turns, and the time that
+        this saves is left to what people follow with their eyes.
+        """
+        due = [panel for panel in self._panels if news or (moved and panel.MOVES)]
+        followed = (self.cluster, self.diagram, self.lesson)
+        self._stale |= {panel: None for panel in due if panel.display and panel not in followed}
+        texts = list(self._stale)[:TEXTS_AT_ONCE]
+        for panel in texts:
+            del self._stale[panel]
+        if due or texts:
+            self._draw([*(panel for panel in due if panel in followed), *texts])
+
+    def _draw(self, drawn: Iterable[Panel | LessonPanel | StoryPanel]) -> None:
         ended = self.state.ended is not None and not self.state.starting
         past = self.state.past is not None
         frozen = (self.state.frozen or past) and not ended
@@ -125,7 +149,6 @@ class Panels:
         if title != self._title:
             self._title = self.cluster.border_title = title
             self.cluster.screen.set_class(frozen, "frozen")
-        drawn = [panel for panel in self._panels if panel.MOVES or not moving]
         write(self.cluster, [run for panel in drawn for run in panel.changes()])
 
     @property

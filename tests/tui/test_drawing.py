@@ -15,7 +15,7 @@ from raft.printable import printable
 from raftviz.model.events import Event, LinkChanged
 from raftviz.model.view import ClusterView
 from raftviz.model.words import milliseconds, rate_text
-from raftviz.tui.canvas import Canvas, Run, clip, width_of
+from raftviz.tui.canvas import Canvas, Run, clip, dots_at, width_of
 from raftviz.tui.frame_rate import SLOWEST, Pace, ReachedRate
 from raftviz.tui.geometry import CARD_ROWS, circle, ring
 from raftviz.tui.scene.groups import groups_of, outlines, ring_order
@@ -61,7 +61,7 @@ def test_half_of_a_wide_character_is_never_left() -> None:
 def test_dots_share_a_cell_and_never_cover_text() -> None:
     canvas = Canvas(2, 1, GROUND)
     canvas.text(1, 0, "x", INK)
-    canvas.dots([(0, 0), (1, 3), (2, 0), (9, 9), (-1, 0)], INK)
+    canvas.dots(dots_at([(0, 0), (1, 3), (2, 0), (9, 9), (-1, 0)]), INK)
     assert canvas_text(canvas) == [chr(0x2800 | 0x01 | 0x80) + "x"]
 
 

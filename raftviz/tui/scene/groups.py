@@ -11,7 +11,7 @@ from functools import lru_cache
 
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
-from raftviz.tui.canvas import Canvas, width_of
+from raftviz.tui.canvas import Canvas, dots_at, width_of
 from raftviz.tui.geometry import DOTS_X, DOTS_Y, Point, Ring
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.theme import Palette
@@ -49,7 +49,7 @@ def draw_groups(
 ) -> None:
     """Draw the outlines, on the layer that stays until a link changes."""
     places = tuple(tuple(map(order.index, group)) for group in groups)
-    canvas.dots(outlines(ring, places, canvas.width, canvas.height), palette.bad)
+    canvas.dots(dots_at(outlines(ring, places, canvas.width, canvas.height)), palette.bad)
 
 
 def draw_sizes(canvas: Canvas, frame: Frame, groups: Groups) -> None:

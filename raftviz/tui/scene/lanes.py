@@ -22,7 +22,7 @@ from raftviz.model.causes import Deed, Passage
 from raftviz.model.key_value import command_text
 from raftviz.model.view import ServerView
 from raftviz.model.words import MessageKind, clock_text, duration_text, kind_of
-from raftviz.tui.canvas import Canvas, clip, width_of
+from raftviz.tui.canvas import Canvas, clip, dots_at, width_of
 from raftviz.tui.theme import Palette
 
 TIMES = 11
@@ -203,7 +203,7 @@ class Lanes:
             if 4 <= dot_y < 4 * self.bottom:
                 dots.append((dot_x, dot_y))
                 self.events[dot_x >> 1, dot_y >> 2] = event
-        self.canvas.dots(dots, style)
+        self.canvas.dots(dots_at(dots), style)
 
     def _put(self, x: int, y: int, text: str, style: Style, event: int) -> None:
         if 1 <= y < self.bottom:

@@ -5,12 +5,13 @@ from __future__ import annotations
 import itertools
 import math
 from collections.abc import Sequence
+from functools import lru_cache
 
 from rich.style import Style
 
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
-from raftviz.tui.canvas import Canvas
+from raftviz.tui.canvas import Canvas, Dots, dots_at
 from raftviz.tui.geometry import Point, Ring
 from raftviz.tui.scene.groups import Groups, ring_order
 from raftviz.tui.theme import Palette
@@ -120,8 +121,13 @@ def arrow(start: Point, end: Point) -> str:
 
 def draw_line(canvas: Canvas, start: Point, end: Point, style: Style, every: int = 1) -> None:
     """Draw a line of dots that are ``every`` dots apart."""
+    canvas.dots(_line(start, end, every), style)
+
+
+@lru_cache(maxsize=1024)
+def _line(start: Point, end: Point, every: int) -> Dots:
     width, height = end.x - start.x, end.y - start.y
     count = max(int(math.hypot(width, height) / every), 1)
     shares = [step / count for step in range(count + 1)]
     floor, x, y = math.floor, start.x, start.y
-    canvas.dots([(floor(x + width * share), floor(y + height * share)) for share in shares], style)
+    return dots_at([(floor(x + width * share), floor(y + height * share)) for share in shares])

@@ -18,6 +18,8 @@ from raftviz.tui.theme import Palette
 
 TRAIL = 0.22
 """A trail's length as a share of the way."""
+FADES = 32
+"""Steps in which a trail fades: so the same lines come again, and their dots are known."""
 MAX_LABELS = 14
 SMALL = 5
 WIDE_FACE, NARROW_FACE, TINY = 18, 8, 3
@@ -89,10 +91,20 @@ def sights(frame: Frame) -> list[Sight]:
 
 
 def last_sights(frame: Frame) -> list[tuple[Ended, Sight]]:
-    """Return the messages that are still seen after they ended, each as it was then."""
+    """Return the messages that are still seen after they ended, each as it was then.
+
+    Of the heartbeats that arrived on one way only the last is: all of them look the same.
+    """
+    seen: dict[object, Ended] = {}
+    for ended in frame.traffic.ended:
+        message, look = ended.flight.message, ended.look
+        is_one_of_many = ended.dropped is None and look.kind in _QUIET
+        key = (message.src, message.dst) if is_one_of_many else id(ended)
+        seen.pop(key, None)
+        seen[key] = ended
     return [
         (ended, _sight(frame, ended.flight, ended.look, ended.share))
-        for ended in frame.traffic.ended
+        for ended in seen.values()
         if _known(frame, ended.flight.message)
     ]
 
@@ -135,14 +147,9 @@ def draw_trails(
     """Draw the ways that messages have come; what has arrived fades from its beginning."""
     if not frame.moving:
         return
-    glows: dict[Line, None] = {}
     for ended, sight in over:
         if ended.dropped is None:
-            line = _afterglow(frame, ended, sight)
-            glows.pop(line, None)  # of equal ones only the last would be seen
-            glows[line] = None
-    for line in glows:
-        draw_line(canvas, *line)
+            draw_line(canvas, *_afterglow(frame, ended, sight))
     for sight in moving:
         tail = sight.start.towards(sight.end, max(sight.share - TRAIL, 0.0))
         draw_line(canvas, tail, sight.place, _trail_style(sight.look, frame.palette), 2)
@@ -156,8 +163,8 @@ def draw_faces(
     for ended, sight in over:
         if ended.dropped is not None:
             _draw_death(canvas, frame, ended, sight)
-        elif sight.look.kind not in _QUIET and taken.isdisjoint(sight.cells):
-            taken.update(sight.cells)
+        elif sight.look.kind not in _QUIET and taken.isdisjoint(cells := sight.cells):
+            taken.update(cells)
             _draw_face(canvas, frame, sight)
     for sight in moving:
         _draw_face(canvas, frame, sight)
@@ -219,7 +226,7 @@ def _afterglow(frame: Frame, ended: Ended, sight: Sight) -> Line:
     """Heartbeats come too often to fade: theirs stays, so that a leader's links are lit."""
     quiet = sight.look.kind in _QUIET
     faded = 0.0 if quiet else min(max(ended.age(frame.now), 0.0), 1.0)
-    start = sight.start.towards(sight.end, faded)
+    start = sight.start.towards(sight.end, round(faded * FADES) / FADES)
     return start, sight.end, _trail_style(sight.look, frame.palette), 3 if quiet else 2
 
 

@@ -8,6 +8,9 @@ cross in it.
 
 from __future__ import annotations
 
+from bisect import bisect_right
+from functools import lru_cache
+
 from rich.style import Style
 
 from raft.core.events import Role
@@ -16,7 +19,7 @@ from raft.core.words import short_vote_refusal
 from raftviz.model.fault_words import disk_mark
 from raftviz.model.view import ServerView
 from raftviz.model.words import milliseconds
-from raftviz.tui.canvas import Canvas, width_of
+from raftviz.tui.canvas import Canvas, Dots, width_of
 from raftviz.tui.geometry import Box, circle, disc
 from raftviz.tui.message_looks import Kind
 from raftviz.tui.scene.frame import Frame
@@ -128,10 +131,17 @@ def _rim(
     until: float = 1.0,
     dashes: int = 0,
 ) -> None:
+    turns, dots = _rim_dots(box, inset, thickness, dashes)
+    canvas.dots(dots[: bisect_right(turns, until)], style)
+
+
+@lru_cache(maxsize=256)
+def _rim_dots(box: Box, inset: float, thickness: float, dashes: int) -> tuple[list[float], Dots]:
+    """Return the dots of a rim, clockwise, and before them how far round each of them is."""
     left, top, _, height = box
-    for arc in circle(height, inset, thickness):
-        if arc.turn <= until and (dashes == 0 or int(arc.turn * dashes * 2) % 2 == 0):
-            canvas.braille(left + arc.column, top + arc.row, arc.mask, style)
+    whole = sorted(circle(height, inset, thickness), key=lambda arc: arc.turn)
+    arcs = [arc for arc in whole if int(arc.turn * dashes * 2) % 2 == 0]
+    return [arc.turn for arc in arcs], [(left + a.column, top + a.row, a.mask) for a in arcs]
 
 
 # --- The words -----------------------------------------------------------------------------------

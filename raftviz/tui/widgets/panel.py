@@ -71,8 +71,8 @@ class Panel(Widget):
 
     def changes(self) -> list[Run]:
         """Draw; return the cells that are to be written, with their places on the screen."""
-        width, height = self.content_size
-        if not self.display or width <= 0 or height <= 0:
+        width, height = self.content_size if self.display else (0, 0)
+        if width <= 0 or height <= 0:
             return []
         marked, drawn = self.text_selection, self._picture
         if marked is None or (drawn.width, drawn.height) != (width, height):

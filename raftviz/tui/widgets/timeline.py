@@ -67,8 +67,7 @@ class Timeline(Panel):
                 styles[x:] = [style] * (canvas.width - x)
             if x not in shown or mark.kind >= shown[x].kind:
                 shown[x] = mark
-        for x, style in enumerate(styles):
-            canvas.text(x, 0, "─", style)
+        canvas.rows[0] = ["─"] * canvas.width, styles[: canvas.width]
         for x, mark in shown.items():
             is_fault = mark.kind is MarkKind.FAULT
             canvas.text(x, 0, SIGNS[mark.kind], palette.bad if is_fault else styles[x])
