@@ -7,6 +7,7 @@ import faulthandler
 import gc
 import os
 import signal
+import sys
 import threading
 from collections.abc import Iterator
 from contextlib import suppress
@@ -21,6 +22,7 @@ settings.load_profile("raftviz")
 
 # Hundreds of processes are started, most of them servers: each would compile the same again.
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+sys.dont_write_bytecode = False
 
 # A shell ignores these signals for what it starts in the background of a script, and whatever we
 # start would inherit that, and never hear its Ctrl-C. A handler is not inherited: this one ignores
@@ -47,6 +49,11 @@ _standard_error = pytest.StashKey[int]()
 def pytest_configure(config: pytest.Config) -> None:
     """Keep the standard error that is not captured."""
     config.stash[_standard_error] = os.dup(2)
+
+
+def pytest_collection() -> None:
+    """Do not look for garbage while the tests are loaded: there is hardly any."""
+    gc.set_threshold(1_000_000)
 
 
 def pytest_collection_finish() -> None:

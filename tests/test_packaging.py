@@ -37,7 +37,7 @@ def built_wheel(folder: Path) -> Path:
 
 def empty_environment(folder: Path) -> Path:
     """Make an environment that has the project's dependencies, but not the project."""
-    run(sys.executable, "-m", "venv", folder, cwd=folder.parent)
+    run(sys.executable, "-m", "venv", "--without-pip", folder, cwd=folder.parent)
     (site_packages,) = folder.glob("lib/python*/site-packages")
     # A path in a .pth file brings the packages there, not the editable project beside them.
     (site_packages / "dependencies.pth").write_text(sysconfig.get_path("purelib") + "\n")
@@ -54,7 +54,8 @@ def test_the_wheel_runs_a_scenario_in_an_empty_environment(tmp_path: Path) -> No
     programs = empty_environment(tmp_path / "environment")
     elsewhere = tmp_path / "elsewhere"
     elsewhere.mkdir()
-    run(programs / "pip", "install", "-q", "--no-index", "--no-deps", wheel, cwd=elsewhere)
+    install = ("install", "-q", "--no-index", "--no-deps", "--no-compile", "--ignore-installed")
+    run(programs / "python", "-m", "pip", *install, wheel, cwd=elsewhere)
 
     where = run(
         programs / "python",

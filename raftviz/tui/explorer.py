@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from textual.timer import Timer
-from raftviz.tui.frame_rate import AWAKE, DOZE
 import asyncio
 import os
 import re
@@ -20,13 +18,14 @@ from textual.binding import Binding, BindingType
 from textual.driver import Driver
 from textual.events import Key, Paste, Resize
 from textual.screen import Screen
+from textual.timer import Timer
 
 from raft.core.messages import ServerId
 from raftviz.commands.language import CommandError
 from raftviz.lab.api import Lab, LabError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.tui.actions import Actions
-from raftviz.tui.frame_rate import TICK, Pace, ReachedRate
+from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate
 from raftviz.tui.keys import KEYS, LESSON_KEYS
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.main import MainScreen

@@ -10,7 +10,6 @@ by the requests, hardly depends on what else the machine does.
 
 from __future__ import annotations
 
-from tests.bench.skeleton import skeleton
 import argparse
 import asyncio
 import itertools
@@ -31,6 +30,7 @@ from raft.machine.kv import Get, Put, encode_command, encode_query
 from raft.server.event_loop import new_event_loop
 from tests.bench.cluster import Cluster, running, seconds_used
 from tests.bench.machine import describe, quantile
+from tests.bench.skeleton import skeleton
 
 T = TypeVar("T")
 

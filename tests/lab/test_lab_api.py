@@ -110,9 +110,12 @@ async def test_kept_data_serves_the_next_laboratory(start_lab, tmp_path):
 
 async def test_a_laboratory_that_cannot_start_says_why(tmp_path):
     (tmp_path / "data").write_text("in the way")
+    before = set(psutil.Process().children())  # other tests keep some to start servers from
     with pytest.raises(LabError, match=r"did not start: .*data"):
         await LabClient.spawn(LabOptions(directory=tmp_path / "data"))
-    assert [c for c in psutil.Process().children() if c.status() != psutil.STATUS_ZOMBIE] == []
+    assert [
+        c for c in set(psutil.Process().children()) - before if c.status() != psutil.STATUS_ZOMBIE
+    ] == []
 
 
 async def test_nobody_answers_where_no_laboratory_is(tmp_path):

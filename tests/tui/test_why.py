@@ -61,5 +61,6 @@ async def test_what_is_not_known_here_is_shown_as_it_was_told() -> None:
     lab = told((2, RuleApplied("may_\x1b[2Jx", (RuleValue("a", "[b]\n"),), "no", "Odd", "yes")))
     async with explorer(lab, NARROW) as pilot:
         await pilot.press("y")
+        await show(pilot)
         assert "its text is not in this installation" in text_of(pilot)
         assert "\x1b" not in text_of(pilot)

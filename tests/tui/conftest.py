@@ -1,0 +1,64 @@
+"""Lets the toolkit's pilot wait for what must happen, and no test parse the same styles again."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+from textual import app, pilot
+from textual._context import active_app
+from textual.css.stylesheet import Stylesheet
+
+MOST_TURNS = 1000
+"""Of the loop, in one wait: beside a laboratory at full speed there is always something to do."""
+
+_in_threads: set[asyncio.Future[object]] = set()
+_parsed: dict[object, object] = {}
+_run_in_executor = asyncio.BaseEventLoop.run_in_executor
+_parse_rules = Stylesheet._parse_rules
+
+
+async def _worked_off(*_: float) -> None:
+    """Wait until the loop and its threads have nothing to do.
+
+    The pilot itself sleeps, twice for each key, until the process uses little processor time.
+    """
+    loop = asyncio.get_running_loop()
+    for _turn in range(MOST_TURNS):
+        await asyncio.sleep(0)
+        if loop._ready:
+            continue
+        if not (working := [one for one in _in_threads if one.get_loop() is loop]):
+            return
+        await asyncio.wait(working)
+
+
+async def _drawn(*_: float) -> None:
+    """Wait until all is worked off and drawn; the toolkit would draw at its timer's next tick."""
+    await _worked_off()
+    shown = active_app.get()
+    while shown.is_running and shown.screen._update_timer._active.is_set():
+        shown.screen._on_timer_update()
+        await _worked_off()
+
+
+def _noted(loop, *work):
+    future = _run_in_executor(loop, *work)
+    _in_threads.add(future)
+    future.add_done_callback(_in_threads.discard)
+    return future
+
+
+def _parsed_once(sheet, *source, **how):
+    key = source, *how.items(), *sheet._variables.items()
+    if key not in _parsed:
+        _parsed[key] = _parse_rules(sheet, *source, **how)
+    return _parsed[key]
+
+
+@pytest.fixture(autouse=True)
+def _quick_toolkit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(app, "wait_for_idle", _worked_off)
+    monkeypatch.setattr(pilot, "wait_for_idle", _drawn)
+    monkeypatch.setattr(asyncio.BaseEventLoop, "run_in_executor", _noted)
+    monkeypatch.setattr(Stylesheet, "_parse_rules", _parsed_once)
