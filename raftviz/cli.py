@@ -22,6 +22,7 @@ from click.shell_completion import CompletionItem, get_completion_class
 
 from raft.cli.signals import ended_by
 from raft.printable import printable
+from raftviz import __version__
 from raftviz.commands.reader import (
     MAX_ECHO,
 )
@@ -53,12 +54,7 @@ anybody has seen it."""
 
 def _show_version(context: click.Context, parameter: click.Parameter, wanted: bool) -> None:
     if wanted:
-        from importlib import metadata
-
-        try:
-            click.echo(f"raftviz {metadata.version('raftviz')}")
-        except metadata.PackageNotFoundError:
-            click.echo("raftviz, from a folder that is not installed")
+        click.echo(f"raftviz {__version__}")
         context.exit()
 
 

@@ -22,13 +22,15 @@ from raftviz.model.events import (
     RuleBroken,
     RuleMended,
     ServerExited,
+    Verdict,
     Warned,
 )
 from raftviz.model.fault_words import broken_text
-from raftviz.model.histories import Histories
-from raftviz.model.invariants import Invariants
+from raftviz.model.histories import LINEARIZABILITY, Histories
+from raftviz.model.invariants import Property
+from raftviz.model.judge import unexplained
 from raftviz.model.view import ClusterView
-from raftviz.model.words import clock_text, describe, duration_text
+from raftviz.model.words import clock_text, describe, duration_text, proof_lines, verdict_text
 from raftviz.script import Line
 
 PASSED, FAILED, UNUSABLE = 0, 1, 2
@@ -103,9 +105,8 @@ class Headless:
         self, lab: Lab, lines: list[Line], transcript: Transcript, *, searching: bool = False
     ) -> None:
         self.view = ClusterView()
-        self.invariants = Invariants()
         self.histories = Histories()
-        self._is_unexplained = False
+        """Counts the operations, and judges in the end what is too long to be judged live."""
         self.failure: Failure | None = None
         """The first one."""
         self.refused: list[Line] = []
@@ -143,19 +144,23 @@ class Headless:
         return self._verdict(passed)
 
     def _verdict(self, passed: bool) -> int:
-        self._judge_answers(self.histories.violation())
-        status = self.invariants.status
-        properties = " ".join(f"{'✗' if status[p] else '✓'} {p.word}" for p in status)
+        self._judge_answers()
+        properties = " ".join(
+            f"{'✗' if p.value in self.view.verdicts else '✓'} {p.word}" for p in Property
+        )
+        properties += " ? linearizability" * bool(self.histories.undecided)
         safe = self.failure is None
         verdict = "passed" if passed and safe else "FAILED"
         broken = f" · BROKEN ON PURPOSE: {broken_text(self.view.broken)}" * bool(self.view.broken)
         self._say(f"{verdict} · safety {properties}{broken}")
         return PASSED if passed and safe else FAILED
 
-    def _fail(self, what: str, text: str) -> None:
-        """Say that a promise is broken."""
-        self._note(what, text)
-        self._say(text)
+    def _report(self, verdict: Verdict) -> None:
+        """Say what the judge has found."""
+        if verdict.violated:
+            self._note(verdict.promise, verdict_text(verdict))
+        for line in (verdict_text(verdict), *proof_lines(verdict)):
+            self._say(line)
 
     def _note(self, what: str, text: str) -> None:
         if self.failure is None:
@@ -174,14 +179,14 @@ class Headless:
         while events := await self._lab.next_events():
             for event in events:
                 self._hear(event)
-            self._judge_answers(self.histories.judge_next())
+            self.histories.judge_next()  # so that it can forget
             self._heard.set()
 
-    def _judge_answers(self, unexplained: str | None) -> None:
-        """Report the first answers to clients that cannot be explained."""
-        if unexplained is not None and not self._is_unexplained:
-            self._is_unexplained = True
-            self._fail("linearizability", f"linearizability is violated: {unexplained}")
+    def _judge_answers(self) -> None:
+        """Report answers to clients that cannot be explained, unless the laboratory has."""
+        _, known = self.view.verdicts.get(LINEARIZABILITY, (0.0, None))
+        if (text := self.histories.violation()) is not None and not (known and known.violated):
+            self._report(unexplained(text, self.histories))
 
     def _hear(self, event: Event) -> None:
         if isinstance(event.what, _NEWS) or (
@@ -190,9 +195,8 @@ class Headless:
             self._say(describe(event, self.view))
         if isinstance(event.what, ServerExited) and _is_bug(event.what):
             self._note("a server that cannot go on", describe(event, self.view))
-        for violation in self.invariants.apply(event, self.view):
-            name = violation.property.value
-            self._fail(name, f"{name} is violated: {violation.text}")
+        if isinstance(event.what, Verdict):
+            self._report(event.what)
         self.histories.apply(event)
         self.view.apply(event)
         self._transcript.event(event, self.view)

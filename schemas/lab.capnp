@@ -58,6 +58,8 @@ struct Recalled {
   # nothing is remembered.
   marks @3 :List(Mark);
   # What is worth going to in all that is remembered, oldest first.
+  size @4 :UInt64;
+  # Bytes of all that is remembered.
 }
 
 struct Mark {
@@ -65,7 +67,7 @@ struct Mark {
   time @1 :Float64;
   # Of the cluster's clock.
   kind @2 :UInt16;
-  # 1: a command, 2: a fault, 3: somebody leads, 4: a cluster begins.
+  # 1: a command, 2: a fault, 3: somebody leads, 4: a cluster begins, 5: a violation.
   term @3 :UInt64;
   # Of a leader.
 }
@@ -184,6 +186,7 @@ struct Event {
 
     stepTaught @58 :StepTaught;
     commandBegun @59 :CommandBegun;
+    verdict @60 :Verdict;
   }
 }
 
@@ -208,6 +211,7 @@ struct LabStarted {
   programs @13 :List(Program);  # that run as servers in place of raft serve
   realTime @14 :Bool;  # they cannot be held, so that no run can be repeated
   broken @15 :Text;  # rules of Raft that no server kept from the start on, with spaces between them
+  version @16 :Text;  # of raftviz
 }
 
 struct Program {
@@ -238,6 +242,16 @@ struct CommandGiven {
   ok @1 :Bool;
   answer @2 :Text;
   number @3 :UInt64;  # that of its beginning; 0: chaos gave it, and nobody else
+}
+
+struct Verdict {
+  # What the laboratory's judge says of the event before this one: once for each promise.
+
+  promise @0 :Text;  # its name: "Election Safety"
+  section @1 :Text;  # of the paper or the thesis
+  text @2 :Text;  # what is wrong, in plain words
+  proof @3 :Text;  # the few events that show it, one a line
+  violated @4 :Bool;  # false: it cannot be decided
 }
 
 struct Warned {

@@ -111,6 +111,7 @@ from raftviz.commands.time import Advance as Advance
 from raftviz.commands.time import Due as Due
 from raftviz.commands.time import Fire as Fire
 from raftviz.commands.time import Freeze as Freeze
+from raftviz.commands.time import FreezeAt as FreezeAt
 from raftviz.commands.time import Rate as Rate
 from raftviz.commands.time import Run as Run
 from raftviz.commands.time import Step as Step

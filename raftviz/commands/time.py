@@ -34,6 +34,19 @@ class Freeze(OneWord):
 
 
 @value
+class FreezeAt:
+    """``freeze at violation``: time will stand still when a promise of Raft is first violated.
+
+    ``freeze at nothing`` takes that back.
+    """
+
+    violation: bool
+
+    def __str__(self) -> str:
+        return f"freeze at {'violation' if self.violation else 'nothing'}"
+
+
+@value
 class Thaw(OneWord):
     """``thaw``: time runs again at the rate that it had before it was frozen."""
 
@@ -109,9 +122,15 @@ class Fire(OnServers):
     """``fire 3``: let a server's timer run out now, for an election or for a heartbeat."""
 
 
-TimeCommand = Rate | Freeze | Thaw | Step | StepUntil | Advance | Run | Fire
+TimeCommand = Rate | Freeze | FreezeAt | Thaw | Step | StepUntil | Advance | Run | Fire
 
 _DUE = {due.value: due for due in Due if due.value}
+
+
+def _freeze(reader: Reader) -> Freeze | FreezeAt:
+    if not reader.take("at"):
+        return Freeze()
+    return FreezeAt(reader.choice({"violation": True, "nothing": False}, "violation or nothing"))
 
 
 def _step(reader: Reader) -> Step | StepUntil:
@@ -142,11 +161,14 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
     ),
     CommandSpec(
         "freeze",
-        "freeze",
-        "let time stand still: nothing arrives, no timer fires",
+        "freeze [at violation | at nothing]",
+        "let time stand still, now or when a promise of Raft is violated: nothing arrives, no "
+        "timer fires",
         "freeze",
         Takes.NOTHING,
-        alone(Freeze),
+        _freeze,
+        more=("freeze at violation",),
+        words=("at", "violation", "nothing"),
     ),
     CommandSpec(
         "thaw",

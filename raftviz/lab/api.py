@@ -12,8 +12,6 @@ import asyncio
 import itertools
 import json
 import math
-import os
-import re
 import secrets
 import shlex
 import signal
@@ -21,7 +19,6 @@ import sys
 import time
 import zlib
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import suppress
 from dataclasses import asdict, dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -29,10 +26,10 @@ from typing import NoReturn, Protocol
 
 from raft.core.messages import ServerId
 from raft.core.value import Unbounded, value
-from raft.printable import printable
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError, FrameSplitter, UnionCodec
 from raft.wire.schema import load_schema
 from raft.wire.templates import FrameCodec
+from raftviz.children import LastWords, send_signal
 from raftviz.commands.reader import MAX_LENGTH, MAX_SCRIPT
 from raftviz.model import forms
 from raftviz.model.events import Event, Program
@@ -54,8 +51,6 @@ STOP_SECONDS = 4.0
 MAX_CHAPTER = 256 * 1024 * 1024
 """Bytes of frames that one chapter of the past may have."""
 NOT_FORKING = -1.0
-MAX_LAST_WORDS = 4096
-"""Bytes of what a process wrote last to its standard error that are kept."""
 
 
 def most_servers(*, in_process: bool) -> int:
@@ -189,6 +184,8 @@ class Past:
     """First such as tell how things were, then what happened."""
     marks: tuple[Mark, ...] = ()
     """What is worth going to in all that is remembered, oldest first."""
+    size: int = 0
+    """Bytes of all that is remembered."""
 
 
 class Lab(Protocol):
@@ -312,6 +309,7 @@ class Recalled:
     chapter: bytes
     """Events as frames, packed by zlib: first the whole state, then what happened."""
     marks: tuple[Mark, ...] = ()
+    size: int = 0
 
 
 @value
@@ -369,72 +367,10 @@ def events_of(packed: Iterable[bytes]) -> Iterator[Event]:
 def past_of(answer: Recalled) -> Past:
     """Return what a laboratory recalled. Raises RecordingError."""
     packed = [answer.chapter] if answer.chapter else []
-    return Past(answer.oldest, tuple(events_of(packed)), answer.marks)
+    return Past(answer.oldest, tuple(events_of(packed)), answer.marks, answer.size)
 
 
 # --- The client ------------------------------------------------------------------------------
-
-
-class Child(Protocol):
-    """A process whose end somebody waits for."""
-
-    @property
-    def stderr(self) -> asyncio.StreamReader | None:
-        """What it writes to its standard error."""
-
-    async def wait(self) -> int:
-        """Wait until it is gone; return its exit status, or the number of a signal, negated."""
-
-
-_WHEN = re.compile(rb"^\S+ \S+ (ERROR|CRITICAL) ")
-"""What a log puts before an error: when it came."""
-
-
-class LastWords:
-    """The end of what a process writes to its standard error.
-
-    It is kept in memory alone: what a process says last may be that the disk is full.
-    """
-
-    def __init__(self, process: Child) -> None:
-        self._process = process
-        self._said = b""
-        self._listening = asyncio.create_task(self._listen())
-
-    async def _listen(self) -> None:
-        assert self._process.stderr is not None
-        while more := await self._process.stderr.read(MAX_LAST_WORDS):
-            self._said = (self._said + more)[-MAX_LAST_WORDS:]
-
-    async def reason(self) -> str:
-        """Return the last line that can say why a process ended, safe to show; or nothing.
-
-        Lines of its log that are marked INFO or WARNING are not a reason.
-        """
-        await asyncio.wait({self._listening}, timeout=1.0)
-        for line in reversed(self._said.split(b"\n")):
-            if line.strip() and b" INFO " not in line and b" WARNING " not in line:
-                return printable(_WHEN.sub(b"", line.strip()), 500)
-        return ""
-
-    async def ended(self) -> str:
-        """Wait until the process is gone and reaped; return how it ended, in words."""
-        status = await self._process.wait()
-        if status < 0:
-            names = (number.name for number in signal.Signals if number == -status)
-            return f"killed ({next(names, f'signal {-status}')})"
-        reason = await self.reason()
-        return f"exit status {status}: {reason}" if reason else f"exit status {status}"
-
-
-def send_signal(process: asyncio.subprocess.Process, number: signal.Signals) -> None:
-    """Send a signal to a process of ours that may have ended already.
-
-    The process's own method would also collect its exit status, which others wait for.
-    """
-    if process.returncode is None:
-        with suppress(ProcessLookupError):
-            os.kill(process.pid, number)
 
 
 @dataclass(slots=True)

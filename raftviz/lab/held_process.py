@@ -20,7 +20,7 @@ from raft.printable import printable
 from raft.server.held import Hearing, Said, encode_all
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
-from raftviz.lab.api import LastWords
+from raftviz.children import LastWords
 from raftviz.lab.fork_server import ForkedProcess, ForkServer
 from raftviz.lab.held import HeldServer
 from raftviz.lab.pacer import Pacer

@@ -111,6 +111,8 @@ class HostDisk(SimulatedDisk):
             if self._before is None:
                 self._before = self.survivors([Fate.LOST] * self.pieces)
             machine.takes(self._clock, self._delay, self._done)
+        if self._failures.get("sync"):  # none of it reaches the disk, as with a server process
+            self._take_pending(self._opened(file))
         super().sync(file)
 
     def _done(self) -> None:

@@ -143,6 +143,7 @@ class Laboratory:
     async def _start(self, options: LabOptions) -> None:
         """Start a cluster. Raises ServerStartError."""
         self._orders, self._lines, self._before = [], [], self._stream.sequence
+        self._stream.witnesses.clear()
         run = Run(options, self._secret, self._processes, self._stream, self._pace, self._note)
         self._life = life = asyncio.get_running_loop().create_task(run.live())
         started: set[asyncio.Future[Any]] = {life, run.dispatcher}

@@ -191,7 +191,9 @@ class Recorder:
         if chapter is None:
             return Recalled(number, 0, b"")
         first = self.chapters[0].first
-        return Recalled(number, first, b"".join(chapter.pieces), marks_of(self.chapters))
+        return Recalled(
+            number, first, b"".join(chapter.pieces), marks_of(self.chapters), self._size
+        )
 
     def follow(self, other: Recorder) -> None:
         """Go on where another recorder ends, as if it had taken in all of this, too."""

@@ -132,7 +132,8 @@ class RecordedLab:
         assert chapter is not None
         try:
             events = tuple(events_of(chapter.pieces))
-            return Past(self._chapters[0].first, events, marks_of(self._chapters))
+            size = sum(one.size for one in self._chapters)
+            return Past(self._chapters[0].first, events, marks_of(self._chapters), size)
         except RecordingError as error:
             raise LabError(str(error)) from None
 

@@ -11,6 +11,8 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from raft.core.events import Role, RoleChanged
+from raft.printable import printable
+from raftviz import __version__
 from raftviz.commands.begin import NOW, Fork
 from raftviz.commands.language import BeginCommand, CommandError, LabCommand, ScriptCommand, parse
 from raftviz.lab.api import LabOptions, RecordingError
@@ -68,6 +70,7 @@ class Retelling:
         for count, event in enumerate(events):
             now = event.virtual_time
             if isinstance(event.what, ev.LabStarted):
+                _check_version(event.what.version)
                 options = options_of(event.what)
             elif isinstance(event.what, RoleChanged) and event.what.role is Role.LEADER:
                 leader = event.source
@@ -133,6 +136,14 @@ def options_of(began: ev.LabStarted) -> LabOptions:
         programs=began.programs,
         broken=tuple(began.broken.split()),
     )
+
+
+def _check_version(version: str) -> None:
+    """Raise RecordingError for a run of another version. The first recordings name none."""
+    if version not in ("", __version__):
+        raise RecordingError(
+            f"raftviz {printable(version, 20)} recorded it; {__version__} may tell another story"
+        )
 
 
 def _without(line: Order, orders: tuple[Order, ...]) -> tuple[Order, ...]:

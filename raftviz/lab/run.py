@@ -11,6 +11,7 @@ from raft.core.messages import ServerId
 from raft.security.secret import client_secret
 from raft.transport import Identity
 from raft.wire.frames import SetClock
+from raftviz import __version__
 from raftviz.lab.api import LabOptions
 from raftviz.lab.cluster import Cluster
 from raftviz.lab.cluster_time import ClusterTime
@@ -45,6 +46,7 @@ def beginning(options: LabOptions) -> LabStarted:
         options.programs,
         options.real_time,
         " ".join(options.broken),
+        __version__,
     )
 
 

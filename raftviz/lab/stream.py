@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 from raft.clock import VirtualClock
 from raft.core.messages import ServerId
 from raftviz.model.events import Event, Happening
+from raftviz.model.judge import Judge
 from raftviz.model.view import ClusterView
 
 if TYPE_CHECKING:
@@ -19,7 +20,7 @@ LAB = ServerId(0)
 
 
 class Stream:
-    """Numbers what happens, keeps the fold of it, and hands each event to whoever listens."""
+    """Numbers what happens, folds and judges it, and hands each event to whoever listens."""
 
     def __init__(self, clock: VirtualClock) -> None:
         self.view = ClusterView()
@@ -33,6 +34,7 @@ class Stream:
         """Called with each event just before the view takes it in."""
         self.clock = clock
         """The cluster's."""
+        self._judge = Judge()
         self._silent = False
         self.sequence = 0
         """The number of the newest event."""
@@ -74,9 +76,12 @@ class Stream:
         event = Event(self.sequence, virtual, monotonic, source, what)
         for see in tuple(self.witnesses):
             see(event)
+        verdicts = self._judge.apply(event, self.view)
         self.view.apply(event)
         if self.recorder is not None:
             self.recorder.take(event, self.view)
         self.listener(event)
+        for verdict in verdicts:
+            self.tell_of(LAB, virtual, monotonic, verdict)
         for look in tuple(self.watchers):
             look()

@@ -15,7 +15,7 @@ from raftviz.lab.api import Lab, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.run import LessonRun, SceneError
-from raftviz.model.invariants import Invariants
+from raftviz.model.invariants import Property
 from raftviz.model.view import ClusterView
 
 IN_VAIN = 2.0
@@ -31,7 +31,6 @@ class _Rehearsal:
         self.lab = lab
         self.view = ClusterView()
         self.run = LessonRun(lesson, lab, self.view)
-        self.invariants = Invariants()
 
     @asynccontextmanager
     async def attended(self) -> AsyncIterator[None]:
@@ -45,7 +44,6 @@ class _Rehearsal:
     async def _follow(self) -> None:
         while events := await self.lab.next_events():
             for event in events:
-                self.invariants.apply(event, self.view)
                 self.view.apply(event)
             self.run.view_changed()
 
@@ -78,7 +76,6 @@ class _Rehearsal:
 
     async def _without(self, step: Step, place: int) -> str | None:
         """Play a step without the rule that it shows: it must not end as it says."""
-        self.invariants = Invariants()
         self.run = LessonRun(self.lesson, self.lab, self.view, patience=IN_VAIN, without=step.rule)
         try:
             await self.run.go(place)
@@ -88,7 +85,7 @@ class _Rehearsal:
             return problem if problem.startswith(f"`break {step.rule}`") else None
         finally:
             self.run = LessonRun(self.lesson, self.lab, self.view)
-        if self.invariants.broken:
+        if any(one.value in self.view.verdicts for one in Property):
             return None
         return f"it ends the same without the rule that it shows, `break {step.rule}`"
 

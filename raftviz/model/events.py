@@ -67,6 +67,8 @@ class LabStarted:
     """Those cannot be held: time passes as it does outside, and no run can be repeated."""
     broken: str = ""
     """Rules of Raft that no server kept from the start on, with spaces between them."""
+    version: str = ""
+    """Of raftviz: with another one, the same seed may tell another story."""
 
     def holds(self, server: ServerId) -> bool:
         """Tell whether the laboratory controls a server's time, network and disk."""
@@ -113,6 +115,22 @@ class Warned:
     """Something is wrong with the lab itself, in words."""
 
     text: str
+
+
+@value
+class Verdict:
+    """What the laboratory's judge says of the event before this one: once for each promise."""
+
+    promise: str
+    """Its name: "Election Safety"."""
+    section: str
+    """Where the paper or the thesis makes it: "§5.2"."""
+    text: str
+    """What is wrong, in plain words."""
+    proof: str = ""
+    """The few events that show it, one a line, each with its time."""
+    violated: bool = True
+    """False: it cannot be decided."""
 
 
 @value
@@ -341,6 +359,7 @@ Happening = (
     | CommandBegun
     | CommandGiven
     | Warned
+    | Verdict
     | StepTaught
     | ServerSpawned
     | ServerExited

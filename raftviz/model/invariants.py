@@ -36,15 +36,20 @@ class Property(enum.Enum):
     @property
     def word(self) -> str:
         """The property in one word, for a narrow place."""
-        return _WORDS[self]
+        return _WORDS[self][0]
+
+    @property
+    def section(self) -> str:
+        """Where the paper speaks of it."""
+        return _WORDS[self][1]
 
 
 _WORDS = {
-    Property.ELECTION_SAFETY: "election",
-    Property.LEADER_APPEND_ONLY: "append-only",
-    Property.LOG_MATCHING: "matching",
-    Property.LEADER_COMPLETENESS: "completeness",
-    Property.STATE_MACHINE_SAFETY: "machine",
+    Property.ELECTION_SAFETY: ("election", "§5.2"),
+    Property.LEADER_APPEND_ONLY: ("append-only", "§5.3"),
+    Property.LOG_MATCHING: ("matching", "§5.3"),
+    Property.LEADER_COMPLETENESS: ("completeness", "§5.4"),
+    Property.STATE_MACHINE_SAFETY: ("machine", "§5.4.3"),
 }
 
 
@@ -65,6 +70,7 @@ KEPT_PREFIXES = 10_000
 """Nothing is forgotten while no more log prefixes than these are known."""
 KEPT_TERMS = 1000
 """The newest terms, of which it is remembered who led them and what was committed."""
+_OF_LAB = LabStarted, ServerRemoved
 
 
 class Invariants:
@@ -98,6 +104,8 @@ class Invariants:
 
     def apply(self, event: Event, view: ClusterView) -> list[Violation]:
         """Judge the next event; ``view`` is the cluster just before or just after it."""
+        if not event.source and not isinstance(event.what, _OF_LAB):
+            return []
         self._time = event.virtual_time
         source = event.source
         match event.what:

@@ -14,6 +14,7 @@ from raftviz.model.events import (
     PowerCut,
     ServerExited,
     ServerPaused,
+    Verdict,
 )
 
 
@@ -24,6 +25,7 @@ class MarkKind(enum.IntEnum):
     FAULT = 2
     LEADER = 3
     BEGINNING = 4
+    VIOLATION = 5
 
 
 @value
@@ -48,6 +50,8 @@ def mark_of(event: Event) -> Mark | None:
             return Mark(event.sequence, event.virtual_time, MarkKind.LEADER, term)
         case ServerExited() | PowerCut() | ServerPaused() | LinkChanged(cut=True):
             kind = MarkKind.FAULT
+        case Verdict(violated=True):
+            kind = MarkKind.VIOLATION
         case CommandGiven(ok=True):
             kind = MarkKind.COMMAND
         case _:

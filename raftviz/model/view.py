@@ -148,6 +148,8 @@ class ClusterView:
     """The command by which faults come at random; empty: none do."""
     taught: ev.StepTaught | None = None
     """The step of a lesson that somebody leads through."""
+    verdicts: dict[str, tuple[float, ev.Verdict]] = field(default_factory=dict)
+    """What the judge has said of each promise, and when (virtual seconds); oldest first."""
     sequence: int = 0
     time: float = 0.0
     """The virtual time of the newest event."""
@@ -266,6 +268,7 @@ class ClusterView:
                     ev.OperationReturned(op.id, op.outcome, op.found, op.answer, op.detail),
                     op.returned,
                 )
+        yield from ((LAB, verdict, at) for at, verdict in self.verdicts.values())
         yield from ((LAB, what, None) for what in self._told_of_goings_on())
 
     def _told_of_goings_on(self) -> Iterator[ev.Happening]:
@@ -300,7 +303,7 @@ class ClusterView:
         self.began = replace(what, servers=())
         self.servers = {server: ServerView(server) for server in what.servers}
         self.links = {(a, b): LinkView() for a in what.servers for b in what.servers if a != b}
-        self.client_links = {}
+        self.client_links, self.verdicts = {}, {}
         self.flights, self.requests, self.operations = {}, {}, []
         self.load, self.measured, self.chaos, self.taught = "", None, "", None
         self.clock = ClockView()
@@ -338,6 +341,9 @@ class ClusterView:
 
     def _chaos_changed(self, event: ev.Event, what: ev.ChaosChanged) -> None:
         self.chaos = what.text
+
+    def _judged(self, event: ev.Event, what: ev.Verdict) -> None:
+        self.verdicts[what.promise] = event.virtual_time, what
 
     def _step_taught(self, event: ev.Event, what: ev.StepTaught) -> None:
         self.taught = what if what.lesson else None
@@ -478,6 +484,7 @@ _OF_LAB: dict[type, Callable[[ClusterView, ev.Event, Any], None]] = {
     ev.LoadChanged: ClusterView._load_changed,
     ev.LoadMeasured: ClusterView._load_measured,
     ev.ChaosChanged: ClusterView._chaos_changed,
+    ev.Verdict: ClusterView._judged,
     ev.StepTaught: ClusterView._step_taught,
     ev.MessageDuplicated: ClusterView._message_duplicated,
     ev.MessageHeld: ClusterView._message_held,

@@ -151,7 +151,7 @@ def weight_of(event: ev.Event, view: ClusterView | None = None) -> Weight:
             return Weight.TURN
         case core.RoleChanged(role=core.Role.FOLLOWER):
             return Weight.EVENT
-        case ev.ServerExited():
+        case ev.ServerExited() | ev.Verdict():
             return Weight.TURN
         case ev.ServerSpawned(server) if view and view.servers.get(server, _NOBODY).exit:
             return Weight.NEWS
@@ -214,6 +214,19 @@ def duration_text(seconds: float) -> str:
     return f"{seconds * 1000:.0f} ms" if seconds < 1 else f"{seconds:.2f} s"
 
 
+def verdict_text(verdict: ev.Verdict) -> str:
+    """Return a verdict in one line, safe to show."""
+    finding = "violated" if verdict.violated else "undecided"
+    return printable(
+        f"{verdict.promise} is {finding}: {verdict.text} ({verdict.section})", 2 * LONG
+    )
+
+
+def proof_lines(verdict: ev.Verdict) -> list[str]:
+    """Return the events that a verdict quotes, safe to show beneath it."""
+    return [f"  │ {printable(line, 2 * LONG)}" for line in verdict.proof.splitlines()[:10]]
+
+
 def describe(event: ev.Event, view: ClusterView | None = None) -> str:
     """Say in one line what happened; ``view`` is the cluster just before it."""
     view = view or ClusterView()
@@ -239,6 +252,8 @@ def describe(event: ev.Event, view: ClusterView | None = None) -> str:
             return _of_lab(what, view)
         case ev.CommandBegun(text=text):
             return f"» {printable(text, LONG)}"
+        case ev.Verdict():
+            return verdict_text(what)
         case ev.StepTaught(lesson, step):
             taught = f"{printable(lesson, LONG)}, {printable(step, LONG)}"
             return f"the lesson is at {taught}" if lesson else "no lesson is taught any more"

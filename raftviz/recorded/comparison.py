@@ -18,7 +18,7 @@ from raftviz.model.words import clock_text, describe
 SAME = 5e-9
 """Seconds by which two times may differ that are the same."""
 
-_ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured) | (
+_ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured | ev.Verdict) | (
     ev.CommandBegun | ev.CommandGiven | ev.StepTaught | ev.RuleBroken
 )
 """What is not of the cluster: how a run began, who gave commands, and how fast people saw it."""

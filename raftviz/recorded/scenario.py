@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from raft.printable import printable
-from raftviz.commands.language import CommandError, ScriptCommand, TimeCommand, parse
+from raftviz.commands.language import CommandError, FreezeAt, ScriptCommand, TimeCommand, parse
 from raftviz.commands.reader import format_duration
 from raftviz.lab.retelling import options_of
 from raftviz.model import events as ev
@@ -63,7 +63,7 @@ class _Steps:
             return
         if isinstance(command, TimeCommand):
             self._under_way.add(number)
-        if not isinstance(command, ScriptCommand):  # what it waited for has come by then
+        if not isinstance(command, ScriptCommand | FreezeAt):  # when that came is known now
             self._add(number, now, text.strip())
 
     def _add(self, number: int, now: float, text: str) -> None:

@@ -242,7 +242,6 @@ class Explorer(App[None]):
             lab = self.actions.lab
             self.state.forking, self.state.watching = lab.forking, lab.watching
             self.state.recorded = lab.recorded
-        self.state.judge()
         if pace.tick(covered=len(self.screen_stack) > 1) or self._still > AWAKE:
             self.draw()
         else:

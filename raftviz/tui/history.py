@@ -38,11 +38,11 @@ from raftviz.model.events import (
     Outcome,
     ServerExited,
     ServerPaused,
+    Verdict,
     Warned,
 )
-from raftviz.model.invariants import Violation
 from raftviz.model.view import ClockView, ClusterView
-from raftviz.model.words import Weight, describe, weight_of
+from raftviz.model.words import Weight, describe, proof_lines, weight_of
 
 MAX_LINES = 2000
 TOGETHER = 0.005
@@ -148,11 +148,18 @@ class History:
         line = FeedLine(0, event.virtual_time, tone, term, text, weight, sent, *place)
         if isinstance(what, LabStarted):
             self._began = event.sequence
-        elif event.sequence == self._began or (weight and self._is_repeated(what, line)):
+        elif self._is_old(event) or (weight and self._is_repeated(what, line)):
             line = replace(line, weight=Weight.ROUTINE)
         self._batch.append(line)
+        if isinstance(what, Verdict):
+            quoted = replace(line, tone=Tone.GIVEN, weight=Weight.DETAIL)
+            self._batch += (replace(quoted, text=one) for one in proof_lines(what))
         self._commands += isinstance(what, CommandGiven)
         return text
+
+    def _is_old(self, event: Event) -> bool:
+        """Tell whether it only says how things stood. A verdict is news also to who comes late."""
+        return event.sequence == self._began and not isinstance(event.what, Verdict)
 
     def _is_repeated(self, what: Happening, line: FeedLine) -> bool:
         """Tell whether a server says again, or loses, what it did the last time.
@@ -166,13 +173,6 @@ class History:
         way = (type(what), message.src, message.dst)
         before, self._said[way] = self._said.get(way), line.text
         return before == line.text
-
-    def note(self, violation: Violation, event: int) -> None:
-        """Take note that a safety property broke, by an event."""
-        text = f"{violation.property.value} is broken: {violation.text}"
-        self._batch.append(
-            FeedLine(0, violation.time, Tone.BAD, 0, text, Weight.TURN, None, self._commands, event)
-        )
 
     def settle(self, *, still: bool = False) -> FeedLine | None:
         """Put the batch behind the lines that stand, in the order in which it happened.
@@ -286,7 +286,7 @@ def tone_of(what: Happening) -> Tone:
             return Tone.BAD
         case CommandGiven(ok=True):
             return Tone.GIVEN
-        case CommandGiven() | Warned():
+        case CommandGiven() | Warned() | Verdict():
             return Tone.BAD
         case PromisesForgotten(forgotten):
             return Tone.BAD if forgotten else Tone.GOOD

@@ -11,7 +11,6 @@ from raft.core.messages import ServerId, Term
 from raft.wire.frames import ServerState
 from raftviz.model.causes import Causes
 from raftviz.model.events import Event, LabStarted, Warned
-from raftviz.model.invariants import Invariants
 from raftviz.model.reasons import Decisions
 from raftviz.model.view import ClusterView
 from raftviz.tui.history import Caption, History
@@ -46,7 +45,6 @@ class Picture:
 
     view: ClusterView = field(default_factory=ClusterView)
     traffic: MessageLooks = field(default_factory=MessageLooks)
-    invariants: Invariants = field(default_factory=Invariants)
     history: History = field(default_factory=History)
     causes: Causes = field(default_factory=Causes)
     decisions: Decisions = field(default_factory=Decisions)
@@ -82,8 +80,6 @@ class Picture:
             self.decisions.apply(event, self.view)
             self.view.apply(event)
             self._take_commits(event)
-            for violation in self.invariants.apply(event, self.view):
-                self.history.note(violation, event.sequence)
             if isinstance(event.what, Warned):
                 warning = event.what.text
         seen = self.view.monotonic if now is None else now
@@ -95,7 +91,7 @@ class Picture:
 
     def _begin(self) -> None:
         """Forget the cluster whose place a new one takes."""
-        self.traffic, self.invariants, self.history = MessageLooks(), Invariants(), History()
+        self.traffic, self.history = MessageLooks(), History()
         self.committed, self.caption, self.last_leader = Committed(), Caption(), None
         self.decisions, self.causes = Decisions(), Causes()
 

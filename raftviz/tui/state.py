@@ -11,8 +11,6 @@ from raftviz.commands import language
 from raftviz.lab.api import NOT_FORKING, Answer
 from raftviz.model.causes import Causes
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.histories import Histories
-from raftviz.model.invariants import Invariants
 from raftviz.model.reasons import Decisions
 from raftviz.model.view import ClusterView, ServerView
 from raftviz.tui.history import Caption, History
@@ -55,12 +53,8 @@ class ScreenState:
     """The present."""
     usual: LabStarted | None = None
     """How the laboratory began, before other clusters took the place of its first one."""
-    histories: Histories = field(default_factory=Histories)
-    """What clients were told since the cluster began."""
-    unexplained: str = ""
-    """Which of it no order of the operations explains: it is not linearizable."""
-    _knows_all: bool = True
-    """Whether all writes since the cluster began are in ``histories``."""
+    remembered: int = 0
+    """Bytes that the laboratory had kept of the past when it was last asked."""
     past: Picture | None = None
     """The moment of the past that is shown instead."""
     palette: Palette = field(default_factory=lambda: Palette.of(DARK))
@@ -108,25 +102,11 @@ class ScreenState:
         """Take in the events of one frame; if it ``is_past``, each is seen as when it happened."""
         self.now = now
         self._watch_delay(events)
-        started = [event.sequence for event in events if isinstance(event.what, LabStarted)]
-        if started:
+        if any(isinstance(event.what, LabStarted) for event in events):
             self.chosen = self.aim = None
-            self.unexplained = ""
         self.warning = self.live.fold(events, None if is_past else now) or self.warning
-        for event in events:
-            self.histories.apply(event)
-        if started:
-            # If that was how things stand, nothing is known of what was written before.
-            is_told = [event.sequence for event in events].count(started[-1]) > 1
-            has_data = any(server.kv for server in self.live.view.servers.values())
-            self._knows_all = not (is_told and has_data)
         if events and self.usual is None:
             self.usual = self.live.view.began
-
-    def judge(self) -> None:
-        """Look at what clients were told, a key at a time."""
-        if self._knows_all and not self.unexplained:
-            self.unexplained = self.histories.judge_next() or ""
 
     # --- What is shown -----------------------------------------------------------------------
 
@@ -144,11 +124,6 @@ class ScreenState:
     def traffic(self) -> MessageLooks:
         """The messages that arrived or were lost just before."""
         return self.shown.traffic
-
-    @property
-    def invariants(self) -> Invariants:
-        """What is known of the promises of Raft."""
-        return self.shown.invariants
 
     @property
     def history(self) -> History:
@@ -207,7 +182,6 @@ class ScreenState:
         return (
             user,
             self.all_of_it,
-            self.unexplained,
             id(self.past),
             self.ended,
             self.reached,

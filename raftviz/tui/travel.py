@@ -101,20 +101,21 @@ class Travel:
             self._state.remark = NO_PAST
             return None
         self._past, self._stops = past, _stops(past.events)
+        self._state.remembered = past.size
         self._learn(past.marks, asked)
         return past
 
     def _learn(self, marks: tuple[Mark, ...], asked: int) -> None:
         """Take in the marks of all that is remembered, at least up to the event ``asked``.
 
-        Where this screen first heard of a cluster is no beginning: that is known now. And what has
-        not come here yet is brought by the stream, with its marks.
+        Where this screen first heard of a cluster is no beginning, nor a violation: that is known
+        now. And what has not come here yet is brought by the stream, with its marks.
         """
         newest = self._state.live.view.sequence
         known = {
             mark.event: mark
             for mark in self.marks
-            if mark.kind is not MarkKind.BEGINNING or mark.event > asked
+            if mark.kind < MarkKind.BEGINNING or mark.event > asked
         }
         known |= {mark.event: mark for mark in marks if mark.event <= newest}
         self.marks = sorted(known.values(), key=lambda mark: mark.event)
@@ -149,7 +150,7 @@ class Travel:
             past = await self._recall(past.events[-1].sequence + 1)
 
     async def to_mark(self, step: int) -> None:
-        """Go to the next election or fault (1), or to the one before (-1)."""
+        """Go to the next election, fault or violation (1), or to the one before (-1)."""
         places = [mark.event for mark in self.marks if mark.kind >= MarkKind.FAULT]
         if step > 0:
             ahead = [event for event in places if event > self.here]

@@ -15,8 +15,7 @@ from raftviz.lab.api import Lab, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import Recorder
 from raftviz.model.events import Event
-from raftviz.model.histories import Histories
-from raftviz.model.invariants import Invariants
+from raftviz.model.judge import Judge
 from raftviz.model.view import ClusterView
 from raftviz.script import read_script
 from tests.bench.machine import asked, describe
@@ -46,16 +45,6 @@ def events(script: str) -> list[Event]:
     return asyncio.run(run_here(LabOptions(seed=7, in_process=True), play))
 
 
-def answers() -> Look:
-    histories = Histories()
-
-    def look(event: Event, view: ClusterView) -> None:
-        histories.apply(event)
-        histories.judge_next()
-
-    return look
-
-
 def cost(happened: list[Event], make: Callable[[], Look]) -> float:
     """Return the processor time of looking at all events, at the best of a few times."""
 
@@ -73,14 +62,11 @@ def cost(happened: list[Event], make: Callable[[], Look]) -> float:
 def main() -> None:
     seconds = asked(__doc__, "SECONDS", float, 20.0)
     print(describe())
-    for name, doing in (
-        ("idle", ""),
-        ("busy", "load 100/s"),
-        ("chaos", "load 20/s\nchaos on seed 7"),
-    ):
+    print("cluster, events a second, µs to judge and to record one, recording's share of a core")
+    for name, doing in CLUSTERS.items():
         happened = events(f"wait settled\n{doing}\nwait {seconds}s")
         folding = cost(happened, lambda: lambda event, view: None)
-        looks = (lambda: Invariants().apply, answers, lambda: Recorder().take)
+        looks = (lambda: Judge().apply, lambda: Recorder().take)
         spent = [cost(happened, look) - folding for look in looks]
         rate = len(happened) / happened[-1].virtual_time
         each = "".join(f"{1e6 * one / len(happened):6.1f}" for one in spent)

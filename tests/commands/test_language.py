@@ -572,7 +572,7 @@ def test_completes_with_the_servers_there_are() -> None:
     assert "expect s7" in complete("expect s", [ServerId(7)])
 
 
-@pytest.mark.parametrize("text", ["kill", "freeze ", "nonsense ", 'expect "lead', "put x 1"])
+@pytest.mark.parametrize("text", ["kill", "thaw ", "nonsense ", 'expect "lead', "put x 1"])
 def test_completes_nothing_where_nothing_can_be_said(text: str) -> None:
     assert complete(text) == []
 

@@ -10,9 +10,10 @@ from raftviz import scenarios
 from raftviz.cli import main
 from raftviz.lab.api import MAX_SERVERS_IN_PROCESS, LabOptions
 from raftviz.lab.local import run_here
+from raftviz.model.promises import Promise
 
 SHOWS = {
-    "clock-skew-against-leases": ("read-without-quorum", "linearizability is violated"),
+    "clock-skew-against-leases": ("read-without-quorum", "Linearizability is violated"),
     "disruptive-server": ("log-not-compared", "Leader Completeness is violated"),
     "disruptive-server-pre-vote": (
         "pre-vote-despite-leader",
@@ -78,7 +79,8 @@ def test_a_scenario_fails_without_the_rule_that_it_shows(name):
     status, out, _ = play("-", "--seed", "1", text=f"{first}\nbreak {rule}\n{rest}")
     assert status == 1, out
     failed = [line for line in out.splitlines() if re.search("FAILED|REFUSED|violated", line)]
-    assert failure in failed[0]
+    causes = "|".join(promise.value[0] for promise in Promise)  # they come before the harm
+    assert failure in next(line for line in failed if not re.search(causes, line))
 
 
 def test_the_same_seed_gives_the_same_events_whatever_happens():

@@ -12,8 +12,9 @@ import pytest
 from raft.testing.machine import MachineLoop
 from raft.transport import Identity, connect
 from raft.wire.frames import Caller, Campaign, CutPower, SetDisk
+from raftviz.children import LastWords
 from raftviz.lab import held_process
-from raftviz.lab.api import LabOptions, LastWords
+from raftviz.lab.api import LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.pacer import Pacer
 from raftviz.lab.run_directory import RunDirectory

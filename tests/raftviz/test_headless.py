@@ -14,7 +14,7 @@ from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Index, ServerId, Term
 from raft.testing.machine import simulate
 from raftviz.headless import FAILED, PASSED, Headless, Transcript
-from raftviz.model.events import ClockChanged, RuleBroken, RuleMended, ServerExited, Warned
+from raftviz.model.events import ClockChanged, RuleBroken, RuleMended, ServerExited, Verdict, Warned
 from raftviz.script import read_script
 from tests.fake_lab import FakeLab, Told, cluster, entries, server_state
 
@@ -172,9 +172,11 @@ async def test_a_condition_that_turns_out_senseless_fails_with_the_reason(within
 
 async def test_broken_safety_fails_a_script_whose_expectations_hold() -> None:
     play = Play("timeout 4\nexpect leader != 0")
-    play.lab.react("timeout 4", leads(4, 3))
+    verdict = Verdict("Election Safety", "§5.2", "S2 and S4 both lead term 3", "S4 wins")
+    play.lab.react("timeout 4", leads(4, 3), verdict)
     assert await play.run() == FAILED
-    assert "Election Safety is violated: S2 and S4 both lead term 3" in play.rows
+    assert any("│ S4 wins" in row for row in play.rows)
+    assert "Election Safety is violated: S2 and S4 both lead term 3 (§5.2)" in play.rows
     assert play.rows[-1].startswith("FAILED · safety ✗ election ✓ append-only")
 
 

@@ -14,10 +14,10 @@ from raftviz.seeds.run import Order, run
 from raftviz.seeds.shrink import shrink
 
 CAUGHT = {
-    "half-is-a-quorum": "Leader Completeness",
-    "log-not-compared": "Leader Completeness",
+    "half-is-a-quorum": "Majority of Votes",
+    "log-not-compared": "Election Restriction",
     "gaps-accepted": "a server that cannot go on",
-    "commit-beyond-match": "a server that cannot go on",
+    "commit-goes-back": "a server that cannot go on",
 }
 """Rules, and what the first seed finds wrong without them."""
 
@@ -61,11 +61,11 @@ def test_a_run_is_the_same_when_it_is_repeated() -> None:
 def test_a_broken_rule_is_caught_and_its_scenario_repeats_it() -> None:
     found = CliRunner().invoke(main, ["seeds", "1..5", "--break", "vote-twice"])
     assert found.exit_code == 1, found.output
-    assert "seed 1: Election Safety is violated" in found.stderr
+    assert "seed 1: One Vote a Term is violated" in found.stderr
     assert "shrunk from " in found.stderr
     again = CliRunner().invoke(main, ["run", "--in-process", "-"], input=found.stdout)
     assert again.exit_code == 1
-    assert "Election Safety is violated" in again.stdout
+    assert "One Vote a Term is violated" in again.stdout
 
 
 @pytest.mark.slow

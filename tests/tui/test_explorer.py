@@ -13,7 +13,7 @@ import pytest
 from raft.core.events import Role, RoleChanged, RoleReason, TermChanged
 from raft.core.messages import Term
 from raftviz.lab.api import Lab, LabError
-from raftviz.model.events import Warned
+from raftviz.model.events import Verdict, Warned
 from raftviz.tui.explorer import EVENTS_AT_ONCE, Explorer
 from raftviz.tui.frame_rate import Pace
 from tests.fake_lab import FakeLab, cluster, started
@@ -95,10 +95,17 @@ async def test_a_broken_property_is_seen_at_once() -> None:
     lab = FakeLab(*cluster(5, leader=1, term=3))
     async with explorer(lab) as pilot:
         assert text_of(pilot).count("✓ ") >= 5
-        lab.feed((2, RoleChanged(Role.LEADER, Term(3), RoleReason.WON_ELECTION)))
+        lab.feed(Verdict("One Vote a Term", "§5.2", "S3 votes twice"))
+        lab.feed(Verdict("Election Safety", "§5.2", "two lead", "S1 wins\nS2 wins"))
         await show(pilot)
+        assert "✗ One Vote a Term" in text_of(pilot).splitlines()[0]
+        assert "│ S2 wins" in text_of(pilot)
+        assert "!" in text_of(pilot), "on the timeline"
         assert "✗ Election Safety: broken at" in text_of(pilot)
-        assert "Election Safety is broken:" in text_of(pilot).split("what happened")[1]
+        assert (
+            "Election Safety is violated: two lead (§5.2)"
+            in text_of(pilot).split("what happened")[1]
+        )
 
 
 async def test_what_stands_still_is_not_drawn_again(monkeypatch: pytest.MonkeyPatch) -> None:

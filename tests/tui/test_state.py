@@ -51,7 +51,6 @@ from tests.tui.scenes import (
     frozen,
     noop,
     partition,
-    put,
     replication,
     split_vote,
 )
@@ -149,12 +148,14 @@ def test_what_is_remembered_does_not_grow_with_the_load() -> None:
     with ExitStack() as patched:
         for module, name in limits:
             patched.enter_context(mock.patch.object(module, name, 20))
-        state, sizes = ScreenState(), []
+        state, judge, sizes = ScreenState(), invariants.Invariants(), []
         for number, events in enumerate(load(400)):
             state.fold(events, events[-1].virtual_time)
+            for event in events:
+                judge.apply(event, state.view)
             state.live.history = History()  # it has an end, which takes long to reach
             if number % 40 == 39:
-                remembered = (state.view, state.invariants, state.traffic, state.committed)
+                remembered = (state.view, judge, state.traffic, state.committed)
                 sizes.append(len(pickle.dumps(remembered)))
     assert state.committed.has(400, Term(1))
     assert state.view.servers[ServerId(3)].kv[b"9"] == b"399"
@@ -251,35 +252,3 @@ async def test_what_a_leader_repeats_with_every_heartbeat_is_told_once_unless_al
         noted = [line.text.removeprefix("lost, the link is cut: ") for line in notable]
         assert [noted.count(text) for text in once] == [2, 2], "sent, and lost"
         assert [line.text for line in state.history.everything].count(once[0]) == 3
-
-
-def test_answers_that_no_order_explains_are_told():
-    state, stream = ScreenState(), Stream()
-    asked = [
-        OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)),
-        OperationReturned(1, Outcome.OK, False, b"", ""),
-        OperationInvoked(2, OperationKind.GET, b"x", b"", ServerId(2)),
-    ]
-    state.fold(stream.events(*cluster(3, leader=1, term=1), *asked), 0.0)
-    state.judge()
-    assert state.unexplained == ""
-    state.fold(stream.events(OperationReturned(2, Outcome.OK, False, b"", "")), 0.0)
-    state.judge()
-    assert state.unexplained == "no order of the operations on x explains their answers"
-    state.fold(stream.events(*cluster(3)), 0.0)
-    assert state.unexplained == "", "another cluster"
-
-
-def test_of_what_was_written_before_one_came_nothing_is_judged():
-    before, state, stream = view.ClusterView(), ScreenState(), Stream()
-    told = cluster(3, leader=1, term=1, log=[put(1, "x", "1")])
-    for event in stream.events(*told):
-        before.apply(event)
-    assert before.servers[ServerId(1)].kv
-    read = (
-        OperationInvoked(2, OperationKind.GET, b"x", b"", ServerId(2)),
-        OperationReturned(2, Outcome.OK, True, b"1", ""),
-    )
-    state.fold([*before.as_events(), *stream.events(*read)], 0.0)
-    state.judge()
-    assert state.unexplained == ""

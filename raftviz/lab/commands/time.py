@@ -11,7 +11,7 @@ from raftviz.commands import language as cmd
 from raftviz.commands.who import CommandRefused, fit, resolve
 from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.watch import Watch
-from raftviz.model.events import Event
+from raftviz.model.events import Event, Verdict
 from raftviz.model.words import Weight, clock_text, describe, rate_text, weight_of
 
 MAX_SHOWN_STEPS = 5
@@ -42,6 +42,10 @@ class OnTime:
                 self._time.run(0.0)
                 await at_rest()
                 return "time stands still"
+            case cmd.FreezeAt(violation):
+                witnesses = self._context.stream.witnesses
+                (witnesses.add if violation else witnesses.discard)(self._look_for_violation)
+                return f"time will {'stand still' if violation else 'go on'} at a violation"
             case cmd.Thaw():
                 if not self._time.frozen:
                     raise CommandRefused("time does not stand still")
@@ -57,6 +61,15 @@ class OnTime:
                 return self._run(Watch(condition, self._context), within)
             case cmd.Fire(servers):
                 return await self._fire(servers)
+
+    def _look_for_violation(self, event: Event) -> None:
+        if isinstance(event.what, Verdict) and event.what.violated:
+            self._context.tasks.create_task(self._freeze())
+
+    async def _freeze(self) -> None:
+        await at_rest()  # as a command does: so a saved scenario can have one in its place
+        if not self._time.frozen:
+            self._time.run(0.0)
 
     # --- Steps -------------------------------------------------------------------------------
 

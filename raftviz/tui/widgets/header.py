@@ -5,12 +5,15 @@ from __future__ import annotations
 from rich.style import Style
 
 from raftviz.model.fault_words import broken_text, load_text
+from raftviz.model.histories import LINEARIZABILITY
+from raftviz.model.invariants import Property
 from raftviz.model.words import clock_text, rate_text, switched_on
 from raftviz.tui.canvas import Canvas, width_of
 from raftviz.tui.widgets.panel import Panel
 
 Span = tuple[str, Style]
 GAP = 2
+FIGURE_3 = [one.value for one in Property]
 WIDE = 120
 """Cells from which on there is room for all words."""
 
@@ -29,11 +32,11 @@ class Header(Panel):
         marks, time, rate, behind = self._marks(), self._time(), self._rate(), self._behind()
         broken, goings_on = self._broken(canvas.width), self._goings_on(canvas.width)
         settings = self._settings()
-        unexplained = self._unexplained(canvas.width)
+        verdict = self._verdict(canvas.width)
         by_weight = [
             rate,
             broken,
-            unexplained,
+            verdict,
             behind,
             term,
             leader,
@@ -61,7 +64,7 @@ class Header(Panel):
             if item in shown:
                 x = canvas.spans(x, 0, item) + GAP
         x = canvas.width - 1
-        for item in (rate, behind, time, marks, unexplained, goings_on):
+        for item in (rate, behind, time, marks, verdict, goings_on):
             if item in shown:
                 x -= _width(item)
                 canvas.spans(x, 0, item)
@@ -131,12 +134,24 @@ class Header(Panel):
         text = " BROKEN ON PURPOSE " if width >= WIDE else " BROKEN "
         return [(text, self.state.palette.fill_bad)]
 
-    def _unexplained(self, width: int) -> list[Span]:
-        """Say that clients were told what cannot be, whatever else there is room for."""
-        if not self.state.unexplained:
-            return []
-        text = " ✗ NOT LINEARIZABLE " if width >= WIDE else " ✗ READS "
-        return [(text, self.state.palette.fill_bad)]
+    def _verdict(self, width: int) -> list[Span]:
+        """Name one more promise that is violated: that to clients, else the first one."""
+        verdicts, palette = self.state.view.verdicts, self.state.palette
+        names = [
+            name for name, (_, one) in verdicts.items() if one.violated and name not in FIGURE_3
+        ]
+        if LINEARIZABILITY in names:
+            return [(" ✗ NOT LINEARIZABLE " if width >= WIDE else " ✗ READS ", palette.fill_bad)]
+        if names:
+            return [(f" ✗ {names[0] if width >= WIDE else 'RULE'} ", palette.fill_bad)]
+        if LINEARIZABILITY in verdicts:
+            return [
+                (
+                    " ? linearizability undecided " if width >= WIDE else " ? READS ",
+                    palette.fill_frozen,
+                )
+            ]
+        return []
 
     def _rules(self) -> list[Span]:
         """Return the rules that are broken, and where."""
@@ -144,9 +159,12 @@ class Header(Panel):
         return [(f" {broken_text(broken)} ", self.state.palette.fill_bad)] if broken else []
 
     def _goings_on(self, width: int) -> list[Span]:
-        """Return who watches, how the load goes, and whether there is chaos."""
+        """Return how much is recorded, who watches, and how load and chaos go."""
         view, palette = self.state.view, self.state.palette
         spans: list[Span] = []
+        if self.state.past is not None and (size := self.state.remembered):
+            amount = f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.0f} kB"
+            spans.append((f" {amount} recorded ", palette.fill_faint))
         if self.state.guests:
             spans.append((f" {self.state.guests} watching ", palette.fill_panel))
         if view.chaos:
@@ -163,12 +181,12 @@ class Header(Panel):
         """Return Figure 3's properties by name, each with whether it held so far."""
         palette = self.state.palette
         spans: list[Span] = [("safety ", palette.fill_panel)]
-        for property_, violation in self.state.invariants.status.items():
-            if violation is None:
-                spans += [("✓ ", palette.panel_good), (f"{property_.value}  ", palette.fill_panel)]
+        verdicts = self.state.view.verdicts
+        for name in FIGURE_3:
+            if name not in verdicts:
+                spans += [("✓ ", palette.panel_good), (f"{name}  ", palette.fill_panel)]
             else:
-                since = clock_text(violation.time)
-                text = f" ✗ {property_.value}: broken at {since} "
+                text = f" ✗ {name}: broken at {clock_text(verdicts[name][0])} "
                 spans += [(text, palette.fill_bad), ("  ", palette.fill_panel)]
         return spans
 
@@ -177,8 +195,10 @@ class Header(Panel):
             return []
         palette = self.state.palette
         marks = [
-            ("✓", palette.panel_good) if violation is None else ("✗", palette.fill_bad)
-            for violation in self.state.invariants.status.values()
+            ("✓", palette.panel_good)
+            if name not in self.state.view.verdicts
+            else ("✗", palette.fill_bad)
+            for name in FIGURE_3
         ]
         return [("safety ", palette.fill_panel), *marks]
 

@@ -145,7 +145,7 @@ class LessonPanel(Vertical):
         """Go on: in the text, from the question to the task, to the next step, behind the last."""
         run = self._run
         if self.reads_on:
-            self._text.scroll_relative(y=self._text.size.height - 1, animate=False)
+            self._text.scroll_relative(y=self._text.size.height - 1, animate=False, immediate=True)
         elif run is None or self._turn_page(run):
             self._show()
         elif run.index + 1 < len(self._lesson.steps):
@@ -217,7 +217,7 @@ class LessonPanel(Vertical):
 
     def scroll(self, lines: int) -> None:
         """Scroll the text up (positive) or down."""
-        self._text.scroll_relative(y=-lines, animate=False)
+        self._text.scroll_relative(y=-lines, animate=False, immediate=True)
 
     def hint(self) -> None:
         """Show the next of the hints that help now; after the last one the first."""

@@ -1,4 +1,4 @@
-"""One row for all that is remembered: terms as colours, elections, faults and commands as marks."""
+"""One row for all that is remembered: terms as colours, and marks for what is worth going to."""
 
 from __future__ import annotations
 
@@ -17,6 +17,7 @@ SIGNS = {
     MarkKind.FAULT: "✗",
     MarkKind.LEADER: "★",
     MarkKind.BEGINNING: "│",
+    MarkKind.VIOLATION: "!",
 }
 
 
@@ -68,8 +69,8 @@ class Timeline(Panel):
             if x not in shown or mark.kind >= shown[x].kind:
                 shown[x] = mark
         canvas.rows[0] = ["─"] * canvas.width, styles[: canvas.width]
+        own = {MarkKind.FAULT: palette.bad, MarkKind.VIOLATION: palette.fill_bad}
         for x, mark in shown.items():
-            is_fault = mark.kind is MarkKind.FAULT
-            canvas.text(x, 0, SIGNS[mark.kind], palette.bad if is_fault else styles[x])
+            canvas.text(x, 0, SIGNS[mark.kind], own.get(mark.kind, styles[x]))
         if self._travel.away:
             canvas.text(self._column(self._travel.here), 0, "◆", palette.fill_key)

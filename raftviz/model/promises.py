@@ -1,0 +1,399 @@
+"""What each server promises by itself (Figure 2), held against what it and the others said.
+
+The properties of Figure 3 follow from these promises, and may hold by luck long after one of them
+was broken. So this judge names the cause, where ``invariants`` names the harm. It knows nothing of
+``raft.core.rules``, and judges somebody's own program like any other server.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections import defaultdict
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, field
+from typing import Any
+
+from raft.core import events as core
+from raft.core import messages as msg
+from raft.core.messages import ServerId
+from raft.core.value import value
+from raft.wire.frames import ServerState
+from raftviz.model import events as ev
+from raftviz.model.view import ClusterView, ServerView
+
+KEPT_TERMS = 100
+"""The newest terms in which a server voted, or acknowledged something, that are remembered."""
+
+
+class Promise(enum.Enum):
+    """Each with its name, and where the paper or the thesis asks for it."""
+
+    ORDER = "Order of Indexes", "Figure 2"
+    TERMS = "Rising Terms", "§5.1"
+    DURABILITY = "Stable Storage", "Figure 2"
+    ONE_VOTE = "One Vote a Term", "§5.2"
+    RESTRICTION = "Election Restriction", "§5.4.1"
+    ELECTED = "Majority of Votes", "§5.2"
+    ACKNOWLEDGED = "True Acknowledgement", "§5.3"
+    REPLICATED = "Majority of Copies", "§5.3"
+    OWN_TERM = "Commit in Own Term", "§5.4.2"
+    MEMBERS = "Safe Change of Members", "§6"
+    UNDISTURBED = "Undisturbed Leader", "thesis §4.2.3, §9.6"
+    TRANSFER = "Prepared Transfer", "thesis §3.10"
+
+
+@value
+class Breach:
+    """A promise that the newest event breaks."""
+
+    promise: Promise
+    text: str
+    """In plain words, safe to show."""
+    proof: tuple[ev.Event, ...] = ()
+    """The earlier events that show it."""
+
+
+@value
+class _Said:
+    """A number that a server has sent, and the event in which it did."""
+
+    number: int
+    event: ev.Event
+
+
+@dataclass(slots=True)
+class _Record:
+    """What one server has told others, and heard of them."""
+
+    votes: dict[int, _Said] = field(default_factory=dict)
+    """For whom it voted in each term."""
+    copies: dict[int, _Said] = field(default_factory=dict)
+    """The highest index that it acknowledged in each term, while its copy counted."""
+    vote: _Said | None = None
+    """The term of its last vote, which must be on its disk ..."""
+    stored: _Said | None = None
+    """... and the last entry that must be."""
+    entered: _Said | None = None
+    """The last term that its process has entered."""
+    void_until: int = 0
+    """Up to this term it cannot know its votes: its disk was harmed."""
+    asked: dict[ServerId, msg.RequestVote] = field(default_factory=dict)
+    """The last request of each candidate that has reached it."""
+    led: _Said | None = None
+    """The leader of whom it heard last."""
+
+
+class Promises:
+    """Judges the stream of one cluster from its very beginning."""
+
+    def __init__(self) -> None:
+        self._of: defaultdict[ServerId, _Record] = defaultdict(_Record)
+        self._view = ClusterView()
+        self._event: ev.Event
+        self._campaigned = 0
+        """The highest term that a candidate has begun, or that a server started in."""
+
+    def apply(self, event: ev.Event, view: ClusterView) -> Breach | None:
+        """Judge the next event; ``view`` is the cluster just before it."""
+        what, source = event.what, event.source
+        told: object = what
+        if isinstance(what, ev.MessageSent):
+            told, source = what.message, what.message.src
+        elif isinstance(what, ev.MessageDelivered):
+            self._arrived(event, view, what.message_id)
+            return None
+        elif not source:
+            source = getattr(what, "server", source)
+        if (check := _CHECKS.get(type(told))) is None or source not in view.servers:
+            return None
+        self._event, self._view = event, view
+        breach = check(self, view.servers[source], told)
+        # In real time, what two servers tell may arrive in another order than it happened.
+        is_certain = not view.began.real_time or (breach and breach.promise is Promise.ORDER)
+        return breach if is_certain else None
+
+    def _arrived(self, event: ev.Event, view: ClusterView, number: int) -> None:
+        """Note what a server hears. It answers at this moment, unless it is paused."""
+        flight = view.flights.get(number)
+        if flight is None or (server := view.servers.get(flight.dst)) is None:
+            return
+        message = flight.message
+        if isinstance(message, msg.RequestVote):
+            self._of[server.id].asked[message.src] = message
+        elif isinstance(message, msg.AppendEntries) and message.term == server.term and server.runs:
+            self._of[server.id].led = _Said(message.src, event)
+
+    # --- What a server says of itself --------------------------------------------------------
+
+    def _state(self, server: ServerView, state: ServerState) -> Breach | None:
+        known = self._of[server.id]
+        known.led = known.entered = None
+        self._campaigned = max(self._campaigned, state.term)
+        last = state.first_index - 1 + len(state.entries)
+        if (vote := known.vote) and (state.term, bool(state.voted_for)) < (vote.number, True):
+            text = f"S{server.id} starts without the vote that it gave in term {vote.number}"
+            return Breach(Promise.DURABILITY, text, (vote.event,))
+        if (stored := known.stored) and last < stored.number:
+            text = f"S{server.id} starts without entry {stored.number}, which it has acknowledged"
+            return Breach(Promise.DURABILITY, text, (stored.event,))
+        return _out_of_order(server, state.last_applied, state.commit_index, last)
+
+    def _disk_damaged(self, server: ServerView, _: ev.DiskDamaged) -> None:
+        known = self._of[server.id]
+        known.vote = known.stored = None
+        known.void_until = self._view.term
+
+    def _leader_changed(self, server: ServerView, what: core.LeaderChanged) -> None:
+        if what.leader is not None:
+            self._of[server.id].led = _Said(what.leader, self._event)
+
+    def _clock_changed(self, server: ServerView, _: ev.ServerClockChanged) -> None:
+        self._of[server.id].led = None
+
+    def _term_changed(self, server: ServerView, what: core.TermChanged) -> Breach | None:
+        known = self._of[server.id]
+        before, known.entered = known.entered, _Said(what.term, self._event)
+        if before is not None and before.number == what.term:
+            return Breach(
+                Promise.TERMS, f"S{server.id} enters term {what.term} twice", (before.event,)
+            )
+        if what.term < server.term:
+            return Breach(
+                Promise.TERMS, f"S{server.id} goes from term {server.term} to {what.term}"
+            )
+        return None
+
+    def _truncated(self, server: ServerView, what: core.EntriesTruncated) -> None:
+        known = self._of[server.id]
+        if known.stored and known.stored.number >= what.from_index:
+            known.stored = _Said(what.from_index - 1, known.stored.event)
+
+    def _installed(self, server: ServerView, _: core.SnapshotInstalled) -> None:
+        self._of[server.id].stored = None
+
+    def _applied(self, server: ServerView, what: core.Applied) -> Breach | None:
+        return _out_of_order(server, what.index, server.commit_index, server.last_index)
+
+    # --- Elections ---------------------------------------------------------------------------
+
+    def _vote_sent(
+        self, server: ServerView, message: msg.RequestVote | msg.RequestVoteReply
+    ) -> Breach | None:
+        if isinstance(message, msg.RequestVoteReply) and message.outcome != msg.Granted():
+            return None
+        known, term = self._of[server.id], message.term
+        candidate = server.id if isinstance(message, msg.RequestVote) else message.dst
+        before, known.vote = known.votes.get(term), _Said(term, self._event)
+        if before is None:
+            _keep(known.votes, term, _Said(candidate, self._event))
+        elif before.number != candidate:
+            known.votes[term] = _Said(_ANYBODY, self._event)
+            if term > known.void_until and before.number != _ANYBODY:
+                text = f"S{server.id} votes for S{before.number} and S{candidate} in term {term}"
+                return Breach(Promise.ONE_VOTE, text, (before.event,))
+        return None
+
+    def _vote_cast(self, server: ServerView, cast: core.VoteCast) -> Breach | None:
+        request = self._of[server.id].asked.get(cast.candidate)
+        if request is None or request.term != cast.term:
+            return None
+        me, other = f"S{server.id}", f"S{cast.candidate}"
+        end = request.last_log_term, request.last_log_index
+        is_behind = end < (server.last_term, server.last_index)
+        match cast.outcome:
+            case msg.Granted() if is_behind:
+                ends = f"{end[1]} of term {end[0]}, its own at {server.last_index}"
+                text = (
+                    f"{me} votes for {other}, whose log ends at {ends} of term {server.last_term}"
+                )
+                return Breach(Promise.RESTRICTION, text)
+            case msg.Granted() if self._view.began.check_quorum and not request.transfer:
+                return self._disturbed(server, cast.candidate)
+            case msg.LogBehind() if not is_behind:
+                return Breach(Promise.RESTRICTION, f"{me} refuses {other}, whose log is up to date")
+            case msg.AlreadyVoted(cast.candidate):
+                return Breach(Promise.ONE_VOTE, f"{me} refuses {other} the vote that it gave to it")
+        return None
+
+    def _pre_vote_cast(self, server: ServerView, cast: core.PreVoteCast) -> Breach | None:
+        if server.term > self._campaigned:
+            text = f"S{server.id} has entered term {server.term}, of which it was only asked"
+            return Breach(Promise.UNDISTURBED, text)
+        return self._disturbed(server, cast.candidate) if cast.outcome == msg.Granted() else None
+
+    def _disturbed(self, server: ServerView, candidate: ServerId) -> Breach | None:
+        """Object to a server's support for a candidate while it hears from a leader."""
+        if (led := self._of[server.id].led) is None or led.number == candidate:
+            return None
+        since = self._event.virtual_time - led.event.virtual_time
+        # Of two messages that arrive at one moment, either may be read first.
+        if not _MARGIN < since * server.clock < self._view.began.election_timeout_min - _MARGIN:
+            return None
+        text = (
+            f"S{server.id} supports S{candidate}, {since * 1000:.0f} ms after it heard its leader"
+        )
+        return Breach(Promise.UNDISTURBED, text)
+
+    def _role_changed(self, server: ServerView, what: core.RoleChanged) -> Breach | None:
+        if what.role is not core.Role.FOLLOWER:
+            self._of[server.id].led = None
+        if what.role is core.Role.CANDIDATE:
+            self._campaigned = max(self._campaigned, what.term)
+        if what.role is not core.Role.LEADER:
+            return None
+        votes = {
+            voter: vote.event
+            for voter, known in self._of.items()
+            if (vote := known.votes.get(what.term)) and vote.number in (server.id, _ANYBODY)
+        }
+        if (lack := _lack(server, votes)) is None or self._is_forgotten(what.term):
+            return None
+        text = f"S{server.id} leads term {what.term} with the votes of {lack}"
+        return Breach(Promise.ELECTED, text, tuple(votes.values()))
+
+    def _is_forgotten(self, term: int) -> bool:
+        return term <= self._view.term - KEPT_TERMS
+
+    def _handed_over(self, server: ServerView, message: msg.TimeoutNow) -> Breach | None:
+        heir, index = message.dst, server.commit_index
+        known = server.progress.get(heir)
+        if known is None or server.transferee != heir or known.match_index >= index:
+            return None
+        text = f"S{server.id} hands over before it knows that S{heir} has entry {index}"
+        return Breach(Promise.TRANSFER, text)
+
+    # --- Replication -------------------------------------------------------------------------
+
+    def _answered(self, server: ServerView, reply: msg.AppendEntriesReply) -> Breach | None:
+        if not isinstance(reply.outcome, msg.Appended):
+            return None
+        known, index = self._of[server.id], reply.outcome.match_index
+        is_new = self._note_copy(server, reply, index)
+        if reply.term != server.term:  # its disk was slow, and its log may be another by now
+            return None
+        if known.stored is None or index > known.stored.number:
+            known.stored = _Said(index, self._event)
+        leader = self._view.servers.get(reply.dst)
+        if not is_new or leader is None or not _leads(leader, reply.term):
+            return None
+        mine, theirs = server.known_entry(index), leader.known_entry(index)
+        if index > min(server.last_index, leader.last_index) or (
+            mine and theirs and mine != theirs
+        ):
+            text = f"S{server.id} tells S{leader.id} that their logs are equal up to entry {index}"
+            return Breach(Promise.ACKNOWLEDGED, f"{text}, and they are not")
+        ours, wanted = server.configuration, leader.configuration
+        if server.last_index == index >= wanted.index > 0 and ours.voters != wanted.voters:
+            text = f"S{server.id} has the log of S{leader.id}, and goes by other voters"
+            return Breach(Promise.MEMBERS, text)
+        return None
+
+    def _snapshot_answered(self, server: ServerView, reply: msg.InstallSnapshotReply) -> None:
+        if reply.installed:
+            self._note_copy(server, reply, reply.last_index)
+
+    def _note_copy(
+        self,
+        server: ServerView,
+        reply: msg.AppendEntriesReply | msg.InstallSnapshotReply,
+        index: int,
+    ) -> bool:
+        """Note that a server has acknowledged its log up to an index; tell whether that is news."""
+        copies = self._of[server.id].copies
+        if reply.recovery or (reply.term in copies and copies[reply.term].number >= index):
+            return False
+        _keep(copies, reply.term, _Said(index, self._event))
+        return True
+
+    def _committed(self, server: ServerView, what: core.CommitAdvanced) -> Breach | None:
+        me, index, term = f"S{server.id}", what.index, server.term
+        if index < server.commit_index:
+            text = f"the commitIndex of {me} falls from {server.commit_index} to {index}"
+            return Breach(Promise.ORDER, text)
+        if server.role is not core.Role.LEADER or (entry := server.entry(index)) is None:
+            return _out_of_order(server, server.last_applied, index, server.last_index)
+        copies = {
+            follower: copy.event
+            for follower, known in self._of.items()
+            if (copy := known.copies.get(term)) and copy.number >= index
+        }
+        if (lack := _lack(server, copies)) is not None and not self._is_forgotten(term):
+            text = f"{me} commits entry {index} with the copies of {lack}"
+            return Breach(Promise.REPLICATED, text, tuple(copies.values()))
+        if entry.term != term:
+            text = f"{me} leads term {term}, and commits entry {index} of term {entry.term}"
+            return Breach(Promise.OWN_TERM, f"{text} by its copies", tuple(copies.values()))
+        return None
+
+    def _members_changed(self, server: ServerView, new: core.ConfigurationChanged) -> Breach | None:
+        old, committed = server.configuration, server.known_entry(server.commit_index)
+        if server.role is not core.Role.LEADER or new.index <= old.index:
+            return None
+        if old.index > server.commit_index:
+            fault = f"before the change of entry {old.index} is committed"
+        elif old.outgoing:
+            return None
+        elif not server.commit_index or (committed and committed.term != server.term):
+            fault = "before it has committed an entry of its own term"
+        elif not new.outgoing and len({*old.voters} ^ {*new.voters}) > 1:
+            fault = "so that old and new majorities need not meet"
+        else:
+            return None
+        return Breach(Promise.MEMBERS, f"S{server.id} changes the members {fault}")
+
+
+_ANYBODY = 0
+"""For whom a server voted that gave several votes in a term."""
+_MARGIN = 1e-6
+"""Seconds by which two clocks may differ through rounding."""
+
+
+def _keep(by_term: dict[int, _Said], term: int, said: _Said) -> None:
+    by_term[term] = said
+    if len(by_term) > KEPT_TERMS:
+        del by_term[min(by_term)]
+
+
+def _leads(server: ServerView, term: int) -> bool:
+    return server.role is core.Role.LEADER and server.term == term
+
+
+def _lack(leader: ServerView, others: Collection[ServerId]) -> str | None:
+    """Say how few a leader and these others are, as "2 of 5"; None: they are a majority."""
+    for voters in (leader.configuration.voters, leader.configuration.outgoing):
+        count = sum(voter == leader.id or voter in others for voter in voters)
+        if voters and 2 * count <= len(voters):
+            return f"{count} of {len(voters)} voters"
+    return None
+
+
+def _out_of_order(server: ServerView, applied: int, committed: int, last: int) -> Breach | None:
+    if committed > last:
+        text = f"S{server.id} calls entry {committed} committed, and its log ends at {last}"
+    elif applied > committed:
+        text = f"S{server.id} applies entry {applied}, and its commitIndex is {committed}"
+    else:
+        return None
+    return Breach(Promise.ORDER, text)
+
+
+_CHECKS: dict[type, Callable[[Promises, ServerView, Any], Breach | None]] = {
+    ServerState: Promises._state,
+    ev.DiskDamaged: Promises._disk_damaged,
+    ev.ServerClockChanged: Promises._clock_changed,
+    core.LeaderChanged: Promises._leader_changed,
+    core.TermChanged: Promises._term_changed,
+    core.EntriesTruncated: Promises._truncated,
+    core.SnapshotInstalled: Promises._installed,
+    core.Applied: Promises._applied,
+    msg.RequestVote: Promises._vote_sent,
+    msg.RequestVoteReply: Promises._vote_sent,
+    core.VoteCast: Promises._vote_cast,
+    core.PreVoteCast: Promises._pre_vote_cast,
+    core.RoleChanged: Promises._role_changed,
+    msg.TimeoutNow: Promises._handed_over,
+    msg.AppendEntriesReply: Promises._answered,
+    msg.InstallSnapshotReply: Promises._snapshot_answered,
+    core.CommitAdvanced: Promises._committed,
+    core.ConfigurationChanged: Promises._members_changed,
+}
