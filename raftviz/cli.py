@@ -10,7 +10,7 @@ import os
 import shlex
 import signal
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace
 from functools import partial
@@ -26,14 +26,15 @@ from raftviz import __version__
 from raftviz.commands.reader import (
     MAX_ECHO,
 )
+from raftviz.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
 from raftviz.lab.api import (
     LabClient,
     LabError,
     LabOptions,
 )
-from raftviz.one_command import ask
 from raftviz.options import chosen, lab_options, page_option
 from raftviz.recorded.command import compare, export
+from raftviz.running import attach, do, watch
 
 if TYPE_CHECKING:
     from importlib.resources.abc import Traversable
@@ -43,8 +44,6 @@ if TYPE_CHECKING:
     from raftviz.script import Line
     from raftviz.story import Story
 
-FAILED, UNUSABLE = 1, 2
-"""The highest that a command can name."""
 ENDED_BY_SIGNAL = 128
 """Added to a signal's number it is the exit status of what that signal ended, as shells count."""
 SLOW_MOTION = 1 / 10
@@ -295,18 +294,18 @@ def page(context: click.Context, /, folder: Path) -> None:
     """Write a web page with the explorer, all lessons and all stories.
 
     Whoever opens it needs a browser, and nothing else: any static host can serve DIR. To make it
-    takes Node.js, whose npm fetches Python for browsers once. An address may say what to open, as
-    ?lesson=figure-8, ?play=split-vote or ?seed=7&servers=3.
+    takes the extra `page`, which fetches Python for browsers once. An address may say what to open,
+    as ?lesson=figure-8, ?play=split-vote or ?seed=7&servers=3.
     """
     from raftviz.web.build import BuildError, build
 
     try:
         build(folder)
     except OSError as error:
-        _complain(f"{printable(str(error.filename or folder), MAX_ECHO)}: {error.strerror}")
+        complain(f"{printable(str(error.filename or folder), MAX_ECHO)}: {error.strerror}")
         context.exit(FAILED)
     except BuildError as error:
-        click.echo(_printable_lines(str(error)), err=True)
+        click.echo(printable_lines(str(error)), err=True)
         context.exit(FAILED)
     click.echo(f"to look at it: python3 -m http.server --directory {shlex.quote(str(folder))}")
 
@@ -392,31 +391,6 @@ def experiment(context: click.Context, /, name: str | None, **given: Any) -> Non
         context.exit(command.experiment(name, **given))
 
 
-def _complete_lab(context: click.Context, parameter: click.Parameter, begun: str) -> list[str]:
-    from raftviz.lab.run_directory import running
-
-    return [name for name in running() if name.startswith(begun)]
-
-
-_lab_option = click.option(
-    "--lab",
-    metavar="NAME",
-    help="The laboratory's name, if several run: its screen shows it, beside 'raftviz' or with ?.",
-    shell_complete=_complete_lab,
-)
-
-
-@main.command()
-@_lab_option
-@click.pass_context
-def attach(context: click.Context, lab: str | None) -> None:
-    """Open a laboratory that runs already, on this terminal, too.
-
-    Everybody who has it open sees the same, and all may give commands. It goes on when you leave.
-    """
-    context.exit(_open(lab, watching=False))
-
-
 @main.command()
 @click.argument("address", default="")
 @page_option
@@ -446,8 +420,8 @@ def _share(address: str, page: str | None) -> str:
 @click.pass_context
 def replay(context: click.Context, /, file: Path) -> None:
     """Look at what `--record FILE` has written: any moment of it, forwards and backwards."""
-    if not _can_draw():
-        _complain("raftviz draws on a terminal, and there is none")
+    if not can_draw():
+        complain("raftviz draws on a terminal, and there is none")
         context.exit(UNUSABLE)
     from raftviz.lab.replay import RecordedLab
     from raftviz.tui import app
@@ -455,82 +429,8 @@ def replay(context: click.Context, /, file: Path) -> None:
     context.exit(app.show(RecordedLab.open(file)))
 
 
-main.add_command(export)
-main.add_command(compare)
-
-
-@main.command()
-@_lab_option
-@click.pass_context
-def watch(context: click.Context, lab: str | None) -> None:
-    """Watch a laboratory that runs already, without touching it."""
-    context.exit(_open(lab, watching=True))
-
-
-def _complete_command(
-    context: click.Context, parameter: click.Parameter, begun: str
-) -> list[CompletionItem]:
-    from raftviz.commands.language import complete_word
-
-    typed = context.params.get(parameter.name or "") or ()
-    return [CompletionItem(word) for word in complete_word(typed, begun)]
-
-
-@main.command(context_settings={"ignore_unknown_options": True})
-@click.argument("command", nargs=-1, required=True, shell_complete=_complete_command)
-@_lab_option
-@click.pass_context
-def do(context: click.Context, command: tuple[str, ...], lab: str | None) -> None:
-    """Give one command to a laboratory that runs already.
-
-    It is one of those that `raftviz commands` lists. The exit status is 0 when it was carried
-    out, 1 when it was refused, 2 when there is no laboratory to give it to.
-    """
-    socket = _find(lab)
-    if socket is None:
-        context.exit(UNUSABLE)
-    answer = ask(socket, " ".join(command))
-    click.echo(_printable_lines(answer.text), err=not answer.ok)
-    context.exit(0 if answer.ok else FAILED)
-
-
-def _printable_lines(text: str) -> str:
-    """Return a text of several lines, safe to print."""
-    return "\n".join(map(printable, text.split("\n")))
-
-
-def _open(lab: str | None, *, watching: bool) -> int:
-    if not _can_draw():
-        _complain("raftviz draws on a terminal, and there is none; without it: raftviz do COMMAND")
-        return UNUSABLE
-    socket = _find(lab)
-    if socket is None:
-        return UNUSABLE
-    from raftviz.tui import app
-
-    return app.attach(socket, watching=watching)
-
-
-def _find(name: str | None) -> Path | None:
-    """Return the socket of the laboratory that is meant; if that is not clear, say why: None."""
-    from raftviz.lab.run_directory import running
-
-    labs = running()
-    if name is not None:
-        socket = labs.get(name)
-        if socket is None:
-            _complain(f"there is no laboratory {name!r}; {_listed(labs)}")
-        return socket
-    if len(labs) != 1:
-        advice = "; say which with --lab NAME" if labs else "; start one with raftviz"
-        _complain(f"{_listed(labs)}{advice}")
-        return None
-    return next(iter(labs.values()))
-
-
-def _listed(labs: Iterable[str]) -> str:
-    names = ", ".join(labs)
-    return f"these run: {names}" if names else "no laboratory runs"
+for _command in (export, compare, attach, watch, do):
+    main.add_command(_command)
 
 
 def _list_scenarios() -> None:
@@ -547,8 +447,8 @@ def _explore(
     in_class: bool = False,
     first: str = "",
 ) -> int:
-    if not _can_draw():
-        _complain("raftviz draws on a terminal, and there is none; without it: raftviz run FILE")
+    if not can_draw():
+        complain("raftviz draws on a terminal, and there is none; without it: raftviz run FILE")
         return UNUSABLE
     from raftviz.tui import app
 
@@ -572,10 +472,6 @@ def _remove_what_is_left() -> None:
     remove_stale()
 
 
-def _can_draw() -> bool:
-    return os.isatty(0) and os.isatty(1) and os.environ.get("TERM") != "dumb"
-
-
 def _run(context: click.Context, given: dict[str, Any], file: str, transcript: Transcript) -> int:
     read = _read_script(context, given, file)
     if read is None:
@@ -584,7 +480,7 @@ def _run(context: click.Context, given: dict[str, Any], file: str, transcript: T
     try:
         return _play(options, lines, transcript)
     except LabError as error:
-        _complain(str(error))
+        complain(str(error))
         return FAILED
     finally:
         _remove_what_is_left()
@@ -599,7 +495,7 @@ def _read_script(
     try:
         return read_script_file(context, given, file)
     except OSError as error:
-        _complain(f"{printable(file, MAX_ECHO)}: {error.strerror}")
+        complain(f"{printable(file, MAX_ECHO)}: {error.strerror}")
     except ScriptError as error:
         click.echo(error.shown("standard input" if file == "-" else file), err=True)
     return None
@@ -684,7 +580,3 @@ async def _play_here(
             signals.enter_context(ended_by([number], partial(end, number)))
         await asyncio.wait({play})
     return ENDED_BY_SIGNAL + heard[0] if play.cancelled() else play.result()
-
-
-def _complain(text: str) -> None:
-    click.echo(printable(text), err=True)

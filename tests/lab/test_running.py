@@ -90,3 +90,18 @@ async def test_ctrl_c_stops_a_fork_and_the_present_goes_on(apart, start_lab):
     assert (process.returncode, errors.decode()) == (1, "it was stopped: all is as it was\n")
     await lab.do("thaw")
     assert await lab.do("get x") == "x is 1"
+
+
+async def test_it_is_told_in_sentences_where_there_is_no_terminal(apart, start_lab):
+    lab = await start_lab(servers=1, rate=0)
+    words = (sys.executable, "-m", "raftviz", "watch", "--plain")
+    process = await asyncio.create_subprocess_exec(*words, stdin=DEVNULL, stdout=PIPE)
+    assert b"1 of 1 servers are alive" in await process.stdout.readline()
+    await lab.do("kill 1")
+    await lab.close()
+    told = (await process.communicate())[0].decode().splitlines()
+    assert (told[0][:10], told[-1], process.returncode) == (
+        "S1 is dead",
+        "the laboratory has ended",
+        0,
+    )

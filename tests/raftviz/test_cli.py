@@ -52,7 +52,8 @@ def screen(monkeypatch: pytest.MonkeyPatch) -> Screen:
     found = Screen()
     monkeypatch.setitem(sys.modules, "raftviz.tui.app", found)
     monkeypatch.setattr(raftviz.tui, "app", found, raising=False)
-    monkeypatch.setattr("raftviz.cli._can_draw", lambda: True)
+    for module in ("cli", "running"):
+        monkeypatch.setattr(f"raftviz.{module}.can_draw", lambda: True)
     return found
 
 
@@ -165,13 +166,13 @@ def test_without_a_terminal_it_says_what_works_there(arguments: list[str]) -> No
 
 
 def test_a_dumb_terminal_is_none(monkeypatch: pytest.MonkeyPatch) -> None:
-    from raftviz.cli import _can_draw
+    from raftviz.console import can_draw
 
     monkeypatch.setattr("os.isatty", lambda descriptor: True)
     monkeypatch.setenv("TERM", "xterm-256color")
-    assert _can_draw()
+    assert can_draw()
     monkeypatch.setenv("TERM", "dumb")
-    assert not _can_draw()
+    assert not can_draw()
 
 
 def test_the_language_is_listed_and_explained() -> None:

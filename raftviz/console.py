@@ -1,0 +1,25 @@
+"""What all commands of ``raftviz`` share: exit statuses, and how they speak to a terminal."""
+
+import os
+
+import click
+
+from raft.printable import printable
+
+FAILED, UNUSABLE = 1, 2
+"""Exit statuses: it was tried in vain; it could not be tried."""
+
+
+def printable_lines(text: str) -> str:
+    """Return a text of several lines, safe to print."""
+    return "\n".join(map(printable, text.split("\n")))
+
+
+def can_draw() -> bool:
+    """Tell whether there is a terminal for the explorer."""
+    return os.isatty(0) and os.isatty(1) and os.environ.get("TERM") != "dumb"
+
+
+def complain(text: str) -> None:
+    """Say in one line what is wrong."""
+    click.echo(printable(text), err=True)

@@ -1,0 +1,129 @@
+"""``raftviz attach``, ``watch`` and ``do``: the commands for a laboratory that runs already."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable
+from pathlib import Path
+
+import click
+from click.shell_completion import CompletionItem
+
+from raftviz.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
+from raftviz.lab.api import LabClient, LabError
+from raftviz.one_command import ask
+
+
+def _complete_lab(context: click.Context, parameter: click.Parameter, begun: str) -> list[str]:
+    from raftviz.lab.run_directory import running
+
+    return [name for name in running() if name.startswith(begun)]
+
+
+_lab_option = click.option(
+    "--lab",
+    metavar="NAME",
+    help="The laboratory's name, if several run: its screen shows it, beside 'raftviz' or with ?.",
+    shell_complete=_complete_lab,
+)
+
+
+@click.command()
+@_lab_option
+@click.pass_context
+def attach(context: click.Context, lab: str | None) -> None:
+    """Open a laboratory that runs already, on this terminal, too.
+
+    Everybody who has it open sees the same, and all may give commands. It goes on when you leave.
+    """
+    context.exit(_open(lab, watching=False))
+
+
+@click.command()
+@_lab_option
+@click.option(
+    "--plain", is_flag=True, help="Tell it in sentences, as fast as a screen reader speaks."
+)
+@click.pass_context
+def watch(context: click.Context, lab: str | None, plain: bool) -> None:
+    """Watch a laboratory that runs already, without touching it."""
+    if not plain:
+        context.exit(_open(lab, watching=True))
+    socket = _find(lab)
+    context.exit(UNUSABLE if socket is None else asyncio.run(_tell(socket)))
+
+
+async def _tell(socket: Path) -> int:
+    from raftviz.narrator import narrate
+
+    try:
+        client = await LabClient.attach(socket, watching=True)
+    except LabError as error:
+        complain(str(error))
+        return UNUSABLE
+    try:
+        await narrate(client, click.echo)
+    finally:
+        await client.close()
+    return 0
+
+
+def _complete_command(
+    context: click.Context, parameter: click.Parameter, begun: str
+) -> list[CompletionItem]:
+    from raftviz.commands.language import complete_word
+
+    typed = context.params.get(parameter.name or "") or ()
+    return [CompletionItem(word) for word in complete_word(typed, begun)]
+
+
+@click.command(context_settings={"ignore_unknown_options": True})
+@click.argument("command", nargs=-1, required=True, shell_complete=_complete_command)
+@_lab_option
+@click.pass_context
+def do(context: click.Context, command: tuple[str, ...], lab: str | None) -> None:
+    """Give one command to a laboratory that runs already.
+
+    It is one of those that `raftviz commands` lists. The exit status is 0 when it was carried
+    out, 1 when it was refused, 2 when there is no laboratory to give it to.
+    """
+    socket = _find(lab)
+    if socket is None:
+        context.exit(UNUSABLE)
+    answer = ask(socket, " ".join(command))
+    click.echo(printable_lines(answer.text), err=not answer.ok)
+    context.exit(0 if answer.ok else FAILED)
+
+
+def _open(lab: str | None, *, watching: bool) -> int:
+    if not can_draw():
+        complain("raftviz draws on a terminal, and there is none; without it: raftviz do COMMAND")
+        return UNUSABLE
+    socket = _find(lab)
+    if socket is None:
+        return UNUSABLE
+    from raftviz.tui import app
+
+    return app.attach(socket, watching=watching)
+
+
+def _find(name: str | None) -> Path | None:
+    """Return the socket of the laboratory that is meant; if that is not clear, say why: None."""
+    from raftviz.lab.run_directory import running
+
+    labs = running()
+    if name is not None:
+        socket = labs.get(name)
+        if socket is None:
+            complain(f"there is no laboratory {name!r}; {_listed(labs)}")
+        return socket
+    if len(labs) != 1:
+        advice = "; say which with --lab NAME" if labs else "; start one with raftviz"
+        complain(f"{_listed(labs)}{advice}")
+        return None
+    return next(iter(labs.values()))
+
+
+def _listed(labs: Iterable[str]) -> str:
+    names = ", ".join(labs)
+    return f"these run: {names}" if names else "no laboratory runs"
