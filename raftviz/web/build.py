@@ -3,19 +3,23 @@
 The program goes there as it is installed here, with all that it imports, compiled by the very
 Python that will run it. That Python is Pyodide. It comes from npm, as does xterm.js, which draws
 the terminal; both are copied into the folder, so a visitor's page asks nobody else for anything.
+Deno fetches them, and runs Pyodide here. Its makers publish it for pip, so nobody needs Node.js.
 """
 
 from __future__ import annotations
 
 import hashlib
 import json
+import os
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 from collections.abc import Iterable, Iterator
 from importlib.metadata import Distribution, distribution
 from importlib.resources import as_file, files
+from importlib.util import find_spec
 from pathlib import Path
 
 import platformdirs
@@ -67,7 +71,9 @@ def build(folder: Path, recording: Path | None = None) -> None:
         program = Path(scratch)
         gather(program / "program")
         with as_file(files(__package__) / "pack.mjs") as script:
-            _run("node", str(script), str(parts / "pyodide" / "pyodide.mjs"), str(program))
+            may = ("--allow-read", "--allow-env", "--allow-sys", "--allow-write", "--no-lock")
+            python = parts / "pyodide" / "pyodide.mjs"
+            _deno(parts.parent, "run", *may, str(script), str(python), str(program))
         for name in MADE:
             shutil.copyfile(program / name, folder / name)
     for part in PARTS:
@@ -90,24 +96,27 @@ def _parts() -> Path:
     parts = home / "node_modules"
     if not all((parts / part).is_file() for part in PARTS):
         home.mkdir(parents=True, exist_ok=True)
-        wanted = [f"{package}@{version}" for package, version in PACKAGES.items()]
-        quiet = ("--no-save", "--no-package-lock", "--ignore-scripts", "--no-audit", "--no-fund")
-        _run("npm", "install", "--prefix", str(home), *quiet, *wanted)
+        (home / "package.json").write_text(json.dumps({"dependencies": PACKAGES}))
+        _deno(home, "install", "--no-lock")
     found = hashlib.sha256(b"".join((parts / part).read_bytes() for part in PARTS)).hexdigest()
     if found != CHECKSUM:
         raise BuildError(f"the files in {home} are not those that were published; remove them")
     return parts
 
 
-def _run(*command: str) -> None:
-    try:
-        done = subprocess.run(command, capture_output=True, text=True, check=False)
-    except FileNotFoundError:
-        raise BuildError(
-            f"to make the page, install Node.js first: there is no {command[0]}"
-        ) from None
+def _deno(home: Path, *words: str) -> None:
+    """Let Deno do something in a folder, where it also keeps what it fetches."""
+    if find_spec("deno") is None:
+        raise BuildError("to make the page, install the extra first: pip install -e '.[page]'")
+    # With the certificates of the system, as pip: a university may have its own.
+    usual = {"DENO_TLS_CA_STORE": "system,mozilla", "DENO_DIR": str(home / "deno")}
+    environment = {**usual, **os.environ, "DENO_NO_UPDATE_CHECK": "1", "NO_COLOR": "1"}
+    command = [sys.executable, "-P", "-m", "deno", *words]
+    done = subprocess.run(
+        command, cwd=home, env=environment, input="", capture_output=True, text=True, check=False
+    )
     if done.returncode:
-        raise BuildError(f"{command[0]} failed: {(done.stderr or done.stdout).strip()[-2000:]}")
+        raise BuildError(f"deno {words[0]} failed: {(done.stderr or done.stdout).strip()[-2000:]}")
 
 
 def gather(folder: Path) -> None:

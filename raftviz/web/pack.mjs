@@ -1,9 +1,11 @@
-// Lets the Python of the page compile the program: node pack.mjs PYODIDE FOLDER
+// Lets the Python of the page compile the program: deno run pack.mjs PYODIDE FOLDER
+import { dirname } from "node:path";
+import process from "node:process";
 import { pathToFileURL } from "node:url";
 
 const [pyodide, folder] = process.argv.slice(2);
 const { loadPyodide } = await import(pathToFileURL(pyodide));
-const python = await loadPyodide();
+const python = await loadPyodide({ indexURL: `${dirname(pyodide)}/` });
 python.FS.mkdirTree("/made");
 python.mountNodeFS("/made", folder);
 try {
