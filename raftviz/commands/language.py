@@ -128,6 +128,7 @@ from raftviz.commands.viewer import Quit as Quit
 from raftviz.commands.viewer import Save as Save
 from raftviz.commands.viewer import Select as Select
 from raftviz.commands.viewer import Share as Share
+from raftviz.commands.viewer import ShareCommands as ShareCommands
 from raftviz.commands.viewer import ViewerCommand as ViewerCommand
 from raftviz.model.conditions import complete_condition, condition_help
 from raftviz.model.link_rules import MESSAGE_KINDS

@@ -79,10 +79,23 @@ class Share:
     """Empty: where it is shown already, or else only on this machine."""
     page: bytes = b""
     """The folder that ``raftviz page`` has written; empty: nobody can look around alone."""
+    tls: bytes | None = None
+    """The file with a certificate and its key; empty: one is made; None: nothing is encrypted."""
 
     def __str__(self) -> str:
         page = f"page {quote(self.page)}" if self.page else ""
-        return " ".join(filter(None, ("share", self.address, page)))
+        tls = "" if self.tls is None else f"tls {quote(self.tls)}" if self.tls else "tls"
+        return " ".join(filter(None, ("share", self.address, page, tls)))
+
+
+@value
+class ShareCommands:
+    """``share commands`` · ``share commands off``: let guests give commands, or no longer."""
+
+    on: bool
+
+    def __str__(self) -> str:
+        return "share commands" if self.on else "share commands off"
 
 
 @value
@@ -105,9 +118,11 @@ class Save:
         return f"save {self.file}"
 
 
-_PAGE = re.compile(r"page\b")
+_PAGE = re.compile(r"(page|tls)(\s|$)")
 
-ViewerCommand = Select | Learn | Help | Quit | Back | Live | Share | Find | Save | Compare
+ViewerCommand = (
+    Select | Learn | Help | Quit | Back | Live | Share | ShareCommands | Find | Save | Compare
+)
 
 
 def _back(reader: Reader) -> Back:
@@ -116,15 +131,22 @@ def _back(reader: Reader) -> Back:
     return Back(reader.condition())
 
 
-def _share(reader: Reader) -> Share:
+def _share(reader: Reader) -> Share | ShareCommands:
+    if reader.take("commands"):
+        return ShareCommands(not reader.take("off"))
     address = (
         ""
         if reader.at_end or reader.comes(_PAGE)
         else reader.word("an address of this machine").text
     )
-    if not reader.take("page"):
-        return Share(address)
-    return Share(address, reader.word("the folder that raftviz page has written").value)
+    page = (
+        reader.word("the folder that raftviz page has written").value
+        if reader.take("page")
+        else b""
+    )
+    if not reader.take("tls"):
+        return Share(address, page)
+    return Share(address, page, b"" if reader.at_end else reader.word("a PEM file").value)
 
 
 def _save(reader: Reader) -> Save:
@@ -202,15 +224,18 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     ),
     CommandSpec(
         "share",
-        "share [ADDRESS] [page FOLDER] | off",
+        "share [ADDRESS] [page FOLDER] [tls [FILE]] | commands [off] | off",
         "show this screen to a room: whoever opens the link watches, and votes. ADDRESS is one of "
         "this machine's, with a port or without; if there is none, no other machine is let in. "
-        "With the FOLDER that `raftviz page` has written, guests can look around alone, too",
+        "With the FOLDER that `raftviz page` has written, guests can look around alone, too. "
+        "tls encrypts, with the certificate in FILE or a new one; then `share commands` lets them "
+        "kill servers, cut links, and write",
         "share 192.168.1.20",
         Takes.NOTHING,
         _share,
         Scope.VIEWER,
-        words=("off", "page"),
+        more=("share 192.168.1.20 tls", "share commands"),
+        words=("off", "page", "tls", "commands"),
     ),
     CommandSpec(
         "help",

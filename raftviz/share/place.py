@@ -6,6 +6,7 @@ import os
 import secrets
 import socket
 from dataclasses import dataclass
+from ssl import SSLContext
 
 from raft.printable import printable
 from raft.transport.addresses import format_address, is_unspecified, parse_address
@@ -32,11 +33,18 @@ class Place:
     address: str
     """Host and port, as they stand in the link."""
     secret: str
+    tls: SSLContext | None = None
+    """What encrypts all connections; None: nothing does."""
+
+    @property
+    def scheme(self) -> str:
+        """How its links begin."""
+        return "http" if self.tls is None else "https"
 
     @property
     def link(self) -> str:
         """What a guest opens."""
-        return f"http://{self.address}/{self.secret}"
+        return f"{self.scheme}://{self.address}/{self.secret}"
 
     @property
     def only_here(self) -> bool:
@@ -44,12 +52,12 @@ class Place:
         return all(s.getsockname()[0] in (HERE, "::1") for s in self.sockets)
 
 
-def listen(address: str) -> Place:
+def listen(address: str, tls: SSLContext | None = None) -> Place:
     """Listen at ``HOST`` or ``HOST:PORT``, without a port at one that is free.
 
     Raises ShareError.
     """
-    host, port = _parse(address)
+    host, port = host_and_port(address)
     try:
         family = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)[0][0]
         listener = socket.create_server((host, port), family=family, backlog=512)
@@ -61,10 +69,12 @@ def listen(address: str) -> Place:
     port = listener.getsockname()[1]
     shown = (own_address() or HERE) if is_unspecified(host) else host
     secret = "".join(secrets.choice(LETTERS) for _ in range(LENGTH))
-    return Place((listener,), format_address(shown, port).removesuffix(":80"), secret)
+    usual = ":80" if tls is None else ":443"  # browsers leave it out
+    return Place((listener,), format_address(shown, port).removesuffix(usual), secret, tls)
 
 
-def _parse(address: str) -> tuple[str, int]:
+def host_and_port(address: str) -> tuple[str, int]:
+    """Read ``HOST`` or ``HOST:PORT``; without a port it is 0. Raises ShareError."""
     for text in (address, f"{address}:0", f"[{address}]:0"):
         try:
             return parse_address(text)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import dataclass, field
 
 MAX_GUESTS = 400
@@ -52,12 +51,16 @@ class Ballot:
         chosen = list(self._votes.values())
         return tuple(map(chosen.count, range(len(self.poll.choices)))) if self.poll else ()
 
-    def told(self) -> str:
-        """Return what guests are told of it, as JSON. They learn the votes with the answer."""
+    def told(self) -> dict[str, object] | None:
+        """Return what guests are told of it. They learn the votes with the answer."""
         poll = self.poll
         if poll is None:
-            return '{"ask":null}'
-        ask = {"number": self.number, "text": poll.question, "choices": poll.choices}
+            return None
+        ask: dict[str, object] = {
+            "number": self.number,
+            "text": poll.question,
+            "choices": poll.choices,
+        }
         if poll.answer is not None:
             ask |= {"answer": poll.answer, "votes": self.votes}
-        return json.dumps({"ask": ask}, ensure_ascii=False)
+        return ask

@@ -4,13 +4,15 @@ Whoever wants to look around alone gets the whole explorer, and the events of th
 of the picture.
 
 Nobody is trusted. Who does not know the secret gets nothing. Of what a guest sends only a vote is
-ever read: two numbers. Connections, their number in a second and what each may send are bounded;
-the page opens a new one by itself if it was closed.
+read, which is two numbers; and a command, over TLS, while the teacher wants that. Connections,
+their number in a second and what each may send are bounded; the page opens a new one by itself.
 """
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
+import json
 import logging
 import re
 import secrets
@@ -26,8 +28,10 @@ from websockets.asyncio.server import Server, ServerConnection, serve
 from websockets.exceptions import ConnectionClosed
 from websockets.http11 import Request, Response
 
+from raft.printable import printable
 from raftviz.open_files import allow_files
 from raftviz.share.arrivals import Arrivals
+from raftviz.share.commands import MAX_COMMAND, GuestCommands
 from raftviz.share.files import Files
 from raftviz.share.place import Place
 from raftviz.share.poll import MAX_GUESTS, Ballot
@@ -35,8 +39,8 @@ from raftviz.share.visitor import Audience, Visitor
 
 MAX_CONNECTIONS = 1000
 """Guests and others."""
-MAX_VOTE = 32
-"""Bytes of a message from a guest."""
+MAX_ANSWER = 500
+"""Characters of the answer to a guest's command."""
 ALONE = "explorer/"
 """Where the whole explorer is, behind the secret."""
 NO_LINK = 'id="alone" hidden'
@@ -55,6 +59,8 @@ class Room:
     def __init__(self, place: Place, files: Files | None = None) -> None:
         self.place = place
         self.ballot = Ballot()
+        self.commands = GuestCommands()
+        self._obeying: dict[Visitor, asyncio.Task[None]] = {}
         self.pictures, self.events = Audience(), Audience()
         """Who sees the picture, and who hears of the events and looks around alone."""
         self._files = files
@@ -71,7 +77,7 @@ class Room:
         allow_files()
         room = cls(place, files)
         # What the library calls a type is only ever called.
-        visitor = cast("type[ServerConnection]", partial(Visitor, room))
+        visitor = cast("type[ServerConnection]", partial(Visitor, room, place.tls))
         (listener,) = place.sockets
         room._server = await serve(
             room._attend,
@@ -80,7 +86,7 @@ class Room:
             create_connection=visitor,
             open_timeout=None,  # a visitor has its own
             compression=None,
-            max_size=MAX_VOTE,
+            max_size=1 + MAX_COMMAND,
             max_queue=4,
             server_header=None,
             logger=_SILENT,
@@ -92,6 +98,8 @@ class Room:
         self._server.close(close_connections=False)
         for visitor in (*self._strangers, *self._known):
             visitor.transport.abort()
+        for task in self._obeying.values():
+            task.cancel()
         await self._server.wait_closed()
 
     @property
@@ -105,14 +113,19 @@ class Room:
         Both are JSON as the page reads it.
         """
         packed = None if change is None else change.encode()
-        self.pictures.show(lambda: whole().encode(), packed, self.ballot.told())
+        self.pictures.show(lambda: whole().encode(), packed, self._told())
 
     def tell(self, whole: Callable[[], bytes], events: bytes) -> None:
         """Tell those who look around alone what has happened; ``whole`` says how all stands.
 
         Both are frames as viewers of a laboratory get them.
         """
-        self.events.show(whole, events, self.ballot.told())
+        self.events.show(whole, events, self._told())
+
+    def _told(self) -> str:
+        """Return what guests can do now, as JSON."""
+        told = {"ask": self.ballot.told(), "commands": self.commands.obey is not None}
+        return json.dumps(told, ensure_ascii=False)
 
     # --- Guests ------------------------------------------------------------------------------
 
@@ -121,7 +134,7 @@ class Room:
 
         If there is none, it is made: whoever has come first without saying what for has to go.
         """
-        if not self._arrivals.allow(visitor.remote_address[0]):
+        if not visitor.remote_address or not self._arrivals.allow(visitor.remote_address[0]):
             return False
         self._strangers[visitor] = None
         if len(self._strangers) + len(self._known) > MAX_CONNECTIONS:
@@ -155,7 +168,7 @@ class Room:
             if is_file:
                 return await self._file(name.removeprefix(ALONE) or "index.html", visitor)
             return self._page(connection, host, guest)
-        if _only(request, "Origin") != f"http://{host}":
+        if _only(request, "Origin") != f"{self.place.scheme}://{host}":
             return connection.respond(403, "Only this machine's own page may watch.\n")
         if self.guests >= MAX_GUESTS:
             return connection.respond(503, "The room is full.\n")
@@ -173,9 +186,10 @@ class Room:
         text, script = _read_page()
         if self._files is not None:
             text = text.replace(NO_LINK, f'id="alone" href="/{self.place.secret}/{ALONE}?watch"')
+        line = f"{self.place.scheme.replace('http', 'ws')}://{host}"
         policy = (
             f"default-src 'none'; script-src '{script}'; style-src 'unsafe-inline'; img-src data:; "
-            f"connect-src ws://{host}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+            f"connect-src {line}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
         )
         response = connection.respond(200, text)
         cookie = f"guest={guest}; Path=/{self.place.secret}; HttpOnly; SameSite=Strict"
@@ -199,12 +213,29 @@ class Room:
         try:
             with suppress(ConnectionClosed):
                 async for message in visitor:
-                    vote = _VOTE.fullmatch(message) if isinstance(message, str) else None
-                    if vote is None:
+                    if not isinstance(message, str) or not self._hear(visitor, message):
                         break
-                    self.ballot.vote(visitor.guest, int(vote[1]), int(vote[2]))
         finally:
             audience.remove(visitor)
+
+    def _hear(self, visitor: Visitor, message: str) -> bool:
+        """Take a vote, or a command behind a colon; False: it is neither."""
+        if vote := _VOTE.fullmatch(message):
+            self.ballot.vote(visitor.guest, int(vote[1]), int(vote[2]))
+        elif not message.startswith(":") or self.place.tls is None:
+            return False
+        elif visitor not in self._obeying:  # one at a time; its votes need not wait for it
+            self._obeying[visitor] = asyncio.create_task(self._obey(visitor, message[1:]))
+        return True
+
+    async def _obey(self, visitor: Visitor, command: str) -> None:
+        try:
+            answer = await self.commands.carry_out(command)
+            text = printable(answer.text.replace("\n", "; "), MAX_ANSWER)
+            with suppress(ConnectionClosed):
+                await visitor.send(json.dumps({"ok": answer.ok, "answer": text}))
+        finally:
+            del self._obeying[visitor]
 
 
 def _only(request: Request, name: str) -> str | None:

@@ -6,7 +6,9 @@ import asyncio
 import socket
 import zlib
 from collections.abc import Callable
-from typing import Any, Protocol
+from contextlib import suppress
+from ssl import SSLContext
+from typing import Any, Protocol, cast
 
 from websockets.asyncio.server import ServerConnection, broadcast
 
@@ -36,21 +38,49 @@ class Visitor(ServerConnection):
     alone = False
     """It wants the events of the cluster, and not the picture."""
 
-    def __init__(self, reception: Reception, *arguments: Any, **options: Any) -> None:
+    def __init__(
+        self, reception: Reception, tls: SSLContext | None, *arguments: Any, **options: Any
+    ) -> None:
         super().__init__(*arguments, **options)
         self._reception = reception
+        self._tls = tls
+        self._securing: asyncio.Task[None] | None = None
+        self._early: list[bytes] | None = []
+        """What has come before the connection began; None: it has begun."""
         self._heard = 0
         self._end: asyncio.TimerHandle | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Begin, or end at once if there is no room."""
-        super().connection_made(transport)
+        """Begin, or end at once if there is no room.
+
+        TLS begins only here, so that its handshakes are counted and bounded like all else.
+        """
+        self.transport = cast(asyncio.Transport, transport)
         self.allow(SOON)
-        if self._reception.enter(self):
-            line = transport.get_extra_info("socket")
-            line.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, UNREAD)
-        else:
+        if not self._reception.enter(self):
             self.transport.abort()
+            return
+        transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, UNREAD)
+        if self._tls is None:
+            self._begin(transport)
+        else:
+            self._securing = self.loop.create_task(self._secure(self._tls))
+
+    async def _secure(self, tls: SSLContext) -> None:
+        plain, secure = self.transport, None
+        if not plain.is_closing():
+            with suppress(OSError):
+                secure = await self.loop.start_tls(plain, self, tls, server_side=True)
+        if secure is None or plain.is_closing():
+            self.connection_lost(None)
+        else:
+            self._begin(secure)
+
+    def _begin(self, transport: asyncio.BaseTransport) -> None:
+        early, self._early = self._early, None
+        super().connection_made(transport)
+        if early:
+            super().data_received(b"".join(early))
 
     def allow(self, seconds: float | None) -> None:
         """End the connection after this time; None: only when it wants to."""
@@ -60,15 +90,23 @@ class Visitor(ServerConnection):
 
     def connection_lost(self, exc: Exception | None) -> None:
         """End."""
-        super().connection_lost(exc)
+        if self._early is None:
+            super().connection_lost(exc)
         self.allow(None)
         self._reception.leave(self)
+
+    def eof_received(self) -> None:
+        """Hear that nothing more will come."""
+        if self._early is None:
+            super().eof_received()
 
     def data_received(self, data: bytes) -> None:
         """Hear a guest, but not for ever."""
         self._heard += len(data)
         if self._heard > MAX_HEARD:
             self.transport.abort()
+        elif self._early is not None:
+            self._early.append(data)
         else:
             super().data_received(data)
 

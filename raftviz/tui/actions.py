@@ -28,6 +28,7 @@ from raftviz.commands.language import (
     Save,
     Select,
     Share,
+    ShareCommands,
     Until,
     Wait,
 )
@@ -86,6 +87,8 @@ class Actions:
                 self._learn(name, text)
             case Share() as share:
                 self._app.run_worker(self._share(share, text), group="share", exclusive=True)
+            case ShareCommands(on):
+                self._say(text, self._app.sharing.hand_over(on=on))
             case Save(file):
                 self._app.run_worker(self._save(file, text), group="save", exclusive=True)
             case Compare():
@@ -181,8 +184,9 @@ class Actions:
             if wanted.address == LEAVE:
                 await sharing.end()
                 self._say(text, Answer(True, "nobody else sees this screen"))
-            elif wanted.address or wanted.page or sharing.room is None:
-                await sharing.begin(wanted.address or HERE, os.fsdecode(wanted.page))
+            elif wanted.address or wanted.page or wanted.tls is not None or sharing.room is None:
+                tls = None if wanted.tls is None else os.fsdecode(wanted.tls)
+                await sharing.begin(wanted.address or HERE, os.fsdecode(wanted.page), tls)
         except ShareError as error:
             self._say(text, Answer(False, str(error)))
             return
@@ -443,7 +447,7 @@ class Actions:
                 lines = list(lesson(event for event in events if event.sequence <= seen))
             else:
                 lines = list(scenario(events))
-            path = _write_new(file, "\n".join([*lines, ""]))
+            path = self._app.hand_over(_write_new(file, "\n".join([*lines, ""])))
         except OSError as error:
             self._say(text, Answer(False, f"{file}: {error.strerror}"))
         except (LabError, RecordingError) as error:
@@ -460,9 +464,9 @@ class Actions:
 
         svg = still_of(self._app)
         try:
-            path = save(self._app.state.virtual, svg)
-            self._state.remark = f"saved as {path}, in {path.absolute().parent}"
-            self._app.run_worker(self._save_pixels(path.absolute(), svg), group="save")
+            path = self._app.hand_over(save(self._app.state.virtual, svg))
+            self._state.remark = f"saved as {path.name}, in {path.parent}"
+            self._app.run_worker(self._save_pixels(path, svg), group="save")
         except OSError as error:
             self._state.remark = f"the picture cannot be saved: {error.strerror}"
 

@@ -9,6 +9,7 @@ import time
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 from importlib.resources import files
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from rich.console import RenderableType
@@ -307,6 +308,10 @@ class Explorer(App[None]):
         if not self._batch_count:
             self.sharing.take(renderable)
         super()._display(screen, renderable)
+
+    def hand_over(self, path: Path) -> Path:
+        """Return where the user finds a file that was just saved."""
+        return path.absolute()
 
     async def on_unmount(self) -> None:
         """Leave no guest behind."""

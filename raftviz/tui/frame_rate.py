@@ -13,8 +13,10 @@ AWAKE, DOZE = 30, 0.25
 """After this many ticks in which nothing happened, ticks are this many seconds apart."""
 SLOWEST = 8
 """Ticks from one picture to the next, at most."""
-BUSY, IDLE = 0.5, 0.3
-"""Shares of one core: above the one draw less often, below the other more often."""
+BUSY = 0.5
+"""The share of one core above which to draw less often ..."""
+IDLE = 0.6
+"""... and the part of that share below which to draw more often."""
 WINDOW = 1.0
 NEARLY = 0.8
 """Of the rate that was asked for: what is reached is told when it is less."""
@@ -28,6 +30,7 @@ class Pace:
     cost: Callable[[], float] = time.process_time
     every: int = 1
     """Ticks from one picture to the next."""
+    busy: float = BUSY
     _ticks: int = 0
     _since: float = field(init=False)
     _spent: float = field(init=False)
@@ -44,9 +47,9 @@ class Pace:
         if now - self._since >= WINDOW:
             spent = self.cost()
             share = (spent - self._spent) / (now - self._since)
-            if share > BUSY:
+            if share > self.busy:
                 self.every = min(self.every + 1, SLOWEST)
-            elif share < IDLE:
+            elif share < IDLE * self.busy:
                 self.every = max(self.every - 1, 1)
             self._since, self._spent = now, spent
         self._ticks += 1

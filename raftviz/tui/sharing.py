@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections import deque
 from collections.abc import Iterable
 from itertools import chain
@@ -11,11 +12,13 @@ from typing import TYPE_CHECKING, NamedTuple
 from rich.console import RenderableType
 from textual.timer import Timer
 
-from raftviz.lab.api import encode_event
+from raftviz.lab.api import Answer, encode_event
 from raftviz.model.events import Event, StepTaught
 from raftviz.tui.mirror import Mirror
 
 if TYPE_CHECKING:
+    from ssl import SSLContext
+
     from raftviz.share.files import Files
     from raftviz.share.room import Room
     from raftviz.tui.explorer import Explorer
@@ -46,22 +49,23 @@ class Sharing:
         """What they are told first: to load the explorer takes a while, and they may go back."""
         self.room: Room | None = None
 
-    async def begin(self, address: str, page: str = "") -> Room:
+    async def begin(self, address: str, page: str = "", tls: str | None = None) -> Room:
         """Open a room at an address, in place of the one before. Raises ShareError.
 
         ``page`` is the folder with the explorer's page, in which guests can look around alone;
-        without one it is the last one that was given.
+        without one it is the last one that was given. ``tls`` is as in the command ``share``.
         """
         # What talks to browsers takes long to load, and few need it.
         from raftviz.share.files import Files
         from raftviz.share.place import listen
         from raftviz.share.room import Room
 
+        context = None if tls is None else _tls(address, tls)
         if page:
             self._files = Files(Path(page))
         if self.room is not None and self.room.place.address == address:
             await self.end()  # two cannot listen at one port
-        place = listen(address)
+        place = listen(address, context)
         await self.end()
         self.room = await Room.open(place, self._files)
         self._app.state.guests = 0
@@ -70,10 +74,31 @@ class Sharing:
         self._pictures = self._app.set_interval(PICTURE, self._show)
         return self.room
 
+    def hand_over(self, *, on: bool) -> Answer:
+        """Let guests give commands, or no longer."""
+        state = self._app.state
+        if self.room is None or (on and self.room.place.tls is None):
+            return Answer(False, "guests' commands need an encrypted room: share ADDRESS tls")
+        if on and state.watching:
+            return Answer(False, state.refusal)
+        self.room.commands.obey = self._obey if on else None
+        state.guests_command = on
+        return Answer(
+            True,
+            "guests can give commands, until: share commands off" if on else "guests only watch",
+        )
+
+    async def _obey(self, text: str) -> Answer:
+        lab = self._app.actions.lab
+        return (
+            Answer(False, "the laboratory is not there") if lab is None else await lab.command(text)
+        )
+
     async def end(self) -> None:
         """Close the room."""
         room, self.room, self._mirror = self.room, None, None
         self._app.state.guests, self._app.state.votes = None, ()
+        self._app.state.guests_command = False
         if self._pictures is not None:
             self._pictures.stop()
         if room is not None:
@@ -119,6 +144,15 @@ class Sharing:
         """Take note of what is written to the terminal."""
         if self._mirror is not None and update is not None:
             self._mirror.take(update, self._app.console)
+
+
+def _tls(address: str, file: str) -> SSLContext:
+    """Return TLS with the certificate in a file, or else with a new one. Raises ShareError."""
+    from raftviz.share import place, tls
+
+    if file:
+        return tls.from_file(Path(os.path.expanduser(file)))
+    return tls.self_signed(place.host_and_port(address)[0])
 
 
 def _frames(events: Iterable[Event]) -> bytes:

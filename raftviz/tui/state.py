@@ -82,6 +82,8 @@ class ScreenState:
     """Whether a whole class looks at this screen."""
     guests: int | None = None
     """How many see this screen on their own; None: it is not shown to a room."""
+    guests_command: bool = False
+    """Whether they may give commands."""
     votes: tuple[int, ...] = ()
     """How many of them have chosen each answer to a lesson's question."""
     warning: str = ""
@@ -182,6 +184,7 @@ class ScreenState:
         return (
             user,
             self.all_of_it,
+            self.guests,
             id(self.past),
             self.ended,
             self.reached,

@@ -7,18 +7,14 @@ from urllib.parse import quote, urlencode
 
 from raftviz.lab.api import LabError, LabOptions
 from raftviz.lab.paced import PacedLab
-from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Event, LabStarted
+from raftviz.lab.recording import happened, last_cluster
+from raftviz.model.events import LabStarted
 from raftviz.recorded.scenario import scenario
 from raftviz.script import options as options_of
 
 
 class PageLab(PacedLab):
-    """Remembers what its cluster was asked to do since it began."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self._story: list[Event] = []
-        self._newest: list[Event] = []
+    """Can say how to get to any moment that it remembers."""
 
     async def open(self, options: LabOptions, commands: str) -> PageLab:
         """Start, and be where these commands lead. Raises LabError."""
@@ -28,20 +24,20 @@ class PageLab(PacedLab):
             raise LabError(answer.text)
         return self
 
-    async def next_events(self) -> list[Event]:
-        """Return all events since the last call."""
-        events = await super().next_events()
-        for event in events:
-            if isinstance(event.what, LabStarted):
-                self._story = [event]
-            elif isinstance(event.what, ClockChanged | CommandBegun | CommandGiven):
-                self._story.append(event)
-        self._newest = events[-1:]
-        return events
+    def address(self, until: int | None = None) -> str:
+        """Return what leads to the present when it stands behind a page's address.
 
-    def address(self) -> str:
-        """Return what leads to this moment when it stands behind a page's address."""
-        first, *rest = scenario([*self._story, *self._newest])
+        Or to the moment of the event ``until``, where time then stands still. Raises LabError.
+        """
+        recorder = self._there.desk.stream.recorder
+        assert recorder is not None
+        last = until or self._there.desk.stream.sequence
+        recorder.chapter(last)  # so that it has the newest events
+        chapters = last_cluster([one for one in recorder.chapters if one.first < last])
+        events = [event for event in happened(chapters) if event.sequence <= last]
+        if not events or not isinstance(events[0].what, LabStarted):
+            raise LabError("no link leads here: the beginning is no longer remembered")
+        first, *rest = *scenario(events), "freeze" if until else ""
         commands = [line for line in rest if line and not line.startswith("#")]
         asked = [pair for pair in _pairs(options_of(first.encode())) if pair[0] != "in-process"]
         return "?" + urlencode([*asked, ("do", "\n".join(commands))], quote_via=quote)

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from io import BytesIO
+from pathlib import Path
 from typing import TYPE_CHECKING, cast
 
 from textual.driver import Driver
@@ -22,6 +23,8 @@ if TYPE_CHECKING:
     from raftviz.web.lab import PageLab
     from raftviz.web.watched import WatchedLab
 
+BUSY = 0.85
+"""The share of its core that the worker may take: in a browser, Python is three times as slow."""
 WATCH = "?watch"
 """The address at which a guest sees the cluster of whoever has sent the page."""
 
@@ -30,7 +33,8 @@ class Page:
     """What a page's worker knows of Python.
 
     ``say`` takes a sentence for those who cannot see, ``keep`` what the browser should keep of the
-    lessons until next time, and ``kept`` is what it has kept.
+    lessons until next time, and ``kept`` is what it has kept. ``download`` takes the name and the
+    text of a file for the visitor.
     """
 
     def __init__(
@@ -43,10 +47,11 @@ class Page:
         wake: Callable[[], object],
         keep: Callable[[str], object] = lambda text: None,
         kept: str = "",
+        download: Callable[[str, str], object] = lambda name, text: None,
     ) -> None:
         self.loop = PageLoop(wake)
         self.screen = Screen(draw, columns, rows)
-        self._say = say
+        self._say, self._download, self._address = say, download, address
         self._progress = _Progress(keep, kept)
         self.explorer: Explorer | None = None
         self._lab: PageLab | None = None
@@ -91,10 +96,10 @@ class Page:
             lab,
             None if asked is None else asked.told,
             progress=self._progress,
-            pace=Pace(cost=lambda: self.loop.busy),
+            pace=Pace(cost=lambda: self.loop.busy, busy=BUSY),
             driver=cast(type[Driver], partial(PageDriver, self.screen)),
         )
-        explorer.say, explorer.shown = self._say, shown
+        explorer.say, explorer.download, explorer.shown = self._say, self._download, shown
         await explorer.run_async()
 
     async def _start(self, asked: Opened, shown: asyncio.Event) -> Lab:
@@ -108,9 +113,16 @@ class Page:
         self._lab = PageLab()
         return await self._lab.open(asked.options, asked.commands)
 
-    def address(self) -> str:
-        """Return what leads to this moment when it stands behind the page's address."""
-        return "" if self._lab is None else self._lab.address()
+    def address(self) -> str | None:
+        """Return what leads to the moment that is shown, from the ? on; None: nothing does."""
+        if self._lab is None or self.explorer is None or self.explorer.actions.lab is None:
+            return self._address
+        travel = self.explorer.travel
+        try:
+            return self._lab.address(travel.here if travel.away else None)
+        except LabError as error:
+            self.explorer.state.remark = str(error)
+            return None
 
 
 class _Progress(Progress):
@@ -157,10 +169,17 @@ class _Explorer(Explorer):
     """Says what it shows, too, for those who cannot see it."""
 
     say: Callable[[str], object]
+    download: Callable[[str, str], object]
     shown: asyncio.Event
     """The first picture is drawn."""
     _said: object = None
     _told: Sequence[str] = ()
+
+    def hand_over(self, path: Path) -> Path:
+        """Let the browser save a file: it lies in the page's own memory, where nobody finds it."""
+        self.download(path.name, path.read_text(encoding="utf-8"))
+        path.unlink()
+        return Path("Downloads", path.name)
 
     def on_ready(self) -> None:
         """Let the laboratory start."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import ssl
 import zlib
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -63,9 +64,11 @@ class Guest:
 def line_to(
     place: Place, path: str = "", *, origin: str | None = None, cookie: str = "", **options: Any
 ) -> connect:
+    if place.tls is not None:  # as a guest who has clicked the browser's warning away
+        options["ssl"] = ssl._create_unverified_context()
     return connect(
-        f"ws://{place.address}/{place.secret}/{path}",
-        origin=origin or f"http://{place.address}",  # type: ignore[arg-type]
+        f"ws{place.link.removeprefix('http')}/{path}",
+        origin=origin or f"{place.scheme}://{place.address}",  # type: ignore[arg-type]
         additional_headers={"Cookie": cookie} if cookie else {},
         compression=None,
         **options,

@@ -4,6 +4,7 @@ import pytest
 
 from raftviz.lab.api import LabOptions
 from raftviz.lesson import Lesson
+from raftviz.model.events import ServerExited
 from raftviz.model.view import ClusterView
 from raftviz.story import Story
 from raftviz.web.address import AddressError, opened
@@ -50,7 +51,8 @@ def test_what_cannot_be_opened_is_said(address: str, why: str) -> None:
     assert "\x1b" not in str(caught.value)
 
 
-async def test_a_shared_address_opens_the_same_moment() -> None:
+@pytest.mark.parametrize("then", ["expect true", "fork now"])
+async def test_a_shared_address_opens_the_same_moment(then: str) -> None:
     async def seen(lab: PageLab) -> ClusterView:
         view, newest = ClusterView(), (await lab.command("expect true")).sequence
         while view.sequence < newest:
@@ -59,6 +61,7 @@ async def test_a_shared_address_opens_the_same_moment() -> None:
         return view
 
     lab = await PageLab().open(LabOptions(seed=7, in_process=True), FIRST)
+    assert (await lab.command(then)).ok
     first = await seen(lab)
     asked = opened(lab.address())
     await lab.close()
@@ -67,3 +70,11 @@ async def test_a_shared_address_opens_the_same_moment() -> None:
     await again.close()
     assert first.leader is not None
     assert first.servers == second.servers
+
+
+async def test_an_address_leads_to_the_past_that_is_shown() -> None:
+    lab = await PageLab().open(LabOptions(seed=7, in_process=True), FIRST)
+    killed = next(one for one in await lab.next_events() if isinstance(one.what, ServerExited))
+    asked = opened(lab.address(killed.sequence))
+    await lab.close()
+    assert asked.commands == "wait until 400ms\nkill leader\nfreeze"

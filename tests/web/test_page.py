@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import gzip
-import shutil
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -33,9 +33,7 @@ LATER = ("more.zip",)
 
 pytestmark = [
     pytest.mark.slow,
-    pytest.mark.skipif(
-        None in (shutil.which("node"), shutil.which("npm")), reason="needs Node.js to make the page"
-    ),
+    pytest.mark.skipif(find_spec("deno") is None, reason="needs the extra `page`"),
 ]
 
 
@@ -162,6 +160,34 @@ def test_a_lesson_needs_no_keyboard_on_a_tablet(address: str, tmp_path: Path) ->
         page.ask("Input.dispatchKeyEvent", type="rawKeyDown", **back)
         assert page.evaluate("document.activeElement.id") == "in-words"  # not caught in the picture
         assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_picture_is_downloaded_and_a_link_opens_the_same_moment(
+    address: str, tmp_path: Path
+) -> None:
+    def header() -> str:
+        page.until(f"{drawn('FROZEN')} && {drawn('4/5 alive')}")
+        return page.evaluate(ROWS)[0]
+
+    with browser(tmp_path / "profile") as page:
+        page.ask("Page.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
+        page.open(address)
+        page.until(said("wins term"))
+        page.press("k")
+        page.until(said("is dead"))
+        page.press(" ")
+        first = header()
+        page.press("P")
+        while not (saved := list(tmp_path.glob("*.svg"))):
+            page.evaluate("new Promise(requestAnimationFrame)")
+        page.evaluate("document.getElementById('share').click()")
+        page.until("location.search.includes('kill')")
+        link = page.evaluate("location.href")
+    assert "DEAD" in saved[0].read_text()
+    with browser(tmp_path / "another") as page:
+        page.open(link)
+        assert header() == first
 
 
 def test_a_first_visit_loads_little(folder: Path) -> None:

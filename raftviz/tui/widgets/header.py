@@ -165,7 +165,9 @@ class Header(Panel):
         if self.state.past is not None and (size := self.state.remembered):
             amount = f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.0f} kB"
             spans.append((f" {amount} recorded ", palette.fill_faint))
-        if self.state.guests:
+        if self.state.guests_command:
+            spans.append((f" {self.state.guests} may give commands ", palette.fill_accent))
+        elif self.state.guests:
             spans.append((f" {self.state.guests} watching ", palette.fill_panel))
         if view.chaos:
             spans.append((" chaos ", palette.fill_bad))

@@ -51,7 +51,15 @@ const hear = {
       // This browser keeps nothing.
     }
   },
+  download({ name, text }) {
+    const link = document.createElement("a");
+    link.download = name;
+    link.href = URL.createObjectURL(new Blob([text]));
+    link.click();
+    setTimeout(URL.revokeObjectURL, 60_000, link.href);
+  },
   address(asked) {
+    if (asked === undefined) return; // The explorer says why there is none.
     // The address bar has it, too, where a page may not write into the clipboard.
     history.replaceState(null, "", asked || location.pathname);
     const label = (text) => (at("share").textContent = text);

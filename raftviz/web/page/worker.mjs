@@ -79,8 +79,9 @@ async function start({ address, columns, rows, kept }) {
   const draw = (text) => (drawing += text);
   const say = (say) => postMessage({ say });
   const keep = (keep) => postMessage({ keep });
+  const download = (name, text) => postMessage({ download: { name, text } });
   const { Page } = python.pyimport("raftviz.web.start");
-  page = Page(address, columns, rows, draw, say, ask, keep, kept);
+  page = Page(address, columns, rows, draw, say, ask, keep, kept, download);
   if (address === "?watch") watch();
   ask();
 }
