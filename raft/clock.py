@@ -16,6 +16,8 @@ import time
 from collections.abc import Callable
 from typing import Protocol
 
+CLOCK_RESOLUTION = 0.5e-9
+"""Seconds: timers that are due this close to each other are due together."""
 SHORTEST = 2e-9
 """The shortest wait in real seconds: a shorter one could be lost in rounding, again and again."""
 
@@ -114,9 +116,18 @@ class VirtualClock:
     def real_delay(self, deadline: float) -> float | None:
         """Return the real seconds until ``deadline``: 0 if it is over, None while time is frozen.
 
-        Before the deadline it is at least SHORTEST, so that the machine's clock really moves.
+        It leads to a whole nanosecond. So what is due together comes together, by whichever sums
+        of floats its time was found, and whenever this is asked.
         """
         if self.rate == 0:
             return None
-        left = deadline - self.now()
-        return max(SHORTEST, left / self.rate) if left > 0 else 0.0
+        left = round(self.monotonic + (deadline - self.virtual) / self.rate, 9) - self._monotonic()
+        return left if left > CLOCK_RESOLUTION else 0.0
+
+    def has_reached(self, deadline: float) -> bool:
+        """Tell whether ``deadline`` has come, to the nanosecond."""
+        return (
+            self.real_delay(deadline) == 0
+            if self.rate
+            else deadline - self.virtual < CLOCK_RESOLUTION
+        )

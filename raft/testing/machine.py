@@ -30,7 +30,7 @@ from types import SimpleNamespace
 from typing import Any, Protocol, TypeVar
 from weakref import WeakSet
 
-from raft.clock import VirtualClock
+from raft.clock import CLOCK_RESOLUTION, VirtualClock
 
 _T = TypeVar("_T")
 
@@ -38,8 +38,6 @@ HOST = "127.0.0.1"
 LAST_TURNS = 3
 """How often tasks are cancelled that begin others, or go on, while the loop ends."""
 FIRST_PORT = 7001
-CLOCK_RESOLUTION = 1e-9
-"""Seconds: timers that are due this close to each other are due together."""
 
 
 async def at_rest() -> None:
@@ -74,6 +72,17 @@ class _Aside:
     """What it has brought about when it is over."""
 
 
+class _Timer(asyncio.TimerHandle):
+    """Of timers for one moment the oldest is first. Else other timers would have a say in it."""
+
+    __slots__ = ("number",)
+    number: int
+    _when: float
+
+    def __lt__(self, other: Any) -> bool:
+        return (self._when, self.number) < (other._when, other.number)
+
+
 class MachineLoop(asyncio.BaseEventLoop):
     """The event loop whose machine is simulated."""
 
@@ -83,6 +92,7 @@ class MachineLoop(asyncio.BaseEventLoop):
         """By this ``raft.clock`` knows that the machine is a simulated one."""
         self.chance = random.Random(seed)  # noqa: S311 - no secrecy
         self._now = 0.0
+        self._timers = itertools.count()
         self._tasks: WeakSet[asyncio.Task[Any]] = WeakSet()
         self._working: _Aside | None = None
         """The work of ``run_aside`` that is being done now."""
@@ -130,6 +140,19 @@ class MachineLoop(asyncio.BaseEventLoop):
     def time(self) -> float:
         """Return the machine's clock, in seconds. It begins at 0."""
         return self._now
+
+    def call_at(  # type: ignore[override]
+        self,
+        when: float,
+        callback: Callable[..., object],
+        *args: Any,
+        context: Context | None = None,
+    ) -> asyncio.TimerHandle:
+        """Call back at a moment, behind all that was set for it before."""
+        timer = _Timer(when, callback, args, self, context)
+        timer.number, timer._scheduled = next(self._timers), True  # type: ignore[attr-defined]
+        heapq.heappush(self._scheduled, timer)  # type: ignore[attr-defined]
+        return timer
 
     def rest(self) -> asyncio.Future[None]:
         """Return what is done when there is nothing else to do at this moment."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Callable, Coroutine
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, replace
@@ -25,6 +26,7 @@ REPLACED = "another cluster has taken the place of this one"
 UNREPEATABLE = "not all servers can be held: time is real, and this run cannot be repeated"
 NO_CLUSTER = "no cluster is there; begin starts one"
 FORKING = "the servers of a past moment are being made; `fork off` stops that"
+MILESTONE_EVENTS = 500
 PROGRESS_EVENTS = 250
 """How many events lie between two words on how far it is."""
 NOT_FORKING = "no servers of a past moment are being made"
@@ -95,6 +97,11 @@ class Laboratory:
         """... and each command of it by itself."""
         self._before = 0
         """The number of the last event before that."""
+        self.milestones: list[float] = []
+        """The machine's time after each ``MILESTONE_EVENTS`` of that cluster."""
+        self.passed: Callable[[], object] = lambda: None
+        """Called at each of them, and when another cluster has begun."""
+        self._stream.watchers.add(self._count)
         self._beginning = asyncio.Lock()
         self._forking = False
         """The successor is at work."""
@@ -143,6 +150,7 @@ class Laboratory:
     async def _start(self, options: LabOptions) -> None:
         """Start a cluster. Raises ServerStartError."""
         self._orders, self._lines, self._before = [], [], self._stream.sequence
+        self.milestones = []
         self._stream.witnesses.clear()
         run = Run(options, self._secret, self._processes, self._stream, self._pace, self._note)
         self._life = life = asyncio.get_running_loop().create_task(run.live())
@@ -152,6 +160,12 @@ class Laboratory:
             raise first_of(error)
         life.add_done_callback(self._note_end)
         self._run = run
+        self.passed()
+
+    def _count(self) -> None:
+        if self._stream.sequence - self._before >= (len(self.milestones) + 1) * MILESTONE_EVENTS:
+            self.milestones.append(machine_time())
+            self.passed()
 
     def _warn(self) -> None:
         """Say what viewers should know of this laboratory."""
@@ -164,6 +178,8 @@ class Laboratory:
 
     async def _end(self) -> None:
         """End the cluster that is there, and all that is being done on it."""
+        if self._run is not None:
+            self._run.time.stir()
         ending: set[asyncio.Task[Any]] = self._give_up()
         if self._life is not None:
             self._life.cancel()
@@ -227,12 +243,61 @@ class Laboratory:
         event = fork.event - self._before if fork.event else None
         if event is not None and not 0 < event <= self._stream.sequence - self._before:
             raise ValueError(f"event {fork.event} is not one of this cluster's")
-        orders, lines = tuple(self._orders), tuple(self._lines)
-        known = Retelling(run.options, orders, lines, run.time.clock.now())
-        return known.up_to(fork.time, event).changed(fork)
+        return self._known(run).up_to(fork.time, event).changed(fork)
+
+    def _known(self, run: Run) -> Retelling:
+        return Retelling(run.options, tuple(self._orders), tuple(self._lines), run.time.clock.now())
+
+    @property
+    def past(self) -> Retelling | None:
+        """What led to the present; None if that cannot happen once more."""
+        if self._run is None or self._options.real_time or self._options.directory is not None:
+            return None
+        return self._known(self._run)
+
+    def is_before(self, past: Retelling) -> bool:
+        """Tell whether all that happened here is the beginning of a past, so that it can go on."""
+        run, recorder, given = self._run, self._stream.recorder, len(self._orders)
+        if run is None or run.options != past.options:
+            return False
+        if past.options.record is not None and recorder is not None and recorder.has_forgotten:
+            return False  # the file must get all of it
+        mine, wanted = (
+            [(order.machine, order.text) for order in orders[:given]]
+            for orders in (self._orders, past.orders)
+        )
+        clock, events = run.time.clock, self._stream.sequence - self._before
+        return (
+            mine == wanted
+            and all(order.machine >= clock.machine_time() for order in past.orders[given:])
+            and (clock.now() <= past.time if past.event is None else events < past.event)
+            and (past.added is None or clock.now() < past.added[0])
+        )
+
+    def renumber(self, after: int) -> None:
+        """Let all events so far, which were numbered from 1, be those behind event ``after``."""
+        self._before += after
+        self._stream.renumber(after)
+
+    async def approach(self, past: Retelling, moment: float) -> None:
+        """Let a past happen up to a moment of the machine's time, but not the commands of it."""
+        assert self._run is not None
+        with self._run.time.hurried():
+            await self._give_again(past, moment)
+            await _machine_reaches(moment)
+            await at_rest()
+
+    async def _give_again(self, past: Retelling, before: float = math.inf) -> None:
+        """Give the commands of a past that were not given yet, each at its moment."""
+        for order in past.orders[len(self._orders) :]:
+            if order.machine < before:
+                await _machine_reaches(order.machine)
+                await at_rest()
+                asyncio.get_running_loop().create_task(self._carry_out(order.text))
+                await at_rest()
 
     async def repeat(self, past: Retelling) -> Answer:
-        """Lead a cluster that has just begun to a moment of the past, and let time stand still."""
+        """Lead a cluster that is before a moment of the past there, and let time stand still."""
         assert self._run is not None
         return await self._do(self._repeat(self._run, past))
 
@@ -254,11 +319,7 @@ class Laboratory:
         added = loop.create_task(self._add(run, past))
         try:
             with time.hurried():
-                for order in past.orders:
-                    await _machine_reaches(order.machine)
-                    await at_rest()
-                    loop.create_task(self._carry_out(order.text))
-                    await at_rest()
+                await self._give_again(past)
                 await time.runs_until(reached)
                 await at_rest()  # what else there is at that moment belongs to it
                 if not time.frozen:
@@ -268,7 +329,7 @@ class Laboratory:
             reached.cancel()
             added.cancel()
         now = clock_text(time.clock.now())
-        if past.added is not None and past.added[0] > time.clock.now():
+        if past.added is not None and not time.clock.has_reached(past.added[0]):
             return Answer(False, f"{clock_text(past.added[0])} is behind the end: {now}")
         if added.done() and not added.cancelled() and (refused := added.result()):
             return Answer(False, refused)

@@ -13,13 +13,14 @@ from dataclasses import replace
 from raft.clock import machine_time
 from raft.testing.machine import MachineLoop
 from raftviz.lab.api import NOT_FORKING, Answer, LabError, LabOptions, Past, past_of
+from raftviz.lab.generation import Generation, Place
 from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk, Laboratory
 from raftviz.lab.pacer import Pacer
 from raftviz.lab.recording import Recorder, recorder_for
 from raftviz.lab.retelling import Retelling
 from raftviz.lab.stream import Stream
-from raftviz.lab.succession import Generation, Place, Succession
+from raftviz.lab.succession import Succession
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
 from raftviz.model.events import Event
 

@@ -15,8 +15,9 @@ from collections.abc import Callable, Coroutine
 from operator import attrgetter
 from typing import Any, Generic, Protocol, TypeVar
 
+from raft.clock import CLOCK_RESOLUTION
 from raft.core.messages import ServerId
-from raft.testing.machine import CLOCK_RESOLUTION, MachineLoop
+from raft.testing.machine import MachineLoop
 from raftviz.lab.api import MachineClock
 
 SLICE = 0.010
@@ -67,6 +68,7 @@ class Life(Generic[_Result]):
     def cancel(self) -> None:
         """Cancel it."""
         self.task.cancel()
+        self._pacer.horizon = math.inf  # to clean up may take time
         self._pacer.wake()
 
 
@@ -102,20 +104,34 @@ class Pacer:
         """By what the machine's time follows from the clock on the wall."""
         self.clock_set: Callable[[], None] = lambda: None
         """Called when ``clock`` is another: somebody chose a speed, or time had to wait."""
+        self.horizon = math.inf
+        """The machine's time goes no further than this."""
         self._outside: list[tuple[asyncio.Task[Any], asyncio.Future[Any]]] = []
         """What is being done in the outer loop, with those in the machine who wait for it."""
         self._rests = False
         """All is worked off, and time passes until the next thing is due."""
-        self._closed = False
+        self._stands = self._closed = False
 
     def now(self) -> float:
         """Return the machine's time as a person sees it pass: between two moments, too."""
+        if self._stands:
+            return self.clock.now()
         return max(self.machine.time(), min(self.clock.now(), self._due()))
 
+    @property
+    def speed(self) -> float:
+        """What ``run`` was last told."""
+        return 0.0 if self._stands else self.clock.speed
+
     def run(self, speed: float) -> None:
-        """Let the machine's time run so much faster than real time; infinite: as fast as it can."""
+        """Let the machine's time run so much faster than real time; infinite: as fast as it can.
+
+        At 0 it stands still. For viewers it goes on then, so that what they show can fade.
+        """
         if self._paced:
-            self._set_clock(self.now(), speed)
+            now = self.machine.time() if self._stands else self.now()
+            self._stands = not speed
+            self._set_clock(now, speed or 1.0)
             self.wake()
 
     def _set_clock(self, now: float, speed: float) -> None:
@@ -170,7 +186,7 @@ class Pacer:
         Otherwise it would be done at the moment of the last event, which may be long ago.
         """
         if self._rests:
-            self.machine.move_to(self.now())
+            self.machine.move_to(min(round(self.now(), 9), self._due()))
 
     def wake(self) -> None:
         """Look at once whether there is something to do."""
@@ -206,6 +222,8 @@ class Pacer:
                 continue
             if self.machine.at_rest():
                 continue
+            if due > self.horizon or self._stands:
+                return
             wait = self.clock.wait(due)
             if due == math.inf or wait > 0 or time.monotonic() > end:
                 self._rests = self._paced and (due == math.inf or wait > 0)
@@ -232,7 +250,7 @@ class Pacer:
             if any(map(_HAS_NEWS, self.held)):
                 continue
             now = self.machine.time()
-            reached = [held for held in self.held if held.due <= now]
+            reached = [held for held in self.held if held.due < now + CLOCK_RESOLUTION]
             if not reached:
                 if not self._outside:
                     return False

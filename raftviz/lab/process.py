@@ -13,12 +13,13 @@ from contextlib import closing
 from raft.cli.signals import ended_by
 from raftviz.lab.api import LabOptions
 from raftviz.lab.fork_server import ForkServer
+from raftviz.lab.generation import Generation, Place
 from raftviz.lab.pacer import AwakeTasks
 from raftviz.lab.real_time import pacer_for
 from raftviz.lab.recording import recorder_for
 from raftviz.lab.run_directory import RunDirectory
 from raftviz.lab.server_processes import ServerProcesses
-from raftviz.lab.succession import Generation, Place, Succession
+from raftviz.lab.succession import Succession
 from raftviz.lab.supervisor import ServerStartError, first_of
 from raftviz.lab.viewers import Viewers
 from raftviz.open_files import allow_files

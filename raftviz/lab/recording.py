@@ -12,6 +12,7 @@ good up to its last whole event.
 
 from __future__ import annotations
 
+import math
 import struct
 import time
 import zlib
@@ -19,10 +20,12 @@ from bisect import bisect_left, bisect_right
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import BinaryIO
 
+from raft.core.messages import ServerId
+from raft.wire.codec import HEADER_SIZE, frame_size
 from raft.wire.encoding import DecodeError
 from raftviz.lab.api import (
     MAX_CHAPTER,
@@ -36,7 +39,7 @@ from raftviz.lab.api import (
     encode_frame,
     events_of,
 )
-from raftviz.model.events import Event, LabStarted
+from raftviz.model.events import Event, LabStarted, Warned
 from raftviz.model.timeline import Mark, MarkKind, mark_of
 from raftviz.model.view import ClusterView
 from raftviz.model.words import clock_text
@@ -195,6 +198,21 @@ class Recorder:
             number, first, b"".join(chapter.pieces), marks_of(self.chapters), self._size
         )
 
+    @property
+    def has_forgotten(self) -> bool:
+        """Whether the first events of its stream are no longer there."""
+        return bool(self.chapters and self.chapters[0].first)
+
+    def renumber(self, by: int, view: ClusterView) -> None:
+        """Raise the numbers of all events in memory, to ``follow`` another recorder with them.
+
+        Until then nothing more is forgotten. ``view`` has its new number already.
+        """
+        self._write_piece()
+        self.chapters = deque(_renumbered(chapter, by) for chapter in self.chapters)
+        self._limit = math.inf
+        self._begin(view.sequence, view.time, view.as_events())
+
     def follow(self, other: Recorder) -> None:
         """Go on where another recorder ends, as if it had taken in all of this, too."""
         self._write_piece()
@@ -214,6 +232,21 @@ class Recorder:
         self._write_piece()
         self._write_marks()
         self._close_file()
+
+
+def _renumbered(chapter: Chapter, by: int) -> Chapter:
+    """Return a chapter of our own with higher numbers, without the time to decode it."""
+    frames, at = bytearray(zlib.decompressobj().decompress(b"".join(chapter.pieces))), 0
+    while at < len(frames):
+        _NUMBER.pack_into(frames, at + _PLACE, _NUMBER.unpack_from(frames, at + _PLACE)[0] + by)
+        at += frame_size(frames[at : at + HEADER_SIZE])
+    marks = [replace(mark, event=mark.event + by) for mark in chapter.marks]
+    return Chapter(chapter.first + by, chapter.time, [zlib.compress(frames, 1)], marks)
+
+
+_NUMBER = struct.Struct("<Q")
+_PLACE = encode_frame(Event(2**64 - 1, 0.0, 0.0, ServerId(0), Warned(""))).index(b"\xff" * 8)
+"""Where the number of an event stands in its frame."""
 
 
 def recorder_for(options: LabOptions) -> Recorder:

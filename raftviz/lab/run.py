@@ -157,4 +157,5 @@ class Run:
     def _clock_set(self, setting: SetClock, cluster: Cluster) -> None:
         cluster.set_clocks(setting)
         self._fabric.traffic.clock_changed()
-        self._stream.tell(ClockChanged(setting.virtual, setting.monotonic, self.time.rate))
+        clock = self.time.clock
+        self._stream.tell(ClockChanged(clock.now(), clock.machine_time(), self.time.rate))

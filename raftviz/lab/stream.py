@@ -64,6 +64,12 @@ class Stream:
             for event in self.view.as_events():
                 listener(event)
 
+    def renumber(self, by: int) -> None:
+        """Raise the numbers of all events so far, also in the recording."""
+        self.sequence = self.view.sequence = self.sequence + by
+        if self.recorder is not None:
+            self.recorder.renumber(by, self.view)
+
     def tell(self, what: Happening, source: ServerId = LAB) -> None:
         """Add something that the lab saw or did, or knows of a server, at this moment."""
         self.tell_of(source, self.clock.now(), self.clock.machine_time(), what)

@@ -1,7 +1,8 @@
 """Laboratories that take each other's place: one is there, and the next is made aside.
 
-To begin again from a past moment, all that led there has to happen once more: it may take minutes.
-That goes on aside, on a machine of its own, and time stands still on the one that is there::
+To begin again from a past moment, all that led there has to happen once more; or the rest of it,
+where a standby has done most (``raftviz.lab.standby``). That goes on aside, on a machine of its
+own, and time stands still on the one that is there::
 
     the present   ───────────────┤ stands still … ├── goes on, if somebody stops the other
     aside                         ├── the past, once more ──┤ takes its place
@@ -15,45 +16,18 @@ import asyncio
 import math
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
-from dataclasses import dataclass
 
 from raft.testing.machine import at_rest
 from raftviz.lab.api import NOT_FORKING, Answer, LabOptions
+from raftviz.lab.generation import Generation, Place
 from raftviz.lab.laboratory import Desk, Laboratory
-from raftviz.lab.pacer import Life, Pacer
 from raftviz.lab.recording import Recorder
 from raftviz.lab.retelling import Retelling
-from raftviz.lab.supervisor import Processes, ServerStartError, first_of
+from raftviz.lab.standby import Standbys
+from raftviz.lab.supervisor import ServerStartError, first_of
 
 STANDING = 1e-9
 """How much faster than real time a machine runs that waits for its successor."""
-
-
-@dataclass(frozen=True, slots=True, eq=False)
-class Place:
-    """Where a laboratory can be: a machine, and what starts its servers."""
-
-    pacer: Pacer
-    processes: Processes
-    clear: Callable[[], None] = lambda: None
-    """Removes what the servers left behind, once they have ended."""
-
-
-@dataclass(frozen=True, slots=True, eq=False)
-class Generation:
-    """A laboratory that runs."""
-
-    place: Place
-    laboratory: Laboratory
-    life: Life[None]
-    desk: Desk
-
-    async def end(self) -> None:
-        """Stop all its servers; return when nothing is left of it."""
-        self.life.cancel()
-        await self.life.over
-        self.place.pacer.close()
-        self.place.clear()
 
 
 class Succession:
@@ -71,6 +45,7 @@ class Succession:
         self.current: Generation | None = None
         self.forked: Callable[[float], object] = lambda share: None
         """Called now and then with how much is done, and with ``NOT_FORKING`` at the end."""
+        self.standbys = Standbys(lambda past: self._start(Recorder(), past))
         self._secret = secret
         self._find_place = find_place
         self._entered = entered
@@ -81,8 +56,12 @@ class Succession:
     async def start(self, options: LabOptions, recorder: Recorder) -> None:
         """Start the first one; ``options`` have a seed. Raises ServerStartError."""
         self._options = options
-        self.current = await self._start(recorder)
-        self._entered(self.current)
+        self._enter(await self._start(recorder))
+
+    def _enter(self, there: Generation) -> None:
+        self.current = there
+        self._entered(there)
+        self.standbys.follow(there)
 
     async def go_on(self, past: Retelling, recorder: Recorder, after: int) -> Answer:
         """Start the first one at a moment of the past; events are numbered from ``after`` on.
@@ -92,9 +71,9 @@ class Succession:
         self._options = past.options
         self.current = there = await self._start(recorder, past, after)
         there.laboratory.progress = self.forked
-        answer = await there.place.pacer.call(there.laboratory.repeat(past))
+        answer = await there.repeat(past)
         self.forked(NOT_FORKING)
-        self._entered(there)
+        self._enter(there)
         return answer
 
     async def _start(
@@ -107,6 +86,9 @@ class Succession:
 
         @asynccontextmanager
         async def reception(desk: Desk) -> AsyncIterator[None]:
+            if past is not None:  # its first command may be due at this very moment
+                pacer.horizon = pacer.machine.time()
+            await at_rest()
             ready.set_result(desk)
             yield
 
@@ -156,8 +138,8 @@ class Succession:
 
     async def _succeed(self, before: Generation, making: asyncio.Task[Answer], rest: str) -> Answer:
         pacer = before.place.pacer
-        speed = pacer.clock.speed
-        pacer.run(STANDING)
+        speed = pacer.speed
+        pacer.run(STANDING if speed else 0.0)
         try:
             await asyncio.wait({making})
             if making.cancelled():
@@ -173,30 +155,36 @@ class Succession:
         return answer
 
     async def _make(self, before: Generation, past: Retelling) -> Answer:
-        recorder, after = Recorder(limit=math.inf), before.desk.stream.sequence
         try:
-            made = await self._start(recorder, past, after)
+            made = await self._nearest(past, before.desk.stream.sequence)
         except (ServerStartError, OSError) as error:
             return Answer(False, str(error))
         try:
             made.laboratory.progress = self.forked
-            answer = await made.place.pacer.call(made.laboratory.repeat(past))
+            answer = await made.repeat(past)
         except BaseException:
             await made.end()
             raise
         if not answer.ok:
             await made.end()
             return answer
-        if (old := before.desk.stream.recorder) is not None:
+        old, recorder = before.desk.stream.recorder, made.desk.stream.recorder
+        if old is not None and recorder is not None:
             before.desk.stream.recorder = None  # how it ends is no part of what is recorded
             recorder.follow(old)
         before.desk.stream.listener = lambda event: None
-        self.current = made
-        self._entered(made)
+        self._enter(made)
         leaving = asyncio.create_task(self._leave(before))
         self._leaving.add(leaving)
         leaving.add_done_callback(self._leaving.discard)
         return answer
+
+    async def _nearest(self, past: Retelling, after: int) -> Generation:
+        """Return a laboratory on its way to a moment, with events numbered from ``after`` on."""
+        if (standby := await self.standbys.take(past)) is None:
+            return await self._start(Recorder(limit=math.inf), past, after)
+        standby.laboratory.renumber(after)
+        return standby
 
     async def _leave(self, before: Generation) -> None:
         """End the one whose place was taken, once it has answered whoever wanted that."""
@@ -216,6 +204,7 @@ class Succession:
         self.give_up()
         if self._making is not None:
             await asyncio.wait({self._making})
+        await self.standbys.close()
         there, self.current = self.current, None
         if there is not None:
             await there.end()

@@ -47,6 +47,7 @@ class Dispatcher:
 
     def __init__(self, context: Context, note: Callable[[int, str], object]) -> None:
         self._note = note
+        self._commanded = context.time.commanded
         self._stream = context.stream
         self._servers = OnServers(context)
         self._machines = OnMachines(context)
@@ -64,7 +65,8 @@ class Dispatcher:
 
     async def carry_out(self, text: str) -> Answer:
         """Carry out a command in the command language, or a script of them; say how it went."""
-        return await (self._scripts.play(text) if "\n" in text else self._give(text))
+        with self._commanded():
+            return await (self._scripts.play(text) if "\n" in text else self._give(text))
 
     async def _give(self, text: str) -> Answer:
         """Carry out a command that is not of the laboratory's own making."""

@@ -25,7 +25,7 @@ from raftviz.model.events import (
 )
 
 MEASURE_SECONDS = 1.0
-"""Real seconds between two measurements."""
+"""Seconds of the cluster's time between two measurements."""
 MAX_WAITING = 1000
 """Operations under way at once; while there are more, no new one begins."""
 PAUSE = 0.001
@@ -120,7 +120,7 @@ class LoadRunner:
 
 
 class _Meter:
-    """Counts what ends, and tells it every second of real time."""
+    """Counts what ends, and tells it every second."""
 
     def __init__(self, time: ClusterTime, stream: Stream) -> None:
         self.waiting = self.not_ok = 0
@@ -151,7 +151,7 @@ class _Meter:
     async def run(self) -> None:
         """Measure again and again, but not while time stands still."""
         while True:
-            await asyncio.sleep(MEASURE_SECONDS)
+            await self._time.until(self._since + MEASURE_SECONDS)
             await self._time.until_running()
             self._measure()
 

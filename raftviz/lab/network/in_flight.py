@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import asyncio
 import heapq
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field, replace
 
 from raft.clock import VirtualClock
 from raft.core.messages import Message, ServerId
+from raftviz.lab.alarm import Alarm
 from raftviz.lab.network.proxy_connection import ProxyConnection
 from raftviz.model.events import (
     DropReason,
@@ -56,7 +56,7 @@ class InFlight:
         self._clock = clock
         self._tell = tell
         self._queue: list[Delivery] = []
-        self._timer: asyncio.TimerHandle | None = None
+        self._timer: Alarm | None = None
 
     def close(self) -> None:
         """Forget all of it."""
@@ -124,7 +124,8 @@ class InFlight:
 
     def clock_changed(self) -> None:
         """Take note that the clock runs otherwise from here on."""
-        self._arm()
+        if self._timer is not None:
+            self._timer.follow()
 
     def _put(self, flight: Delivery) -> None:
         heapq.heappush(self._queue, flight)
@@ -133,10 +134,8 @@ class InFlight:
 
     def _arm(self) -> None:
         self._disarm()
-        flight = self.next_due()
-        delay = None if flight is None else self._clock.real_delay(flight.due)
-        if delay is not None:
-            self._timer = asyncio.get_running_loop().call_later(delay, self._deliver_due)
+        if (flight := self.next_due()) is not None:
+            self._timer = Alarm(self._clock, flight.due, self._deliver_due)
 
     def _disarm(self) -> None:
         if self._timer is not None:
@@ -144,7 +143,6 @@ class InFlight:
             self._timer = None
 
     def _deliver_due(self) -> None:
-        now = self._clock.now()
-        while (flight := self.next_due()) is not None and flight.due <= now:
+        while (flight := self.next_due()) is not None and self._clock.has_reached(flight.due):
             self.deliver(flight)
         self._arm()

@@ -1,0 +1,50 @@
+"""One of the laboratories that take each other's place, as it is handled from outside."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from raftviz.lab.api import Answer
+from raftviz.lab.laboratory import Desk, Laboratory
+from raftviz.lab.pacer import Life, Pacer
+from raftviz.lab.retelling import Retelling
+from raftviz.lab.supervisor import Processes
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Place:
+    """Where a laboratory can be: a machine, and what starts its servers."""
+
+    pacer: Pacer
+    processes: Processes
+    clear: Callable[[], None] = lambda: None
+    """Removes what the servers left behind, once they have ended."""
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Generation:
+    """A laboratory that runs."""
+
+    place: Place
+    laboratory: Laboratory
+    life: Life[None]
+    desk: Desk
+
+    async def approach(self, past: Retelling, moment: float) -> None:
+        """Let a past happen up to a moment of the machine's time, and wait there."""
+        self.place.pacer.horizon = moment
+        await self.place.pacer.call(self.laboratory.approach(past, moment))
+
+    async def repeat(self, past: Retelling) -> Answer:
+        """Let the rest of a past happen; then the cluster's time stands still."""
+        self.place.pacer.horizon = math.inf
+        return await self.place.pacer.call(self.laboratory.repeat(past))
+
+    async def end(self) -> None:
+        """Stop all its servers; return when nothing is left of it."""
+        self.life.cancel()
+        await self.life.over
+        self.place.pacer.close()
+        self.place.clear()
