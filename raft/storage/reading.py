@@ -172,7 +172,7 @@ def damage_in(path: Path) -> Iterator[None]:
 
 def numbers(names: list[str], prefix: str) -> list[int]:
     """Return the numbers of the files whose names are ``prefix`` and a number."""
-    matches = (re.fullmatch(re.escape(prefix) + r"([1-9]\d{0,18})", name) for name in names)
+    matches = map(re.compile(re.escape(prefix) + r"([1-9]\d{0,18})").fullmatch, names)
     return sorted(int(match[1]) for match in matches if match)
 
 

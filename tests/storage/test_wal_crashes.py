@@ -493,7 +493,8 @@ def test_a_store_without_a_precaution_is_caught(name: str) -> None:
 
 
 def check_everything(store: type[Wal]) -> None:
-    check_damage(iter(range(15)), 40, store)
-    check_errors(iter(range(12)), store)
+    """First what catches most of them at once."""
     check_kills(every_seed(), 1_000, 2, store)
+    check_errors(iter(range(12)), store)
+    check_damage(iter(range(15)), 40, store)
     check_crashes(every_seed(), 3_000, 3, store)

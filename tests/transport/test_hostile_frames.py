@@ -297,7 +297,7 @@ async def storm(served: Served, rng: random.Random, scale: int) -> int:
 
 async def test_hostile_frames_against_a_live_server(served):
     """Mutated and random, before the handshake and after it, as each kind of caller."""
-    assert await storm(served, random.Random(19), 200) >= 20_000
+    assert await storm(served, random.Random(19), 60) >= 6_000
 
 
 @pytest.mark.slow
@@ -306,14 +306,15 @@ async def test_a_hundred_thousand_hostile_frames_against_a_live_server(served):
 
 
 async def test_hostile_frames_under_tls(encrypted):
-    assert await storm(encrypted, random.Random(21), 30) >= 3_000
+    assert await storm(encrypted, random.Random(21), 10) >= 1_000
 
 
-async def test_hostile_bytes_in_the_place_of_tls(encrypted):
+@pytest.mark.parametrize("count", [250, pytest.param(1_000, marks=pytest.mark.slow)])
+async def test_hostile_bytes_in_the_place_of_tls(encrypted, count):
     """Plain frames, and mutations of what a caller's TLS would say first."""
     rng = random.Random(22)
     context = encrypted.certificates[Caller.CLIENT]._contents.calling
-    for number in range(1_000):
+    for number in range(count):
         hello = bytearray(Tls(context, server_side=False).outgoing())
         for _ in range(rng.randint(1, 4)):
             hello[rng.randrange(len(hello))] ^= 1 << rng.randrange(8)

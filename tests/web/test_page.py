@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 
+from raftviz import lesson
 from raftviz.lab.api import encode_event
 from raftviz.share.files import Files
 from raftviz.share.place import listen
@@ -188,6 +189,27 @@ def test_a_picture_is_downloaded_and_a_link_opens_the_same_moment(
     with browser(tmp_path / "another") as page:
         page.open(link)
         assert header() == first
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
+    steps = lesson.load("majorities").steps
+    with browser(tmp_path) as page:
+        tall = {"width": 1600, "height": 1600, "deviceScaleFactor": 1, "mobile": False}
+        page.ask("Emulation.setDeviceMetricsOverride", **tall)
+        page.open(f"{address}?lesson=majorities")
+        for step in steps:
+            page.until(f"{drawn(step.title)} && {said(step.question.text[-15:].split('`')[-1])}")
+            page.press("abcde"[step.question.answer])
+            page.until(drawn(f"▶ {step.task[:4]}"))
+            for command in step.solution:
+                page.ask("Input.insertText", text=f":{command}")
+                page.press("Enter")
+                page.until(f"{drawn(f': {command}  ✓')} || {drawn(f': {command}  … ')}")
+            page.until(drawn("✓ Done."))
+            page.press("n")
+        page.until(f"JSON.stringify(localStorage).includes('majorities') && !{drawn('✓ Done.')}")
+        assert page.errors == []
 
 
 def test_a_first_visit_loads_little(folder: Path) -> None:
