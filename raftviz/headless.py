@@ -105,7 +105,7 @@ class Headless:
         self, lab: Lab, lines: list[Line], transcript: Transcript, *, searching: bool = False
     ) -> None:
         self.view = ClusterView()
-        self.histories = Histories()
+        self.histories = Histories(keeps_long=True)
         """Counts the operations, and judges in the end what is too long to be judged live."""
         self.failure: Failure | None = None
         """The first one."""

@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from raft.core.value import value
 from raftviz.lab.api import Lab
-from raftviz.model.events import CommandGiven, Event, LabStarted
+from raftviz.model.events import CommandGiven, Event, LabStarted, Verdict
 from raftviz.model.view import ClusterView
 from raftviz.model.words import Weight, describe, weight_of
 
@@ -16,11 +16,13 @@ WORDS_A_SECOND = 4.0
 MAX_WAITING = 6
 """Sentences that wait to be told. Of more, those that matter least are left out, and counted."""
 SPOKEN = str.maketrans({"→": "to", "↔": "and", "»": "command", "×": "times ", "§": "section "})
+_WEIGHTS: dict[type, int] = {CommandGiven: Weight.TURN, Verdict: Weight.TURN + 1}
+"""What matters more to a listener than to a viewer, who has other places for it."""
 
 
 @value
 class _Sentence:
-    weight: Weight
+    weight: int
     text: str
 
 
@@ -37,9 +39,7 @@ class Narrator:
 
     def hear(self, event: Event) -> None:
         """Take in the next event."""
-        weight = (
-            Weight.NEWS if isinstance(event.what, CommandGiven) else weight_of(event, self._view)
-        )
+        weight = _WEIGHTS.get(type(event.what)) or weight_of(event, self._view)
         if isinstance(event.what, LabStarted):
             self._began, self._is_introduced = event.sequence, False
             self._waiting, self._left_out = [], 0

@@ -86,9 +86,11 @@ def serve(config: ServerConfig, data: Path, broken: Sequence[str] = ()) -> int:
             "server %d cannot go on: %s", config.core.server, error, exc_info=error.__cause__
         )
         return FAILED
-    except Exception:
+    except Exception as error:
         # This is a bug. The server must not go on, because it could break a promise.
         _log.critical("server %d cannot go on", config.core.server, exc_info=True)
+        if config.held:  # A laboratory shows the last line to people, who may have broken a rule.
+            _log.critical("%s", str(error).partition("\n")[0])
         return FAILED
     finally:
         wal.close()

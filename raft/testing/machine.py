@@ -40,11 +40,14 @@ LAST_TURNS = 3
 FIRST_PORT = 7001
 
 
-async def at_rest() -> None:
-    """Wait until nothing more happens at this moment of the machine's time."""
+async def at_rest(*, last: bool = False) -> None:
+    """Wait until nothing more happens at this moment of the machine's time.
+
+    Who is ``last`` also waits for all that the others do then, and goes on alone.
+    """
     loop = asyncio.get_running_loop()
     assert isinstance(loop, MachineLoop), "other machines never rest"
-    await loop.rest()
+    await loop.rest(last=last)
 
 
 class DeadlockError(RuntimeError):
@@ -99,6 +102,7 @@ class MachineLoop(asyncio.BaseEventLoop):
         self._asides: list[_Aside] = []
         """Work that is done, but whose time is not over."""
         self._resting: list[asyncio.Future[None]] = []
+        self._last: list[asyncio.Future[None]] = []
         self.listeners: dict[int, Meeting] = {}
         """The listeners, by port."""
         self._ports = itertools.count(FIRST_PORT)
@@ -154,15 +158,17 @@ class MachineLoop(asyncio.BaseEventLoop):
         heapq.heappush(self._scheduled, timer)  # type: ignore[attr-defined]
         return timer
 
-    def rest(self) -> asyncio.Future[None]:
+    def rest(self, *, last: bool = False) -> asyncio.Future[None]:
         """Return what is done when there is nothing else to do at this moment."""
         resting = self.create_future()
-        self._resting.append(resting)
+        (self._last if last else self._resting).append(resting)
         return resting
 
     def at_rest(self) -> bool:
         """Let those go on who wait until nothing else is to do; tell whether there are any."""
         resting, self._resting = self._resting, []
+        if not resting and self._last:
+            resting.append(self._last.pop(0))
         for each in resting:
             if not each.done():
                 each.set_result(None)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import math
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -21,6 +22,16 @@ class Place:
     processes: Processes
     clear: Callable[[], None] = lambda: None
     """Removes what the servers left behind, once they have ended."""
+
+    async def vacate(self, life: Life[None]) -> None:
+        """End the laboratory that is here and leave nothing behind, also if this is cancelled."""
+        life.cancel()
+        try:
+            await asyncio.shield(life.over)
+        finally:
+            await life.over
+            self.pacer.close()
+            self.clear()
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -44,7 +55,4 @@ class Generation:
 
     async def end(self) -> None:
         """Stop all its servers; return when nothing is left of it."""
-        self.life.cancel()
-        await self.life.over
-        self.place.pacer.close()
-        self.place.clear()
+        await self.place.vacate(self.life)

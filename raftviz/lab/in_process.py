@@ -197,7 +197,7 @@ def _in_words(error: BaseException | None) -> str:
     if error is None:
         return "exit status 0"
     status = STORAGE_UNUSABLE if isinstance(error, StorageError) else FAILED
-    return f"exit status {status}: {error}"
+    return f"exit status {status}: {error}".partition("\n")[0]
 
 
 class InProcess:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
+from bisect import bisect_right
 from collections.abc import Callable, Coroutine
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, replace
@@ -14,6 +15,7 @@ from raft.testing.machine import at_rest
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
 from raftviz.lab.api import Answer, LabOptions
+from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.recording import Recorder
 from raftviz.lab.retelling import Order, Retelling
 from raftviz.lab.run import Run
@@ -86,7 +88,7 @@ class Laboratory:
         self._successor = successor
         self.progress: Callable[[float], object] = lambda share: None
         """Called now and then while what was happens once more, with how much of it is done."""
-        processes.warn = lambda text: self._stream.tell(Warned(text))
+        processes.warn = self.warn
         self._run: Run | None = None
         self._life: asyncio.Task[None] | None = None
         self._commands: set[asyncio.Task[Answer]] = set()
@@ -97,6 +99,8 @@ class Laboratory:
         """... and each command of it by itself."""
         self._before = 0
         """The number of the last event before that."""
+        self._uncounted: list[int] = []
+        """The events since then that are no part of its story."""
         self.milestones: list[float] = []
         """The machine's time after each ``MILESTONE_EVENTS`` of that cluster."""
         self.passed: Callable[[], object] = lambda: None
@@ -121,9 +125,7 @@ class Laboratory:
         self._broken = loop.create_future()
         if self._stream.recorder is not None:
             # After the event that is being told.
-            self._stream.recorder.warn = lambda text: loop.call_soon(
-                self._stream.tell, Warned(text)
-            )
+            self._stream.recorder.warn = lambda text: loop.call_soon(self.warn, text)
         async with asyncio.TaskGroup() as tasks:
             try:
                 await self._start(self._options if past is None else past.options)
@@ -143,14 +145,31 @@ class Laboratory:
     def slow_down(self) -> None:
         """Let a viewer that is behind catch up."""
         if self._run is not None:
-            self._run.slow_down()
+            self._outside_the_story(self._run.slow_down)
+
+    def warn(self, text: str) -> None:
+        """Tell of something that befell the laboratory, and not its cluster."""
+        self._outside_the_story(lambda: self._stream.tell(Warned(text)))
+
+    def _outside_the_story(self, do: Callable[[], None]) -> None:
+        """Do something whose events will not come again in a fork, and so do not count."""
+        first = self._stream.sequence + 1
+        self._stream.watchers.discard(self._count)
+        do()
+        self._stream.watchers.add(self._count)
+        self._uncounted += range(first, self._stream.sequence + 1)
+
+    @property
+    def _events(self) -> int:
+        """How many there were in the story of this cluster."""
+        return self._stream.sequence - self._before - len(self._uncounted)
 
     # --- One cluster after the other ---------------------------------------------------------
 
     async def _start(self, options: LabOptions) -> None:
         """Start a cluster. Raises ServerStartError."""
         self._orders, self._lines, self._before = [], [], self._stream.sequence
-        self.milestones = []
+        self.milestones, self._uncounted = [], []
         self._stream.witnesses.clear()
         run = Run(options, self._secret, self._processes, self._stream, self._pace, self._note)
         self._life = life = asyncio.get_running_loop().create_task(run.live())
@@ -163,7 +182,7 @@ class Laboratory:
         self.passed()
 
     def _count(self) -> None:
-        if self._stream.sequence - self._before >= (len(self.milestones) + 1) * MILESTONE_EVENTS:
+        if self._events >= (len(self.milestones) + 1) * MILESTONE_EVENTS:
             self.milestones.append(machine_time())
             self.passed()
 
@@ -240,8 +259,12 @@ class Laboratory:
             raise ValueError(UNREPEATABLE)
         if self._options.directory is not None:
             raise ValueError(f"it would lose the data in {self._options.directory}")
-        event = fork.event - self._before if fork.event else None
-        if event is not None and not 0 < event <= self._stream.sequence - self._before:
+        event = (
+            fork.event - self._before - bisect_right(self._uncounted, fork.event)
+            if fork.event
+            else None
+        )
+        if event is not None and not 0 < event <= self._events:
             raise ValueError(f"event {fork.event} is not one of this cluster's")
         return self._known(run).up_to(fork.time, event).changed(fork)
 
@@ -266,7 +289,7 @@ class Laboratory:
             [(order.machine, order.text) for order in orders[:given]]
             for orders in (self._orders, past.orders)
         )
-        clock, events = run.time.clock, self._stream.sequence - self._before
+        clock, events = run.time.clock, self._events
         return (
             mine == wanted
             and all(order.machine >= clock.machine_time() for order in past.orders[given:])
@@ -274,10 +297,11 @@ class Laboratory:
             and (past.added is None or clock.now() < past.added[0])
         )
 
-    def renumber(self, after: int) -> None:
-        """Let all events so far, which were numbered from 1, be those behind event ``after``."""
-        self._before += after
-        self._stream.renumber(after)
+    def renumber(self, by: int) -> None:
+        """Raise the numbers of all events so far: they will follow those of another stream."""
+        self._before += by
+        self._uncounted = [number + by for number in self._uncounted]
+        self._stream.renumber(by)
 
     async def approach(self, past: Retelling, moment: float) -> None:
         """Let a past happen up to a moment of the machine's time, but not the commands of it."""
@@ -285,21 +309,20 @@ class Laboratory:
         with self._run.time.hurried():
             await self._give_again(past, moment)
             await _machine_reaches(moment)
-            await at_rest()
+            await at_rest(last=True)
 
     async def _give_again(self, past: Retelling, before: float = math.inf) -> None:
         """Give the commands of a past that were not given yet, each at its moment."""
         for order in past.orders[len(self._orders) :]:
             if order.machine < before:
                 await _machine_reaches(order.machine)
-                await at_rest()
-                asyncio.get_running_loop().create_task(self._carry_out(order.text))
-                await at_rest()
+                await at_rest(last=True)
+                self._give(order.text)
 
     async def repeat(self, past: Retelling) -> Answer:
         """Lead a cluster that is before a moment of the past there, and let time stand still."""
         assert self._run is not None
-        return await self._do(self._repeat(self._run, past))
+        return await _answer(self._do(self._repeat(self._run, past)))
 
     async def _repeat(self, run: Run, past: Retelling) -> Answer:
         loop, time = asyncio.get_running_loop(), run.time
@@ -308,7 +331,7 @@ class Laboratory:
             reached = loop.create_task(time.until(past.time))
 
         def look() -> None:
-            events = self._stream.sequence - self._before
+            events = self._events
             if not reached.done() and past.event is not None and events >= past.event:
                 reached.set_result(None)
             if events % PROGRESS_EVENTS == 0:
@@ -320,10 +343,7 @@ class Laboratory:
         try:
             with time.hurried():
                 await self._give_again(past)
-                await time.runs_until(reached)
-                await at_rest()  # what else there is at that moment belongs to it
-                if not time.frozen:
-                    await self._carry_out("freeze")  # as a command: another fork repeats it, too
+                await self._go_on_until(reached, time)
         finally:
             self._stream.watchers.discard(look)
             reached.cancel()
@@ -334,6 +354,26 @@ class Laboratory:
         if added.done() and not added.cancelled() and (refused := added.result()):
             return Answer(False, refused)
         return Answer(True, f"as it was at {now}; time stands still")
+
+    async def _go_on_until(self, reached: asyncio.Future[None], time: ClusterTime) -> None:
+        """Let time, and the commands that are under way, go on; then let time stand still."""
+        while True:
+            await at_rest(last=True)  # what else there is at a moment belongs to it
+            under_way = self._commands - {asyncio.current_task()}
+            if time.frozen and not under_way:
+                return
+            if time.frozen:  # a script may let it run again
+                runs = asyncio.create_task(time.until_running())
+                try:
+                    await asyncio.wait({runs, *under_way}, return_when=asyncio.FIRST_COMPLETED)
+                finally:
+                    runs.cancel()
+            elif reached.done():
+                # As an order, so that another fork repeats it; as a script it ends any other.
+                await _answer(self._give("freeze\n" if under_way else "freeze"))
+                return
+            else:
+                await time.runs_until(reached)
 
     async def _add(self, run: Run, past: Retelling) -> str:
         """Give the command that was not given then; return why it was refused, if it was."""
@@ -377,26 +417,38 @@ class Laboratory:
         """Carry out a command, or a script, on the cluster that is there."""
         if self._run is None:
             return Answer(False, NO_CLUSTER)
+        return await _answer(self._do(self._give_at_rest(text)))
+
+    async def _give_at_rest(self, text: str) -> Answer:
+        await at_rest(last=True)  # at no other point of a moment could it be given again
+        return await _answer(self._give(text))
+
+    def _give(self, text: str) -> asyncio.Task[Answer]:
+        assert self._run is not None
         self._orders.append(self._order(0, text))
-        return await self._do(self._run.dispatcher.result().carry_out(text))
+        return self._do(self._run.dispatcher.result().carry_out(text))
 
     def _note(self, number: int, text: str) -> None:
         """Take note of a command that is about to be carried out."""
         self._lines.append(self._order(number, text))
 
     def _order(self, number: int, text: str) -> Order:
-        after = self._stream.sequence - self._before
+        after = self._events
         leader = self._stream.view.leader or 0
         return Order(machine_time(), self._stream.now, after, number, text, leader)
 
-    async def _do(self, work: Coroutine[Any, Any, Answer]) -> Answer:
+    def _do(self, work: Coroutine[Any, Any, Answer]) -> asyncio.Task[Answer]:
         """Do something for as long as the cluster is there."""
         doing = asyncio.get_running_loop().create_task(work)
         self._commands.add(doing)
         doing.add_done_callback(self._commands.discard)
-        # Whoever no longer waits for the answer does not stop a command in the middle.
-        await asyncio.wait({doing})
-        return Answer(False, REPLACED) if doing.cancelled() else doing.result()
+        return doing
+
+
+async def _answer(doing: asyncio.Task[Answer]) -> Answer:
+    """Return how a command went. Whoever no longer waits for it does not stop it in the middle."""
+    await asyncio.wait({doing})
+    return Answer(False, REPLACED) if doing.cancelled() else doing.result()
 
 
 async def _machine_reaches(moment: float) -> None:

@@ -96,8 +96,12 @@ class Retelling:
         return replace(self._given(lambda one: one.time <= time), time=min(time, self.time))
 
     def _given(self, is_early: Callable[[Order], bool]) -> Retelling:
-        orders, lines = filter(is_early, self.orders), filter(is_early, self.lines)
-        return replace(self, orders=tuple(orders), lines=tuple(lines))
+        orders, lines = [*filter(is_early, self.orders)], tuple(filter(is_early, self.lines))
+        last, late = lines[-1:], self.lines[len(lines) :]
+        # The lines of a script follow each other at once: no freezing could come between two.
+        if orders and last and late and last[0].machine == late[0].machine:
+            orders[-1] = _cut(orders[-1], lines, late[0])
+        return replace(self, orders=tuple(orders), lines=lines)
 
     def changed(self, fork: Fork) -> Retelling:
         """Return it with what is otherwise in a fork. Raises ValueError."""
@@ -144,6 +148,17 @@ def _check_version(version: str) -> None:
         raise RecordingError(
             f"raftviz {printable(version, 20)} recorded it; {__version__} may tell another story"
         )
+
+
+def _cut(script: Order, given: tuple[Order, ...], late: Order) -> Order:
+    """Return a script up to a line that comes too late; before it those were ``given``."""
+    rows, done = script.text.split("\n"), 0
+    for line in given:
+        if line.after >= script.after and line.text in rows[done:]:
+            done = rows.index(line.text, done) + 1
+    if late.text not in rows[done:]:
+        return script
+    return script._replace(text="\n".join(rows[:done]) + "\n")
 
 
 def _without(line: Order, orders: tuple[Order, ...]) -> tuple[Order, ...]:

@@ -57,7 +57,8 @@ class Standbys:
         self._working = asyncio.Lock()
         self._keeping: asyncio.Task[None] | None = None
         self._hopeless: list[float] | None = None
-        """The milestones of a cluster that cannot be followed: more befell it than commands."""
+        """The milestones of a cluster that cannot be followed: more befell it than commands, or
+        its recording is too long."""
         self.rested = asyncio.Event()
         """All of them are where they should be."""
 
@@ -84,10 +85,11 @@ class Standbys:
     async def close(self) -> None:
         """End all of them."""
         async with self._working:
-            if self._keeping is not None:
-                self._keeping.cancel()
             while self._all:
                 await self._all.pop().generation.end()
+            keeping, self._keeping = self._keeping, None
+            if keeping is not None and not keeping.cancel():
+                keeping.result()  # it has failed, which must not go unnoticed
 
     async def _keep(self) -> None:
         while await self._moved.wait():
@@ -139,7 +141,7 @@ class Standbys:
         await there.approach(past, milestones[one.milestone])
         one.milestone += 1
         own = there.laboratory.milestones
-        if own == milestones[: len(own)]:
+        if own == milestones[: len(own)] and there.laboratory.is_before(past):
             one.events = there.desk.stream.sequence
         else:
             self._hopeless = milestones

@@ -109,10 +109,7 @@ class Succession:
                 assert error is not None
                 raise first_of(error)
         except BaseException:
-            life.cancel()
-            await life.over
-            pacer.close()
-            place.clear()
+            await place.vacate(life)
             raise
         return Generation(place, laboratory, life, ready.result())
 
@@ -155,8 +152,9 @@ class Succession:
         return answer
 
     async def _make(self, before: Generation, past: Retelling) -> Answer:
+        after = before.desk.stream.sequence
         try:
-            made = await self._nearest(past, before.desk.stream.sequence)
+            made = await self._nearest(past, after)
         except (ServerStartError, OSError) as error:
             return Answer(False, str(error))
         try:
@@ -168,6 +166,8 @@ class Succession:
         if not answer.ok:
             await made.end()
             return answer
+        if more := before.desk.stream.sequence - after:  # servers were in the middle of a turn
+            made.laboratory.renumber(more)
         old, recorder = before.desk.stream.recorder, made.desk.stream.recorder
         if old is not None and recorder is not None:
             before.desk.stream.recorder = None  # how it ends is no part of what is recorded
@@ -204,9 +204,11 @@ class Succession:
         self.give_up()
         if self._making is not None:
             await asyncio.wait({self._making})
-        await self.standbys.close()
-        there, self.current = self.current, None
-        if there is not None:
-            await there.end()
+        try:
+            await self.standbys.close()
+        finally:
+            there, self.current = self.current, None
+            if there is not None:
+                await there.end()
         if self._leaving:  # they may have waited for a script on the one that has just ended
             await asyncio.wait(self._leaving)

@@ -72,7 +72,9 @@ class ClientOperation:
 class Histories:
     """The puts, gets and deletes of one laboratory, key by key."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, keeps_long: bool = False) -> None:
+        """``keeps_long``: what is too long to be judged live is kept for ``violation``."""
+        self._keeps_long = keeps_long
         self.begun = self.answered = 0
         self.undecided = 0
         """How often a history was too long or too concurrent to be judged."""
@@ -107,6 +109,7 @@ class Histories:
                 self.begun += 1
                 if self._kept >= MAX_KEPT and not self._ends:
                     self._ends = True
+                    self._pending.clear()  # a read may find what is written from now on
                     self.undecided += 1
                 if consistency is Consistency.LINEARIZABLE and not self._ends:
                     stored = _held(value, found=kind is OperationKind.PUT)
@@ -157,6 +160,8 @@ class Histories:
         length = len(self._by_key[key])
         if length > MAX_JUDGED_LIVE:
             self.undecided += 1
+            if self._by_key[key][-1].alone and not self._keeps_long:
+                self._forget(key)  # from here on it can be judged again
             return None
         is_in_use = any(other.key == key for other in self._pending.values())
         if is_in_use and length > SHORT and 4 * length < 5 * self._judged.get(key, 0):

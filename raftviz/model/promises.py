@@ -144,7 +144,7 @@ class Promises:
         known.void_until = self._view.term
 
     def _leader_changed(self, server: ServerView, what: core.LeaderChanged) -> None:
-        if what.leader is not None:
+        if what.leader is not None and what.leader != server.id:
             self._of[server.id].led = _Said(what.leader, self._event)
 
     def _clock_changed(self, server: ServerView, _: ev.ServerClockChanged) -> None:
@@ -152,6 +152,8 @@ class Promises:
 
     def _term_changed(self, server: ServerView, what: core.TermChanged) -> Breach | None:
         known = self._of[server.id]
+        if known.led and self._event.virtual_time - known.led.event.virtual_time < _MARGIN:
+            known.led = None  # that leader may have come too late by a hair
         before, known.entered = known.entered, _Said(what.term, self._event)
         if before is not None and before.number == what.term:
             return Breach(

@@ -23,7 +23,7 @@ from textual.timer import Timer
 
 from raft.core.messages import ServerId
 from raftviz.commands.language import CommandError
-from raftviz.lab.api import Lab, LabError
+from raftviz.lab.api import NOT_FORKING, Lab, LabError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.tui.actions import Actions
 from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate
@@ -276,9 +276,12 @@ class Explorer(App[None]):
         is_past = self._given_now is None and [event.monotonic_time for event in newest] == [now]
         state.fold(events, now, is_past=is_past)
         self.travel.note(events)
+        if events and state.recorded and not self._unread:
+            self.run_worker(self.travel.survey())
         self.sharing.tell(events)
         if self._given_now is None:
-            state.reached = self._reached.measure(state.view.clock.rate, now)
+            runs = not state.recorded and state.forking == NOT_FORKING
+            state.reached = self._reached.measure(state.view.clock.rate if runs else 0.0, now)
         self._has_news |= bool(events)
         if events and self.panels.lesson is not None:
             self.panels.lesson.view_changed()

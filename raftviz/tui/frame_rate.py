@@ -78,7 +78,7 @@ class ReachedRate:
             return self._reached
         else:
             reached = (machine - self._machine) / (now - self._since)
-            is_worth_telling = asked == math.inf or reached < NEARLY * asked
+            is_worth_telling = asked == math.inf or 0 <= reached < NEARLY * asked
             self._reached = float(f"{reached:.2g}") if is_worth_telling else None
         self._machine, self._since = machine, now
         return self._reached

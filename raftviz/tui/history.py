@@ -65,6 +65,8 @@ class Tone(enum.Enum):
     BAD = "✗"
     GIVEN = " "
     CHANGED = "~"
+    QUOTED = ""
+    """An event that proves the verdict above it. It has its own time."""
 
 
 @value
@@ -152,7 +154,7 @@ class History:
             line = replace(line, weight=Weight.ROUTINE)
         self._batch.append(line)
         if isinstance(what, Verdict):
-            quoted = replace(line, tone=Tone.GIVEN, weight=Weight.DETAIL)
+            quoted = replace(line, tone=Tone.QUOTED, weight=Weight.DETAIL)
             self._batch += (replace(quoted, text=one) for one in proof_lines(what))
         self._commands += isinstance(what, CommandGiven)
         return text

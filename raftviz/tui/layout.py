@@ -23,8 +23,8 @@ MIN_WIDTH, MIN_HEIGHT = 40, 12
 WIDE, HIGH = 120, 34
 BESIDE = 72
 """From this width on a lesson stands beside the cluster; below it takes turns with the rest."""
-MANY = 40
-"""Rows from which on one is for the timeline alone."""
+MANY, SOME = 40, 20
+"""Rows from which on one is for the timeline alone: always, and while the past is shown."""
 BOTH = 100
 """From this width on a class sees cluster and logs side by side."""
 LEAST_CLUSTER = 8
@@ -56,20 +56,21 @@ def arrange(
     """Arrange the panels on a terminal of this size; None when it is too small for any.
 
     ``tab`` is whose turn it is: one of ``TABS``, ``WHY`` or ``DIAGRAM``. ``servers`` is how
-    many rows the logs need. The timeline has a row of its own where there are many, else it takes
+    many rows the logs need. The timeline has a row of its own where there is room, else it takes
     that of the status while the ``past`` is shown.
     """
     if width < MIN_WIDTH or height < MIN_HEIGHT:
         return None
     wide = width >= WIDE and height >= HIGH
     head = 2 if wide else 1
-    foot = 3 if height >= MANY else 2
+    has_timeline = height >= (SOME if past else MANY)
+    foot = 3 if has_timeline else 2
     regions = {
         "header": Region(0, 0, width, head),
         "status": Region(0, height - foot, width, 1),
         "keys": Region(0, height - 1, width, 1),
     }
-    if height >= MANY:
+    if has_timeline:
         regions["timeline"] = Region(0, height - foot, width, 1)
         regions["status"] = Region(0, height - foot + 1, width, 1)
     elif past:
@@ -102,8 +103,10 @@ def arrange_class(width: int, height: int, tab: str, *, past: bool = False) -> A
         "caption": caption,
         "cluster": cluster,
         "lesson": lesson,
-        "timeline" if past else "status": Region(0, height - 2, width, 1),
+        "status": Region(0, height - 2, width, 1),
     }
+    if past:
+        regions["timeline"] = Region(0, height - 1, width, 1)
     order = turns(width, True, in_class=True)
     shown = tab if tab in (*order, WHY, DIAGRAM) else order[0]
     if shown != "cluster" and width >= BOTH and shown != DIAGRAM:

@@ -67,10 +67,11 @@ class Panels:
         self._before = self.tab
         """Whose turn it was before one of those two took the place."""
         self.too_small = TooSmall(state, id="too-small")
+        self._header = Header(state, id="header")
         self._keys = KeysLine(state, id="keys")
         self._notes = NotesPanel(state, id="notes")
         self._panels: list[Panel | LessonPanel | StoryPanel] = [
-            Header(state, id="header"),
+            self._header,
             CaptionLine(state, id="caption"),
             self.cluster,
             self.logs,
@@ -99,7 +100,7 @@ class Panels:
         self.lesson = None if lesson is None else self._guide(lesson)
         if self.lesson is not None:
             self._panels.append(self.lesson)
-        self._keys.lesson = self.lesson is not None
+        self._keys.lesson = self._header.lesson = self.lesson is not None
         self.tab = TABS[0]
         return self.lesson
 

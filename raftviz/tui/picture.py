@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
@@ -63,6 +64,7 @@ class Picture:
         picture = cls()
         picture.fold(events[:-1])
         picture.traffic.ended.clear()
+        picture.caption = Caption(picture.caption.line, -math.inf)  # nobody is still reading it
         picture.fold(events[-1:])
         return picture
 

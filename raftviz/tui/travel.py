@@ -11,7 +11,7 @@ from collections.abc import Iterable
 
 from raftviz.lab.api import Lab, LabError, Past
 from raftviz.model.conditions import Condition
-from raftviz.model.events import CommandGiven, Event
+from raftviz.model.events import CommandBegun, CommandGiven, Event
 from raftviz.model.timeline import Mark, MarkKind, mark_of
 from raftviz.model.view import ClusterView
 from raftviz.model.words import noteworthy
@@ -53,7 +53,7 @@ class Travel:
         given = (
             event.what.number
             for event in reversed(events)
-            if event.sequence <= self.here and isinstance(event.what, CommandGiven)
+            if event.sequence <= self.here and isinstance(event.what, CommandBegun | CommandGiven)
         )
         return next(filter(None, given), 0)
 
@@ -69,6 +69,10 @@ class Travel:
             self.marks.append(mark)
         if len(self.marks) > MAX_MARKS:
             del self.marks[: -MAX_MARKS // 2]
+
+    async def survey(self) -> None:
+        """Learn the marks of all that happened before this screen was there."""
+        await self._recall(self.here)
 
     def leave(self) -> None:
         """Show the present."""

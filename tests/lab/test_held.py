@@ -6,16 +6,21 @@ import signal
 import subprocess
 import sys
 from contextlib import contextmanager
+from dataclasses import replace
 from itertools import zip_longest
 
 import pytest
 from click.testing import CliRunner
 
 from raft.testing.machine import MachineLoop
+from raftviz import lesson, scenarios
 from raftviz.cli import main
 from raftviz.lab import held_process
 from raftviz.lab.pacer import Pacer
+from raftviz.lesson.rehearsal import rehearse
+from raftviz.model.as_json import event_json
 from raftviz.model.events import Warned
+from raftviz.model.judge import Judge
 
 BUSY = """
 wait leader != 0
@@ -107,3 +112,30 @@ async def test_a_server_that_hangs_is_reported_and_time_goes_on(start_lab):
     await lab.until(lambda view: view.servers[victim.id].kv == {b"x": b"1"})
     assert held_process.HANG_SECONDS < 30
     assert max(event.monotonic_time for event in lab.events) <= lab.client.now()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", scenarios.names())
+def test_a_scenario_tells_one_story_on_processes_and_without(name):
+    script = ["run", "--comparable", "--seed", "1", name]
+    there, here = (CliRunner().invoke(main, script + more) for more in ([], ["--in-process"]))
+    assert there.exit_code == 0, there.stderr
+    assert first_difference(there.stdout.splitlines(), here.stdout.splitlines()) is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", lesson.names())
+def test_a_lesson_tells_one_story_on_processes_and_without(name, monkeypatch):
+    def told(**how):
+        lines = []
+
+        def apply(judge, event, view):
+            lines.append(event_json(replace(event, sequence=0), comparable=True))
+            return judged(judge, event, view)
+
+        monkeypatch.setattr(Judge, "apply", apply)  # it sees each event once
+        assert rehearse(lesson.load(name), lambda step, problem: None, rules=0, **how)
+        return lines
+
+    judged = Judge.apply
+    assert first_difference(told(in_process=False), told()) is None

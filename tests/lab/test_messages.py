@@ -189,3 +189,9 @@ async def test_the_same_seed_makes_the_same_of_lossy_and_shaky_links(start_lab):
         times = [what.virtual for what in lab.told(ClockChanged)]
         courses.append((said, times, lab.view.leader, lab.view.term))
     assert courses[0] == courses[1]
+
+
+async def test_messages_cannot_be_doubled_without_end(start_lab):
+    lab = await start_lab(seed=1, servers=3, rate=0.0)
+    answer = await lab.ask("timeout all\n" + "duplicate all -> all\n" * 12)
+    assert "more than 2000 messages would be in flight" in answer.text

@@ -95,7 +95,7 @@ async def test_a_new_script_ends_the_one_that_is_under_way(start_lab):
     for wait in ("wait alive == 1 within 3600s", "wait 3600s", "run until alive == 1 within 3600s"):
         old = asyncio.create_task(lab.client.command(script("rate 2", wait, "kill 1")))
         await lab.until(lambda view: view.clock.rate == 2)
-        late, _ = await asyncio.gather(failed(lab, "kill 2"), lab.do(script("put x 1")))
+        late, _ = await asyncio.gather(failed(lab, "put y 1", "kill 2"), lab.do(script("put x 1")))
         assert late == "`kill 2` failed: another script has begun"
         assert not (await old).ok
         assert lab.view.clock.rate == 2, "time runs on"

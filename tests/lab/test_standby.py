@@ -149,3 +149,49 @@ async def test_how_long_one_looks_at_a_frozen_cluster_changes_nothing_of_its_sto
     busy = "chaos on every 100ms seed 3\nload 20/s"
     whole = await story(f"{busy}\nwait 1s")
     assert await story(f"{busy}\nwait 123ms", "wait 377ms", "wait 500ms") == whole
+
+
+@pytest.mark.parametrize("standbys", [0, 2])
+@pytest.mark.parametrize(
+    ("scripts", "moment"),
+    [
+        (["wait 500ms\nkill 1\nkill 2\nfreeze", "wait 500ms\nfreeze"], 1.0),
+        (["freeze\nkill 1\nthaw\nwait 1s\nfreeze\nthaw\nwait 1s\nfreeze"], 1.5),
+        (["wait 500ms\nfreeze\nadvance 100ms"], 0.6),
+        (["wait 500ms\nfreeze\nstop leader\nthaw\nwait 1s\nfreeze"], 1.5),
+    ],
+)
+async def test_a_fork_finds_its_moment_among_scripts_that_freeze(
+    scripts, moment, standbys, monkeypatch
+):
+    monkeypatch.setattr(standby, "MAX_STANDBYS", standbys)
+    async with after(*scripts) as (lab, _):
+        assert f"as it was at 00:0{moment:.3f};" in (await lab.command(f"fork {moment}s")).text
+        before, again = map(without_aside, await clusters_of(lab))
+        assert again == [event for event in before if event["time"] <= moment]
+
+
+async def test_a_warning_of_the_laboratory_is_no_part_of_the_story():
+    async with after() as (lab, _):
+        for _ in range(20):
+            lab._there.desk.late()
+        await lab.command(f"thaw\n{STORY}")
+        assert len(await kept(lab)) == 2
+
+
+async def test_a_fork_can_begin_between_two_lines_of_a_script():
+    async with after("freeze\nkill 1\nrestart 1\nkill 1\nkill 2") as (lab, _):
+        (events,) = await clusters_of(lab)
+        restarted = next(one for one in events if getattr(one.what, "answer", "") == "S1 restarted")
+        assert (await lab.command(f"fork event {restarted.sequence}")).ok
+        assert all(server.alive for server in lab._there.desk.stream.view.servers.values())
+
+
+async def test_what_the_present_still_tells_during_a_fork_keeps_its_numbers():
+    async with after(STORY) as (lab, _):
+        present = lab._there.laboratory
+        lab._laboratories.forked = lambda share: present.warn("a last word")
+        assert (await lab.command("fork now with pre-vote")).ok
+        before, again = await clusters_of(lab)
+        assert before[-1].what.text == "a last word"
+        assert again[0].sequence == before[-1].sequence + 1

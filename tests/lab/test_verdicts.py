@@ -212,3 +212,33 @@ async def test_a_violation_is_proved_marked_told_to_latecomers_and_stops_time(st
     for event in lab.view.as_events():
         late.apply(event)
     assert late.verdicts == lab.view.verdicts
+
+
+@pytest.mark.parametrize(
+    ("settings", "scene"),
+    [
+        ("seed 7 delay 1ms", "clock 3 x5; transfer 2; wait 400ms"),
+        (
+            "servers 5 seed 1284 snapshots 5 one-entry",
+            "wait 400ms; replace 4 6; freeze; step 3; step server 3; thaw; wait 10ms; freeze; "
+            "fire 3; step server 2",
+        ),
+    ],
+    ids=["it has led itself", "a heartbeat comes just behind a newer term"],
+)
+def test_no_server_is_blamed_for_a_leader_that_it_has_not_heard(settings, scene):
+    assert found(f"check-quorum {settings}", scene) == []
+
+
+@pytest.mark.parametrize("in_process", [True, False])
+def test_a_server_that_stops_says_why_in_one_line(in_process):
+    async def main(lab):
+        await lab.command("timeout 1\nwait alive == 0")
+        return [
+            one.what.how for one in await lab.next_events() if isinstance(one.what, ServerExited)
+        ]
+
+    options = LabOptions(servers=1, broken=("term-not-raised",), in_process=in_process)
+    assert asyncio.run(run_here(options, main)) == [
+        "exit status 1: terms only grow, but 0 follows 0"
+    ]

@@ -63,3 +63,17 @@ def test_undecided_is_called_undecided(monkeypatch):
     monkeypatch.setattr(histories, "MAX_JUDGED_LIVE", 1)
     (verdict,) = verdicts(*cluster(3, leader=1, term=1), *WRITE, *read(b""), *read(b""))
     assert verdict_text(verdict).startswith("Linearizability is undecided: ")
+
+
+def test_a_key_is_judged_again_after_a_history_that_was_too_long(monkeypatch):
+    monkeypatch.setattr(histories, "MAX_JUDGED_LIVE", 2)
+    asked, answered = read(b"1")
+    together = WRITE[0], asked, WRITE[1], answered
+    found = verdicts(*cluster(3), *together, *read(b"1"), *read(b""))
+    assert [verdict.violated for verdict in found] == [False, True]
+
+
+def test_no_read_is_judged_by_a_write_that_there_was_no_room_for(monkeypatch):
+    monkeypatch.setattr(histories, "MAX_KEPT", 1)
+    asked, answered = read(b"1")
+    assert [one.violated for one in verdicts(*cluster(3), asked, *WRITE, answered)] == [False]

@@ -5,7 +5,9 @@ from itertools import pairwise
 
 from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
-from raftviz.narrator import WORDS_A_SECOND, narrate
+from raftviz.model.events import ServerExited, Verdict
+from raftviz.narrator import WORDS_A_SECOND, Narrator, narrate
+from tests.fake_lab import Stream, cluster
 
 
 def test_what_matters_is_told_at_the_pace_of_speech_also_under_load():
@@ -25,3 +27,10 @@ def test_what_matters_is_told_at_the_pace_of_speech_also_under_load():
     assert len(sentences) < 10
     for (then, text), (now, _) in pairwise(said):
         assert round(now - then, 6) >= len(text.split()) / WORDS_A_SECOND
+
+
+def test_a_verdict_is_never_left_out():
+    narrator, deaths = Narrator(), [ServerExited(n, 0, "killed", True) for n in range(1, 10)]
+    for event in Stream().events(*cluster(9), Verdict("Election Safety", "§5.2", "two"), *deaths):
+        narrator.hear(event)
+    assert "Election Safety is violated: two (section 5.2)" in iter(narrator.next_sentence, None)

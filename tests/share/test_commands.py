@@ -47,7 +47,7 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
             assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
             app.actions.give("share commands")
             await show(pilot)
-            assert "may give commands" in text_of(pilot)
+            assert "commands on" in text_of(pilot)
             assert await give(line, "kill 2") == "done"
             for text in ("quit", "save x", "begin", "fork now", "share off", "rate max", "add 9"):
                 assert "for the teacher" in await give(line, text)

@@ -5,18 +5,21 @@ from itertools import pairwise
 
 import pytest
 
+from raft.core.events import Role, RoleChanged, RoleReason
 from raftviz.commands.language import parse
 from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import CHAPTER_EVENTS
 from raftviz.lab.replay import RecordedLab
-from raftviz.model.events import CommandBegun, CommandGiven
+from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.timeline import MarkKind
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.message_looks import LOOK
+from raftviz.tui.picture import Picture
 from raftviz.tui.state import ScreenState
 from raftviz.tui.travel import Travel
 from raftviz.tui.widgets.timeline import Timeline
+from tests.fake_lab import Stream, cluster
 from tests.tui import scenes
 from tests.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 
@@ -218,3 +221,10 @@ def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_p
     asyncio.run(run_here(LabOptions(servers=3, seed=1, in_process=True, record=path), record))
     end = asyncio.run(watch())
     assert all(end.view.time - one.flight.due < LOOK for one in end.traffic.ended)
+
+
+def test_the_caption_of_a_past_moment_tells_of_that_moment():
+    stream = Stream()
+    events = stream.events(*cluster(3), (1, RoleChanged(Role.LEADER, 1, RoleReason.WON_ELECTION)))
+    events += stream.events(ClockChanged(0.0, 0.0, 1.0), ServerExited(1, 81, "killed", True))
+    assert Picture.after(events).caption.line.text.startswith("S1 is dead")

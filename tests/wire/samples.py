@@ -304,7 +304,7 @@ def any_value(hint: object, name: str = "") -> st.SearchStrategy:
         return st.integers(0, _HIGHEST[hint])
     hint = getattr(hint, "__supertype__", hint)
     arguments = typing.get_args(hint)
-    if name in _NARROW:
+    if name in _NARROW and hint is not str:
         return _NARROW[name]
     if typing.get_origin(hint) is tuple:
         return st.lists(any_value(arguments[0]), max_size=6).map(tuple)

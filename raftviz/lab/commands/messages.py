@@ -22,6 +22,8 @@ MAX_SHOWN = 3
 MAX_WORDS = 60
 MAX_JSON = 1000
 """Of a long message only the beginning is shown."""
+MAX_WITH_COPIES = 2000
+"""Messages in flight up to which more can be made by hand: each command may double them."""
 
 
 class OnMessages:
@@ -46,6 +48,8 @@ class OnMessages:
                 return f"lost: {_shown(found)}"
             case cmd.Duplicate(messages):
                 found = self._find(messages)
+                if len(found) + len(self._traffic.flights) > MAX_WITH_COPIES:
+                    raise CommandRefused(f"more than {MAX_WITH_COPIES} messages would be in flight")
                 copies = [self._fabric.duplicate(flight) for flight in found]
                 numbers = ", ".join(f"#{copy}" for copy in copies)
                 return f"sent once more, as {numbers}: {_shown(found)}"

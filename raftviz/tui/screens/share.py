@@ -48,10 +48,12 @@ class ShareScreen(ModalScreen[None]):
         words = Text("Watch on your own screen, and vote:\n\n")
         words.append(room.place.link, "bold")
         words.append(f"\n\n{room.guests} watching")
+        if room.place.tls is not None:
+            words.append("\n\nYour browser may warn that it does not know the certificate.")
         if room.place.only_here:
-            own = own_address()
+            own, tls = own_address(), "" if room.place.tls is None else " tls"
             words.append("\n\nOnly this machine can open it. ")
-            words.append(f"For the room:\n:share {own}" if own else "It has no network.")
+            words.append(f"For the room:\n:share {own}{tls}" if own else "It has no network.")
         words.append("\n\nEsc closes this, :share shows it again, :share off ends it.", "dim")
         self._words.update(words)
 

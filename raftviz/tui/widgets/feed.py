@@ -103,7 +103,7 @@ class Feed(Panel):
 
     def _draw_row(self, canvas: Canvas, y: int, line: FeedLine, text: str, is_first: bool) -> None:
         palette = self.state.palette
-        if is_first:
+        if is_first and line.tone is not Tone.QUOTED:
             canvas.text(1, y, clock_text(line.at), palette.faint)
             canvas.text(TEXT - 2, y, line.tone.value, mark_style(line, palette))
         canvas.text(TEXT, y, text, _text_style(line, palette), width=canvas.width - TEXT)

@@ -22,6 +22,8 @@ class Header(Panel):
     """One row, or two where there is room for the names of the safety properties."""
 
     MOVES = True
+    lesson = False
+    """Whether one is open: it may ask which rule was broken."""
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the state of the whole cluster; where there is no room, what matters least goes."""
@@ -47,6 +49,8 @@ class Header(Panel):
             name,
         ]
         by_weight.append(settings)
+        if not self.state.view.verdicts.keys().isdisjoint(FIGURE_3):
+            by_weight.sort(key=lambda item: item is not marks)
         if canvas.height > 1:
             by_weight.remove(marks)  # the second row says it in words
             if not self.state.starting:
@@ -142,8 +146,8 @@ class Header(Panel):
         ]
         if LINEARIZABILITY in names:
             return [(" ✗ NOT LINEARIZABLE " if width >= WIDE else " ✗ READS ", palette.fill_bad)]
-        if names:
-            return [(f" ✗ {names[0] if width >= WIDE else 'RULE'} ", palette.fill_bad)]
+        if names and not self.lesson:
+            return [(f" ✗ {names[0]} ", palette.fill_bad)]
         if LINEARIZABILITY in verdicts:
             return [
                 (
@@ -166,7 +170,7 @@ class Header(Panel):
             amount = f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.0f} kB"
             spans.append((f" {amount} recorded ", palette.fill_faint))
         if self.state.guests_command:
-            spans.append((f" {self.state.guests} may give commands ", palette.fill_accent))
+            spans.append((f" {self.state.guests} watching, commands on ", palette.fill_accent))
         elif self.state.guests:
             spans.append((f" {self.state.guests} watching ", palette.fill_panel))
         if view.chaos:
