@@ -150,6 +150,9 @@ class SimulatedServer(HeldServer):
         for what in arrived:
             self.loop.lines.take(what)
         self.loop.work_off()
+        while (due := self.loop.next_timer()) is not None and due <= turn.now:
+            self.loop.move_to(due)  # a process would not rest before that, either
+            self.loop.work_off()
         if self._how is not None:
             return
         self._heard += (*self.loop.lines.outbox, self.loop.resting())

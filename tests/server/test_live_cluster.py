@@ -15,6 +15,7 @@ import pytest
 from raft.core.events import Role
 from raft.core.messages import ServerId
 from raft.errors import (
+    GivenUpError,
     ImpossibleError,
     NoCommitYetError,
     NotLeaderError,
@@ -327,7 +328,8 @@ async def test_a_server_that_was_cut_off_does_not_unseat_the_leader(
         while role is Role.LEADER:  # it may have been elected just before it is cut off
             for relay in relays.values():
                 relay.heal()
-            await cluster.raft.transfer_leadership(one, timeout=PATIENCE)
+            with suppress(GivenUpError):  # on a busy machine another one may be elected
+                await cluster.raft.transfer_leadership(one, timeout=PATIENCE)
             before = await cluster.leader()
             for relay in relays.values():
                 relay.cut()
