@@ -38,7 +38,7 @@ class FrameTemplate:
         self._end = begin + self._pointers.size
         # Few different sizes are in use at a time, so this nearly always hits the cache.
         self._head = functools.lru_cache(_KNOWN)(self._make_head)
-        self._places: dict[bytes, tuple[int, list[slice]]] = {}
+        self._places: dict[bytes, struct.Struct] = {}
         """The length of a frame and the places of its strings, by the bytes before them."""
         if self.fill(*strings) != example:
             raise ValueError("the example is no frame of strings behind their pointers")
@@ -62,14 +62,14 @@ class FrameTemplate:
             parts += (string, bytes(-len(string) % _WORD))
         return b"".join(parts)
 
-    def strings(self, frame: bytes) -> list[bytes] | None:
+    def strings(self, frame: bytes) -> tuple[bytes, ...] | None:
         """Return the byte strings of a frame, None if it does not match this template."""
         known = self._places.get(frame[: self._end]) or self._learn(frame)
-        if known is None or known[0] != len(frame):
+        if known is None or known.size != len(frame):
             return None
-        return [frame[place] for place in known[1]]
+        return known.unpack(frame)
 
-    def _learn(self, frame: bytes) -> tuple[int, list[slice]] | None:
+    def _learn(self, frame: bytes) -> struct.Struct | None:
         """Return how long a frame with this head is, and where its strings are."""
         head = frame[: self._end]
         if len(head) < self._end:
@@ -77,14 +77,11 @@ class FrameTemplate:
         sizes = [pointer >> 35 for pointer in self._pointers.unpack_from(head, self._begin)]
         if head != self._make_head(*sizes):
             return None
-        at, places = self._end, []
-        for size in sizes:
-            places.append(slice(at, at + size))
-            at += _padded(size)
+        places = struct.Struct(f"{self._end}x" + "".join(f"{n}s{-n % _WORD}x" for n in sizes))
         if len(self._places) >= _KNOWN:
             self._places.clear()
-        self._places[head] = (at, places)
-        return at, places
+        self._places[head] = places
+        return places
 
 
 def _padded(size: int) -> int:

@@ -20,8 +20,9 @@ from tests.bench.machine import asked, describe
 
 async def rested() -> None:
     """Wait until nobody works any more."""
-    me, before = psutil.Process(), -1.0
-    while (used := seconds_used([me, *me.children(recursive=True)])) > before + 0.03:
+    # This process, and the laboratory's: servers come and go.
+    processes, before = [psutil.Process(), *psutil.Process().children()], -1.0
+    while (used := seconds_used(processes)) > before + 0.03:
         before = used
         await asyncio.sleep(5)
 

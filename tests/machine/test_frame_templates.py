@@ -17,7 +17,7 @@ SHORT = st.binary(max_size=40)
 def test_puts_are_what_the_codec_writes(key: bytes, value: bytes) -> None:
     written = kv._commands.encode(kv.Put(key, value))
     assert kv._puts.fill(key, value) == written
-    assert kv._puts.strings(written) == [key, value]
+    assert kv._puts.strings(written) == (key, value)
 
 
 @given(SHORT)
