@@ -65,6 +65,8 @@ from raft.storage.snapshot_file import encode_snapshot
 from raft.storage.vote_file import MAX_CLUSTER, Slot, encode_file, encode_slot
 
 SEGMENT_BYTES = 4 * 1024 * 1024
+REMOVED_BYTES = SEGMENT_BYTES
+"""Of old segments, in one save. To remove all that a snapshot replaces would hold up writes."""
 
 _log = logging.getLogger(__name__)
 
@@ -110,6 +112,8 @@ class Wal:
         self._mark: SnapshotMark | None = None
         self._last_index = Index(0)
         self._header = Header(cluster, server, sequence=0, salt=0)
+        self._replaced: list[int] = []
+        """The segments that a snapshot has replaced and that are still there, oldest first."""
         self._segments: list[int] = []
         self._starts: list[tuple[int, int]] = []
         """Each segment that has entries, with the index of its first one."""
@@ -315,6 +319,8 @@ class Wal:
             self._note(hard_state, first_index, len(entries), mark)
             if mark is not None:
                 self._compact(mark)
+            if self._replaced:
+                self._remove_some_replaced()
 
     def _check(
         self, first_index: Index, entries: Sequence[Entry], snapshot: Snapshot | None
@@ -419,14 +425,20 @@ class Wal:
             self._starts.append((segment, first_index))
 
     def _compact(self, mark: SnapshotMark) -> None:
-        """Remove what a snapshot replaces: the snapshot before it, and the oldest segments."""
+        """Remove what a snapshot replaces: the one before it, and soon the oldest segments."""
         self._mark = mark
         self._remove(self._other_snapshots(self._disk.names(self.path)))
         holding = [segment for segment, first in self._starts if first <= mark.index + 1]
         needed = holding[-1] if self._last_index > mark.index else self._header.sequence
         while self._segments[0] < needed:
-            self._remove([f"{LOG_NAME}{self._segments.pop(0)}"])
+            self._replaced.append(self._segments.pop(0))
         self._starts = [start for start in self._starts if start[0] >= needed]
+
+    def _remove_some_replaced(self) -> None:
+        """Remove the oldest segments. Those that stay are as after a crash at this point."""
+        count = max(REMOVED_BYTES // self._segment_bytes, 1)
+        self._remove(f"{LOG_NAME}{segment}" for segment in self._replaced[:count])
+        del self._replaced[:count]
 
     # --- Files and errors --------------------------------------------------------------------
 

@@ -432,6 +432,21 @@ def test_the_old_snapshot_stays_until_the_new_log_is_durable() -> None:
     assert killed > 100
 
 
+def test_segments_that_a_snapshot_replaces_go_one_with_each_save(monkeypatch) -> None:
+    monkeypatch.setattr("raft.storage.wal.REMOVED_BYTES", ROOM)
+    life = [Save(None, Index(at), (Entry(Term(1), data=b"x" * 700),)) for at in range(1, 6)]
+    life.append(Save(snapshot=Snapshot(Index(5), Term(1), MEMBERS, b"five")))
+    life += [Save(None, Index(at), (Entry(Term(1)),)) for at in range(6, 11)]
+    oldest = []
+    for saves in range(5, len(life)):
+        disk = SimulatedDisk()
+        lived = live(life[:saves], disk, Wal)
+        oldest.append(min(name for name in disk.names(HOME) if name.startswith("log-")))
+        for fates in fates_of(disk.pieces, Random(saves), 10):
+            go_on(SimulatedDisk(files=disk.survivors(fates)), lived.acknowledged, Wal)
+    assert oldest[:4] == ["log-1", "log-2", "log-3", "log-4"]
+
+
 def test_an_error_of_any_call_loses_nothing() -> None:
     assert check_errors(iter(range(5))) > 600
 
