@@ -64,8 +64,9 @@ from raft.storage.reading import (
 from raft.storage.snapshot_file import encode_snapshot
 from raft.storage.vote_file import MAX_CLUSTER, Slot, encode_file, encode_slot
 
-SEGMENT_BYTES = 4 * 1024 * 1024
-REMOVED_BYTES = SEGMENT_BYTES
+SEGMENT_BYTES = 1024 * 1024
+"""Writes wait while a new segment is filled with zeros: the larger it is, the longer they wait."""
+REMOVED_BYTES = 4 * SEGMENT_BYTES
 """Of old segments, in one save. To remove all that a snapshot replaces would hold up writes."""
 
 _log = logging.getLogger(__name__)
