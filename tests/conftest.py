@@ -16,6 +16,9 @@ import psutil
 import pytest
 from hypothesis import settings
 
+from tests.pauses import steady_clock as steady_clock
+from tests.pauses import without_pauses as without_pauses
+
 # The machine is shared: how long an example took says nothing about the code.
 settings.register_profile("raftviz", deadline=None, print_blob=True)
 settings.load_profile("raftviz")

@@ -228,19 +228,23 @@ def test_an_interrupted_script_leaves_no_process(number: signal.Signals, tmp_pat
     process.stderr.close()
 
 
-def test_a_server_killed_while_it_starts_leaves_no_files(tmp_path: Path) -> None:
-    with start("--servers", "3", "-", TMPDIR=str(tmp_path)) as process:
-        assert process.stdin is not None
-        process.stdin.write("wait 3600s\n")
-        process.stdin.close()
-        process.stdin = None
-        while not list(tmp_path.glob("*/secret")):
-            assert process.poll() is None
-        while len(servers := children_of(process)[1:]) == 0:
-            assert process.poll() is None
-        servers[0].kill()
-        out, errors = process.communicate()
-    assert (process.returncode, out) == (1, "")
+KILLED_AT_START = """
+import signal
+from raft.server.server import Server
+Server.start = lambda self: signal.raise_signal(signal.SIGKILL)
+"""
+
+
+def test_a_server_killed_while_it_starts_leaves_no_files(
+    tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
+) -> None:
+    # It kills itself: a signal from this test could come when it has started.
+    site = tmp_path_factory.mktemp("site")
+    (site / "sitecustomize.py").write_text(KILLED_AT_START)
+    status, out, errors = play(
+        "wait 1s\n", "--servers", "3", TMPDIR=str(tmp_path), PYTHONPATH=str(site)
+    )
+    assert (status, out) == (1, "")
     assert errors.startswith("the laboratory did not start: S")
     assert errors.endswith("did not start: killed (SIGKILL)\n")
     assert list(tmp_path.iterdir()) == []

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import threading
+import time
 from collections.abc import AsyncIterator, Callable, Sequence
 from contextlib import asynccontextmanager, suppress
 from dataclasses import replace
@@ -492,12 +493,14 @@ async def test_a_transfer_that_does_not_succeed_is_given_up_and_commands_wait_fo
         assert cluster.leader is leader
 
 
-async def test_a_leader_that_leaves_hands_over_and_answers_its_clients_first() -> None:
+@pytest.mark.parametrize("pause", [0.0, 0.7], ids=["quiet machine", "busy machine"])
+async def test_a_leader_that_leaves_hands_over_and_answers_its_clients_first(pause: float) -> None:
     async with small() as cluster:
         leader, followers = cluster.leader, cluster.followers
         writes = [asyncio.ensure_future(cluster.raft.propose(b"%d" % n)) for n in range(20)]
         await leader.until(lambda: leader.server.core.log.last_index > 2)
         leader.server.leave()
+        time.sleep(pause)  # The whole process stands still: see ``tests.pauses``.
         await asyncio.wait_for(leader.running, 20)
         assert all(isinstance(answer, bytes) for answer in await asyncio.gather(*writes))
         told = [event for follower in followers for event in follower.seen]
