@@ -52,6 +52,20 @@ def offered(*, lesson: bool, watching: bool) -> tuple[Key, ...]:
     return keys
 
 
+def in_the_past(*, can_fork: bool) -> tuple[Key, ...]:
+    """Return the keys that matter while the past is shown: nothing can be changed there."""
+    labels = {"before": "earlier", "step": "later", "leave": "present"}
+    if can_fork:
+        labels["fork"] = "begin here"
+    by_name = {key.name: key for key in KEYS}
+    return (
+        *(replace(by_name[name], label=label, rank=0) for name, label in labels.items()),
+        replace(by_name["mark_before"], label="mark before", rank=4),
+        replace(by_name["event"], label="next mark", rank=4),
+        *(by_name[name] for name in ("why", "diagram", "find", "tab", "help", "quit")),
+    )
+
+
 def _selected(verb: str) -> Callable[[ScreenState], str | None]:
     return lambda state: f"{verb} {state.selected}" if state.selected else None
 

@@ -169,6 +169,14 @@ async def test_a_leader_of_an_older_term_is_told_with_its_term() -> None:
         assert "★ leader S5 (term 4)" in text_of(pilot)
 
 
+async def test_all_leaders_of_one_term_are_named() -> None:
+    lab = FakeLab(*cluster(5, leader=5, term=4))
+    async with explorer(lab) as pilot:
+        lab.feed((2, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
+        await show(pilot)
+        assert "★ leaders S2 S5" in text_of(pilot)
+
+
 async def test_a_picture_that_is_behind_says_so_until_it_has_caught_up() -> None:
     lab = FakeLab(*cluster(5, leader=1, term=1))
     now = 0.0

@@ -69,6 +69,21 @@ async def test_who_only_watches_can_begin_again_from_a_recording_alone(recorded)
         assert ("begin again here" in text_of(pilot)) == recorded
 
 
+@pytest.mark.parametrize("watching", [False, True])
+async def test_the_bottom_line_offers_in_the_past_what_can_be_done_there(watching):
+    lab = lab_of(scenes.replication())
+    lab.watching = watching
+    async with explorer(lab, NARROW) as pilot:
+        present = text_of(pilot).splitlines()[-1]
+        await press(pilot, "comma")
+        line = text_of(pilot).splitlines()[-1]
+        assert "k kill" not in line
+        assert ("f begin here" in line) != watching
+        await pilot.click(offset=(line.index("Esc present"), NARROW[1] - 1))
+        await show(pilot)
+        assert text_of(pilot).splitlines()[-1] == present
+
+
 async def test_marks_and_conditions_are_places_to_go_to():
     lab = lab_of(scenes.replication())
     async with explorer(lab, NARROW) as pilot:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from rich.style import Style
 
+from raft.core.events import Role
 from raftviz.model.fault_words import broken_text, load_text
 from raftviz.model.histories import LINEARIZABILITY
 from raftviz.model.invariants import Property
@@ -99,7 +100,10 @@ class Header(Panel):
         if view.leader is None:
             return "no leader"
         term = view.servers[view.leader].term
-        return f"★ leader S{view.leader}" + (f" (term {term})" if term != view.term else "")
+        leaders = [s.id for s in view.servers.values() if s.role is Role.LEADER and s.term == term]
+        names = " ".join(f"S{server}" for server in leaders)  # several, where a rule is broken
+        title = "leader" if len(leaders) == 1 else "leaders"
+        return f"★ {title} {names}" + (f" (term {term})" if term != view.term else "")
 
     def _time(self) -> list[Span]:
         if self.state.starting:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import lru_cache
 
 from textual.geometry import Offset
 
 from raftviz.tui.canvas import Canvas, width_of
-from raftviz.tui.keys import HELP_ONLY, Key, offered
+from raftviz.tui.keys import HELP_ONLY, Key, in_the_past, offered
 from raftviz.tui.state import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -34,13 +35,18 @@ class KeysLine(Panel):
         canvas.text(0, 0, " " * canvas.width, palette.fill_panel)
         self._places = []
         gap = 2 if canvas.width >= 100 else 1
-        now = self.lesson, self.state.watching, self.state.frozen
         x = 1
-        for key in _fitting(canvas.width - 1, gap, *now, self._labels()):
+        for key in self._keys(canvas.width - 1, gap):
             end = canvas.text(x, 0, key.shown, palette.fill_key)
             end = canvas.text(end, 0, f" {key.label}", palette.fill_panel)
             self._places.append((x, end, key.name))
             x = end + gap
+
+    def _keys(self, width: int, gap: int) -> list[Key]:
+        state = self.state
+        if state.past is not None:
+            return _fitting(in_the_past(can_fork=state.can_fork), width, gap)
+        return _present(width, gap, self.lesson, state.watching, state.frozen, self._labels())
 
     def _labels(self) -> tuple[tuple[str, str], ...]:
         """Return what those keys do now that go to and fro, by their names."""
@@ -57,7 +63,7 @@ class KeysLine(Panel):
 
 
 @lru_cache(maxsize=32)
-def _fitting(
+def _present(
     width: int,
     gap: int,
     lesson: bool,
@@ -65,13 +71,21 @@ def _fitting(
     frozen: bool,
     labels: tuple[tuple[str, str], ...],
 ) -> list[Key]:
-    """Return the keys that have room; they are the same in picture after picture."""
-    now, chosen = dict(labels), []
+    """Return the keys of the present; they are the same in picture after picture."""
+    now = dict(labels)
     keys = [
         replace(key, label=now.get(key.name, key.label))
         for key in offered(lesson=lesson, watching=watching)
     ]
-    for key in sorted(keys, key=lambda key: 1 if frozen and key.name in STEPPING else key.rank):
+    if frozen:
+        keys = [replace(key, rank=1) if key.name in STEPPING else key for key in keys]
+    return _fitting(keys, width, gap)
+
+
+def _fitting(keys: Sequence[Key], width: int, gap: int) -> list[Key]:
+    """Return the keys that have room, in their order."""
+    chosen = []
+    for key in sorted(keys, key=lambda key: key.rank):
         if key.rank == HELP_ONLY:
             break
         needed = width_of(key.shown) + 1 + width_of(key.label) + gap
