@@ -49,5 +49,7 @@ async def steady_clock() -> AsyncIterator[None]:
         # Not for all: code that blocks the loop until some time is over would never return.
         patch.setattr(loop, "time", monotonic)
         patch.setattr("raft.clock.time", SimpleNamespace(monotonic=monotonic))
+        # This one measures how long it has kept the loop from turning.
+        patch.setattr("raft.server.applier.machine_clock", lambda: real)
         yield
     timer.cancel()

@@ -43,6 +43,9 @@ Answer = bytes | Reply
 
 Answers = Sequence[Answer]
 
+Early = Callable[[int, Answer], None]
+"""Called with a reply that comes before those to others of its frame, and with its place there."""
+
 
 class LostError(RaftError):
     """The request was sent, and no reply came: the connection broke, or it took too long."""
@@ -202,7 +205,7 @@ class Exchange:
     ``then`` is called once: with all replies in their order, or with LostError.
     """
 
-    __slots__ = ("_missing", "_replies", "deadline", "ids", "patience", "then")
+    __slots__ = ("_missing", "_replies", "deadline", "early", "ids", "patience", "then")
 
     def __init__(
         self,
@@ -210,12 +213,14 @@ class Exchange:
         patience: float | None,
         deadline: float,
         then: Callable[[Answers | LostError], None],
+        early: Early | None,
     ) -> None:
         self.ids = ids
         self.patience = patience
         self.deadline = deadline
         """The time of the loop until which all replies must be there."""
         self.then = then
+        self.early = early
         self._replies: list[Answer | None] = []
         self._missing = len(ids)
 
@@ -232,6 +237,8 @@ class Exchange:
             if self._replies[place] is None:
                 self._replies[place] = reply
                 self._missing -= 1
+                if self._missing and self.early is not None:
+                    self.early(place, reply)
         return None if self._missing else [reply for reply in self._replies if reply is not None]
 
 
@@ -275,14 +282,14 @@ class Channel:
         return Result(reply) if isinstance(reply, bytes) else reply
 
     async def ask_all(
-        self, columns: Columns, datas: Sequence[bytes], patience: float | None = None
+        self, columns: Columns, datas: Sequence[bytes], patience: float | None, early: Early
     ) -> Answers:
         """Send commands, or queries, in one frame; return the replies in their order.
 
-        Raises as ``ask`` does; then the outcome of none of them is known.
+        Raises as ``ask`` does; then only those outcomes are known that came ``early``.
         """
         ids = self._new_ids(len(datas))
-        return await self._replies(ids, _together(columns, ids, datas), patience)
+        return await self._replies(ids, _together(columns, ids, datas), patience, early)
 
     def begin_all(
         self,
@@ -290,14 +297,17 @@ class Channel:
         datas: Sequence[bytes],
         patience: float | None,
         then: Callable[[Answers | LostError], None],
+        early: Early,
     ) -> Exchange:
         """Like ``ask_all``, but call ``then`` with the replies or the LostError."""
         ids = self._new_ids(len(datas))
-        return self._begin(ids, _together(columns, ids, datas), patience, then)
+        return self._begin(ids, _together(columns, ids, datas), patience, then, early)
 
-    async def _replies(self, ids: tuple[int, ...], frame: Frame, patience: float | None) -> Answers:
+    async def _replies(
+        self, ids: tuple[int, ...], frame: Frame, patience: float | None, early: Early | None = None
+    ) -> Answers:
         replied: asyncio.Future[Answers] = self._loop.create_future()
-        exchange = self._begin(ids, frame, patience, partial(_resolve, replied))
+        exchange = self._begin(ids, frame, patience, partial(_resolve, replied), early)
         try:
             return await replied
         finally:
@@ -313,6 +323,7 @@ class Channel:
         frame: Frame,
         patience: float | None,
         then: Callable[[Answers | LostError], None],
+        early: Early | None,
     ) -> Exchange:
         assert self._connection is not None
         try:
@@ -322,7 +333,7 @@ class Channel:
         if not sent:
             raise UnreachableError(self._server, "it does not read what it is sent")
         deadline = math.inf if patience is None else self._loop.time() + patience
-        exchange = self._waiting[ids[0]] = Exchange(ids, patience, deadline, then)
+        exchange = self._waiting[ids[0]] = Exchange(ids, patience, deadline, then, early)
         if self._alarm is None or deadline < self._alarm.when():
             self._set_alarm(deadline)
         return exchange

@@ -188,7 +188,8 @@ class Raft:
         """Replicate and apply a command; return what the state machine answered.
 
         With ``server``, only that server is asked, once, and without a session. A leader that is
-        too busy is asked again until the time is up.
+        too busy is asked again until the time is up. Commands that wait at the same time may be
+        carried out in any order: small ones pass large ones, and some are sent again.
 
         Raises OutcomeUnknownError if the command may have been carried out. If nothing was done,
         raises InvalidRequestError, NoLeaderError, BusyError, TransferringError or

@@ -17,15 +17,17 @@ import math
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
+from itertools import count
 
 from raft.client import routing
-from raft.client.connection import Answers, Channel, Columns, LostError
+from raft.client.connection import Answer, Answers, Channel, Columns, LostError
 from raft.client.routing import Limit, PendingRequest, Router
 from raft.core.messages import ServerId
-from raft.core.ready import Refusal
+from raft.core.ready import Declined, Refusal
 from raft.errors import BusyError, RaftError, UnreachableError
 from raft.wire.frames import (
     AnswerTooLong,
+    NotLeader,
     OutcomeUnknown,
     Proposals,
     Propose,
@@ -57,11 +59,13 @@ def _nothing() -> None:
 class Waiter:
     """One request, and the caller that waits for its answer."""
 
-    __slots__ = ("answer", "batch", "data", "deadline", "since")
+    __slots__ = ("answer", "batch", "data", "deadline", "since", "ticket")
 
     def __init__(
-        self, data: bytes, answer: asyncio.Future[bytes], since: float, deadline: float
+        self, data: bytes, answer: asyncio.Future[bytes], since: float, deadline: float, ticket: int
     ) -> None:
+        self.ticket = ticket
+        """Its place in the order of asking."""
         self.data = data
         self.answer = answer
         """Also done when the caller has given up."""
@@ -107,21 +111,30 @@ class Batch(PendingRequest):
         self.waiters = [waiter for waiter in self.waiters if not waiter.answer.done()]
         if not self.waiters:
             return _ANSWERED
-        return self.take(await channel.ask_all(self.columns, self.requests(), patience))
+        answers = await channel.ask_all(self.columns, self.requests(), patience, self.take_early)
+        return self.take(answers)
+
+    def take_early(self, place: int, answer: Answer) -> None:
+        """Give a final reply to its caller, who need not wait for the replies to the others."""
+        if isinstance(answer, bytes):
+            self._answer(self.waiters[place], answer)
+        elif self._is_final(answer):
+            self._refuse(self.waiters[place], answer)
 
     def take(self, answers: Answers) -> Reply:
-        """Give the final replies to the callers; return one that is not final, if there is one."""
+        """Give the final replies to the callers; return the least certain of the others, if any."""
         left: list[Waiter] = []
         reply: Reply = _ANSWERED
         for waiter, answer in zip(self.waiters, answers, strict=True):
             if isinstance(answer, bytes):
                 self._answer(waiter, answer)
             elif self._is_final(answer):
-                assert self.sent_to is not None
-                waiter.fail(self.refusal(self.sent_to, answer))
+                self._refuse(waiter, answer)
             else:
+                # It stands for all that are left: "nothing was done" must be true of each.
+                if not left or isinstance(reply, NotLeader | Declined):
+                    reply = answer
                 left.append(waiter)
-                reply = answer
         self.waiters = left
         return reply
 
@@ -135,6 +148,10 @@ class Batch(PendingRequest):
     def _answer(self, waiter: Waiter, data: bytes) -> None:
         if not waiter.answer.done():
             waiter.answer.set_result(data)
+
+    def _refuse(self, waiter: Waiter, reply: Reply) -> None:
+        assert self.sent_to is not None
+        waiter.fail(self.refusal(self.sent_to, reply))
 
     def _is_final(self, reply: Reply) -> bool:
         """Tell whether a refusal is about this one request, and not about the server."""
@@ -156,6 +173,7 @@ class RequestQueue:
         self._router = router
         self._columns = columns
         self._waiting: deque[Waiter] = deque()
+        self._tickets = count()
         self._under_way: dict[Batch, None] = {}
         """The batches that were sent, the oldest first."""
         self._going = False
@@ -175,7 +193,7 @@ class RequestQueue:
             deadline = now + timeout
             if self._alarm is None or deadline < self._alarm.when():
                 self._set_alarm(deadline)
-        waiter = Waiter(data, loop.create_future(), now, deadline)
+        waiter = Waiter(data, loop.create_future(), now, deadline, next(self._tickets))
         self._waiting.append(waiter)
         if not self._going:
             self._go_on()
@@ -245,7 +263,9 @@ class RequestQueue:
         patience = routing.PATIENCE if batch.may_go_elsewhere else None
         then = partial(self._replied, batch, server)
         try:
-            exchange = channel.begin_all(batch.columns, batch.requests(), patience, then)
+            exchange = channel.begin_all(
+                batch.columns, batch.requests(), patience, then, batch.take_early
+            )
         except UnreachableError as error:
             self._settle(batch, server, error)
         except RaftError as error:

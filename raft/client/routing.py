@@ -424,6 +424,8 @@ class PendingRequest:
         match reply:
             case NotLeader(leader):
                 return NotLeaderError(server, leader)
+            case Rejected(detail) if self.unsure:
+                return OutcomeUnknownError(f"it may have been carried out; then: {detail}")
             case Rejected(detail):
                 return InvalidRequestError(detail)
             case Declined(reason, detail):

@@ -7,8 +7,10 @@ leader of that moment. The servers carry it out once, and answer it every time.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections import deque
+from collections.abc import Iterator, Sequence
 
+from raft.client.connection import Answer
 from raft.client.queue import Batch, RequestQueue, Waiter
 from raft.client.routing import PendingRequest, Router
 from raft.errors import InvalidRequestError, OutcomeUnknownError
@@ -97,7 +99,14 @@ class Session(RequestQueue):
                 self._numbering = None
             for waiter in batch.expired:
                 waiter.batch = None
-            self._waiting.extendleft(reversed(batch.expired))
+            everybody = (*batch.expired, *self._waiting)
+            self._waiting = deque(sorted(everybody, key=lambda waiter: waiter.ticket))
+
+    def _everybody(self) -> Iterator[Waiter]:
+        yield from super()._everybody()
+        for batch in self._under_way:
+            assert isinstance(batch, _Commands)
+            yield from batch.expired
 
     @property
     def _ahead(self) -> PendingRequest | None:
@@ -129,6 +138,11 @@ class _Commands(Batch):
     def requests(self) -> Sequence[bytes]:
         """Return what to send for those who wait."""
         return [self._performs[waiter] for waiter in self.waiters]
+
+    def take_early(self, place: int, answer: Answer) -> None:
+        """Leave it to ``take`` what becomes of a command that found no session."""
+        if not isinstance(answer, bytes) or answer.startswith(PERFORMED_MARK):
+            super().take_early(place, answer)
 
     def release(self) -> None:
         """Drop the commands, too, which lead to their callers and back."""

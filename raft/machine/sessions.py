@@ -29,7 +29,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from raft.core.value import value
-from raft.machine.base import StateMachine, answer_measure
+from raft.machine.base import StateMachine, answer_measure, too_long
 from raft.wire.codec import DecodeError, RecordCodec
 from raft.wire.schema import load_schema
 
@@ -354,7 +354,7 @@ class Sessions:
             except DecodeError as error:
                 return f"not a session's request: {error}"
             return None
-        _, sequence, first_unanswered = _unpack_perform(command)
+        number, sequence, first_unanswered = _unpack_perform(command)
         if not 0 < first_unanswered <= sequence:
             return (
                 f"command {sequence} of a session cannot come with {first_unanswered} as the first "
@@ -362,6 +362,10 @@ class Sessions:
             )
         if sequence - first_unanswered >= MAX_UNANSWERED:
             return f"a session may have at most {MAX_UNANSWERED} commands without an answer"
+        session = self._sessions.get(number)
+        if session is not None and sequence in session.answers:
+            # A retry never reaches the machine, which might refuse it because it was carried out.
+            return too_long(command[_HEAD_SIZE:])
         return self._machine.check(command[_HEAD_SIZE:])
 
     def apply(self, index: int, command: bytes) -> bytes:

@@ -79,8 +79,9 @@ class Links:
         """Send a message, as a PeerLink does; without one to its destination it is lost."""
         if (link := self._links.get(message.dst)) is None:
             return
-        if link.connected and link.revision < BATCHES and _has_batches(message):
-            if message.dst not in self._outdated:
+        # While a link is being opened, nobody knows which program will answer.
+        if (not link.connected or link.revision < BATCHES) and _has_batches(message):
+            if link.connected and message.dst not in self._outdated:
                 self._outdated.add(message.dst)
                 _log.warning(
                     "server %d runs an older program, which cannot read this log: replace it",

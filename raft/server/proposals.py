@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import chain, count
 
 from raft.core.core import Core
+from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind, Index, Term
 from raft.core.ready import Declined
 from raft.core.value import value
@@ -75,6 +76,9 @@ class Proposals:
 
     def begin(self, client: Client, commands: Sequence[bytes]) -> None:
         """Accept new commands, and reject those that must not enter the log."""
+        if self._core.role is not Role.LEADER:  # its state may be too old to judge them by
+            self._replies.name_leader(client)
+            return
         refusals = list(map(self._machine.check, commands))
         if refusals.count(None) < len(refusals):
             good = []

@@ -20,6 +20,7 @@ from raft.errors import (
 )
 from raft.testing.machine import simulate
 from raft.transport import Connection
+from raft.wire.encoding import MAX_FRAME
 from raft.wire.frames import (
     AnswerTooLong,
     ClientReply,
@@ -115,6 +116,17 @@ async def test_what_is_done_leaves_nothing_to_the_garbage_collector(ask: Ask) ->
     assert left == []
 
 
+async def test_a_new_session_keeps_the_order_of_asking(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(queue, "MAX_BATCH", 2)
+    machine = Machine(1)
+    async with cluster(Scripted(ONE, machine.answers), sessions=True) as raft:
+        await raft.propose(b"first")
+        machine.open_another()
+        wanted = [b"%d" % number for number in range(6)]
+        await asyncio.gather(*map(raft.propose, wanted))
+    assert machine.journal == [b"first", *wanted]
+
+
 async def test_a_large_command_lets_small_ones_go_first() -> None:
     one = Scripted(ONE, echo)
     async with cluster(one) as raft:
@@ -176,6 +188,74 @@ async def test_without_a_session_an_unknown_outcome_is_that_of_one_command() -> 
         )
     assert (a, c) == (b"a", b"c")
     assert isinstance(b, OutcomeUnknownError)
+
+
+@pytest.mark.parametrize("commands", [(b"done", b"other"), (b"other", b"done")])
+@pytest.mark.parametrize("then", ["no leader", "no session", "refused"])
+async def test_what_may_be_done_stays_unknown_whatever_else_is_said(
+    commands: tuple[bytes, bytes], then: str
+) -> None:
+    machine = Machine(1)
+
+    def falls(request: ClientRequest, connection: Connection) -> Reply:
+        if not data_of(request).endswith(b"done") or b"done" in machine.journal:
+            return NotLeader(TWO)
+        machine.carry_out(request)
+        machine.open_another()
+        return OutcomeUnknown("deposed")
+
+    scripts = {
+        "no leader": says(NotLeader(None)),
+        "no session": machine.answers,
+        "refused": says(Rejected("it exists")),
+    }
+    one, two = Scripted(ONE, machine.answers), Scripted(TWO, scripts[then])
+    async with cluster(one, two, sessions=True) as raft:
+        await raft.propose(b"first")
+        one.script = falls
+        asked = (raft.propose(command, 0.2) for command in commands)
+        outcomes = await asyncio.gather(*asked, return_exceptions=True)
+    assert isinstance(outcomes[commands.index(b"done")], OutcomeUnknownError)
+    assert machine.journal.count(b"done") == 1
+
+
+@pytest.mark.parametrize("connected", [True, False])
+@pytest.mark.parametrize("sessions", [True, False])
+async def test_nobody_waits_for_the_reply_to_another(sessions: bool, connected: bool) -> None:
+    answers = Machine().answers if sessions else echo
+
+    def script(request: ClientRequest, connection: Connection) -> Reply | None:
+        if data_of(request).endswith(b"slow"):
+            return None
+        return Rejected("no") if data_of(request).endswith(b"bad") else answers(request, connection)
+
+    async with cluster(Scripted(ONE, script), sessions=sessions) as raft:
+        if connected:
+            await raft.propose(b"first")
+        slow, bad, good = (asyncio.create_task(raft.propose(c)) for c in (b"slow", b"bad", b"good"))
+        assert isinstance(await in_vain(bad), InvalidRequestError)
+        assert (await good).endswith(b"good")
+        assert slow.cancel(), "it still waits"
+
+
+async def test_who_waits_for_a_new_session_behind_another_keeps_the_own_patience() -> None:
+    machine = Machine(1)
+
+    def script(request: ClientRequest, connection: Connection) -> Reply:
+        return NotLeader(None) if data_of(request).endswith(b"slow") else machine.carry_out(request)
+
+    async with cluster(Scripted(ONE, script), sessions=True) as raft:
+        await raft.propose(b"first")
+        machine.open_another()
+        slow = asyncio.create_task(raft.propose(b"slow"))
+        await in_vain(raft.propose(b"expired", 0.1))
+        assert slow.cancel(), "it still waits"
+
+
+async def test_more_bytes_than_a_frame_holds_are_sent_in_several() -> None:
+    commands = [bytes([number]) * queue.LARGE for number in range(MAX_FRAME // queue.LARGE + 1)]
+    async with cluster(Scripted(ONE, echo)) as raft:
+        assert await asyncio.gather(*map(raft.propose, commands)) == commands
 
 
 def test_answers_that_keep_coming_are_waited_for() -> None:

@@ -665,3 +665,19 @@ async def test_many_large_answers_to_commands_all_arrive() -> None:
     async with alone(machine=Blobs()) as raft:
         answers = await asyncio.gather(*(raft.propose(b"100000") for _ in range(120)))
     assert set(map(len, answers)) == {100_000}
+
+
+async def test_a_retry_gets_its_answer_although_the_machine_would_refuse_it_by_now() -> None:
+    class Unique(Journal):
+        def check(self, command: bytes) -> str | None:
+            return "it exists" if command in self.commands else None
+
+        def apply(self, index: int, command: bytes) -> bytes:
+            assert member._router.ready is not None
+            member._router.ready.close()  # so that the answer is lost
+            return super().apply(index, command)
+
+    async with alone(machine=Unique()) as member:
+        assert await member.propose(b"create", PATIENCE) == b"1"
+        with pytest.raises(InvalidRequestError, match="it exists"):
+            await member.propose(b"create", PATIENCE)

@@ -274,3 +274,13 @@ def test_an_older_server_is_not_sent_what_it_cannot_read(caplog: pytest.LogCaptu
         assert len(link.sent) == (3 if peer == 2 else 5)
     (said,) = caplog.messages
     assert said == "server 2 runs an older program, which cannot read this log: replace it"
+
+
+def test_no_batch_waits_for_a_server_that_has_not_said_yet_what_it_can_read() -> None:
+    made = begun()
+    link = Link.open[2]
+    link.revision = 1  # of the program that ran there before
+    batch = Entry(Term(1), EntryKind.BATCH, encode_batch([b"a", b"b"]))
+    facts = (ServerId(1), ServerId(2), Term(1), Index(1), Term(1))
+    made.send(AppendEntries(*facts, (batch,), Index(1)))
+    assert link.sent == []

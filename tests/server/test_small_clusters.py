@@ -624,6 +624,15 @@ async def test_a_server_that_is_told_to_forget_its_leader() -> None:
         await follower.until(lambda: follower.server.core.leader is not None)
 
 
+async def test_only_the_leader_refuses_a_command() -> None:
+    """A follower would judge it by a state that may be long past."""
+    async with small() as cluster:
+        follower = cluster.followers[0]
+        follower.machine.check = lambda command: "no such account"  # type: ignore[method-assign]
+        cluster.raft._router.prefer(follower.id)
+        assert await cluster.raft.propose(b"second", timeout=20) == b"2"
+
+
 async def test_only_the_leader_says_who_the_members_are_and_changes_them() -> None:
     async with small() as cluster:
         follower = cluster.followers[0]
