@@ -54,7 +54,7 @@ def offered(*, lesson: bool, watching: bool) -> tuple[Key, ...]:
 
 def in_the_past(*, can_fork: bool) -> tuple[Key, ...]:
     """Return the keys that matter while the past is shown: nothing can be changed there."""
-    labels = {"before": "earlier", "step": "later", "leave": "present"}
+    labels = {"before": "earlier", "step": "later", "leave": "leave"}
     if can_fork:
         labels["fork"] = "begin here"
     by_name = {key.name: key for key in KEYS}

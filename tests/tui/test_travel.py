@@ -79,7 +79,7 @@ async def test_the_bottom_line_offers_in_the_past_what_can_be_done_there(watchin
         line = text_of(pilot).splitlines()[-1]
         assert "k kill" not in line
         assert ("f begin here" in line) != watching
-        await pilot.click(offset=(line.index("Esc present"), NARROW[1] - 1))
+        await pilot.click(offset=(line.index("Esc leave"), NARROW[1] - 1))
         await show(pilot)
         assert text_of(pilot).splitlines()[-1] == present
 
