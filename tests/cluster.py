@@ -12,9 +12,10 @@ import random
 import signal
 import socket
 import tempfile
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from contextlib import ExitStack, suppress
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
+from itertools import cycle
 from pathlib import Path
 from types import TracebackType
 from typing import TypeVar
@@ -71,19 +72,30 @@ async def eventually(probe: Callable[[], Awaitable[T | None]], what: str) -> T:
     return answer
 
 
+def _own_ports() -> Iterator[int]:
+    """Return ports in turn that neither the kernel nor another worker of pytest gives away."""
+    worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
+    workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
+    ports = range(20_000 + worker, 32_000, workers)
+    return cycle(random.sample(ports, len(ports)))  # other runs may be going on
+
+
+_ports = _own_ports()
+
+
+def free_ports(count: int) -> list[int]:
+    """Return ports of the loopback that stay free, also while their server is down."""
+    found: list[int] = []
+    while len(found) < count:
+        with socket.socket() as probe, suppress(OSError):
+            probe.bind(("127.0.0.1", port := next(_ports)))
+            found.append(port)
+    return found
+
+
 def free_addresses(count: int) -> list[str]:
-    """Return free ports outside of the range that outgoing connections are given."""
-    with ExitStack() as held:
-        found: list[str] = []
-        while len(found) < count:
-            port = random.randrange(20_000, 32_000)
-            probe = held.enter_context(socket.socket())
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                continue
-            found.append(f"127.0.0.1:{port}")
-        return found
+    """Return such ports as ``host:port``."""
+    return [f"127.0.0.1:{port}" for port in free_ports(count)]
 
 
 class Relay:

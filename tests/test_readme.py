@@ -17,6 +17,7 @@ import pytest
 from raft.security.secret import write_secret
 from raftviz import lesson
 from tests.bench.terminal import Explorer
+from tests.cluster import free_ports
 
 ROOT = Path(__file__).parent.parent
 README = (ROOT / "README.md").read_text()
@@ -45,15 +46,6 @@ def run(command: list[str], folder: Path, text: str = "") -> subprocess.Complete
         timeout=120,
         check=False,
     )
-
-
-def free_ports(count: int) -> list[int]:
-    """Ports of the loopback that nobody uses; asked for together, so that they differ."""
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    return ports
 
 
 def test_the_first_two_commands_are_one_line_each() -> None:
