@@ -7,9 +7,10 @@ one event, and the cluster goes on unseen.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from functools import cached_property
 
-from raftviz.lab.api import Lab, LabError, Past
+from raftviz.lab.api import Lab, LabError
 from raftviz.model.conditions import Condition
 from raftviz.model.events import CommandBegun, CommandGiven, Event
 from raftviz.model.timeline import Mark, MarkKind, mark_of
@@ -20,6 +21,39 @@ from raftviz.tui.state import ScreenState
 
 MAX_MARKS = 5000
 NO_PAST = "nothing earlier is remembered"
+RUN_UP = 2000
+"""At least so many events before a moment are put into words, and at most twice as many."""
+
+
+class _Chapter:
+    """A chapter that was recalled. Where logs are long, it has tens of thousands of events."""
+
+    def __init__(self, events: tuple[Event, ...]) -> None:
+        self.events = events
+        self._opening: list[Event] = []
+        """How things stood where the last run-up began: the next step needs the same."""
+
+    @cached_property
+    def stops(self) -> list[int]:
+        """The events at which something happened that is worth a look."""
+        return _stops(self.events)
+
+    def leading_to(self, event: int) -> Sequence[Event]:
+        """Return events whose fold is the cluster right after this one, or else the first."""
+        first = self.events[0].sequence
+        event = min(event, self.events[-1].sequence)
+        begin = event - (event - first) % RUN_UP - RUN_UP
+        if begin <= first:
+            return self.events[: self._behind(event) or 1]
+        if not self._opening or self._opening[0].sequence != begin:
+            view = ClusterView()
+            for one in self.events[: self._behind(begin)]:
+                view.apply(one)
+            self._opening = view.as_events()
+        return (*self._opening, *self.events[self._behind(begin) : self._behind(event)])
+
+    def _behind(self, event: int) -> int:
+        return bisect_right(self.events, event, key=lambda one: one.sequence)
 
 
 class Travel:
@@ -32,9 +66,7 @@ class Travel:
         self.lab: Lab | None = None
         self.marks: list[Mark] = []
         self._state = state
-        self._past: Past | None = None
-        self._stops: list[int] = []
-        """The events of that chapter at which something happened that is worth a look."""
+        self._past: _Chapter | None = None
 
     @property
     def away(self) -> bool:
@@ -85,14 +117,13 @@ class Travel:
         past = await self._recall(event)
         if past is None:
             return
-        shown = [one for one in past.events if one.sequence <= event]
-        self._state.past = Picture.after(shown or past.events[:1])
+        self._state.past = Picture.after(past.leading_to(event))
 
-    async def _recall(self, event: int) -> Past | None:
+    async def _recall(self, event: int) -> _Chapter | None:
         """Return the chapter that tells of an event; if there is none, say so: None."""
-        past = self._past
-        if past and past.events[0].sequence <= event <= past.events[-1].sequence:
-            return past
+        known = self._past
+        if known and known.events[0].sequence <= event <= known.events[-1].sequence:
+            return known
         if self.lab is None:
             return None
         asked = self._state.live.view.sequence
@@ -104,10 +135,10 @@ class Travel:
         if not past.events:
             self._state.remark = NO_PAST
             return None
-        self._past, self._stops = past, _stops(past.events)
+        self._past = _Chapter(past.events)
         self._state.remembered = past.size
         self._learn(past.marks, asked)
-        return past
+        return self._past
 
     def _learn(self, marks: tuple[Mark, ...], asked: int) -> None:
         """Take in the marks of all that is remembered, at least up to the event ``asked``.
@@ -130,7 +161,7 @@ class Travel:
         """Show the moment before the last thing that mattered."""
         end = here = self.here
         while (past := await self._recall(end)) is not None:
-            if before := self._stops[: bisect_left(self._stops, here)]:
+            if before := past.stops[: bisect_left(past.stops, here)]:
                 await self.go(before[-1])
                 return
             first = past.events[0].sequence
@@ -144,7 +175,7 @@ class Travel:
         here, first = self.here, -1
         past = await self._recall(here + 1)
         while past is not None and self.away:
-            if after := self._stops[bisect_right(self._stops, here) :]:
+            if after := past.stops[bisect_right(past.stops, here) :]:
                 await self.go(after[0])
                 return
             if past.events[0].sequence == first:  # the newest chapter, which still grows

@@ -164,6 +164,28 @@ def test_the_way_back_leads_through_quiet_times_and_to_the_cluster_before(tmp_pa
     assert back[: len(there)] == there[::-1]
 
 
+def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path, monkeypatch):
+    monkeypatch.setattr("raftviz.tui.travel.RUN_UP", 50)
+    path = tmp_path / "load.raftviz"
+
+    async def main():
+        options = LabOptions(servers=3, seed=1, in_process=True, record=path)
+        await run_here(options, lambda lab: lab.command("wait settled\nload 50/s\nwait 1s"))
+        state = ScreenState()
+        travel = Travel(state)
+        travel.lab = await RecordedLab.open(path)
+        events = (await travel.lab.recall(1)).events
+        for event in (900, 899, 901, 500, 101, 100, 7):
+            await travel.go(event)
+            whole = Picture.after(events[:event])
+            assert travel.here == event
+            assert state.view == whole.view
+            assert state.traffic.looks.keys() == whole.traffic.looks.keys()
+            assert state.past.history.everything[0].event >= event - 100
+
+    asyncio.run(main())
+
+
 async def test_who_comes_back_is_not_sent_to_the_past_by_a_late_answer():
     lab = lab_of(scenes.replication())
     recall, answered = lab.recall, asyncio.Event()

@@ -1,0 +1,49 @@
+"""How long it takes to go to any moment of a recording, and to the event before it.
+
+    printf 'load 10/s\\nwait 3600s\\n' | raftviz run - --in-process --record hour.raftviz
+    python -m tests.bench.seek hour.raftviz
+
+That depends on how long the logs are, and not on how long the recording is.
+"""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import random
+import time
+from pathlib import Path
+
+from raftviz.lab.replay import RecordedLab
+from raftviz.tui.state import ScreenState
+from raftviz.tui.travel import Travel
+from tests.bench.machine import describe, quantile
+
+
+async def run(recording: Path, times: int) -> None:
+    state = ScreenState()
+    travel = Travel(state)
+    travel.lab = await RecordedLab.open(recording)
+    state.live.fold(await travel.lab.next_events())
+    jumps: list[float] = []
+    steps: list[float] = []
+    for event in random.Random(1).choices(range(travel.here), k=times):
+        for goal, took in ((event, jumps), (event - 1, steps)):
+            began = time.perf_counter()
+            await travel.go(goal)
+            took.append(1000 * (time.perf_counter() - began))
+    for name, took in (("to any event", jumps), ("to the one before it", steps)):
+        print(f"{name}: median {quantile(sorted(took), 0.5):.0f} ms, max {max(took):.0f} ms")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=(__doc__ or "").partition("\n")[0])
+    parser.add_argument("recording", type=Path)
+    parser.add_argument("--times", type=int, default=15)
+    options = parser.parse_args()
+    print(describe())
+    asyncio.run(run(options.recording, options.times))
+
+
+if __name__ == "__main__":
+    main()
