@@ -60,6 +60,19 @@ struct Recalled {
   # What is worth going to in all that is remembered, oldest first.
   size @4 :UInt64;
   # Bytes of all that is remembered.
+  logs @5 :List(LogPart);
+  # The long logs of the state with which the chapter begins, lowest indexes first. A server that
+  # is named here has no entries in its first ServerState: they are those of all its parts.
+}
+
+struct LogPart {
+  # Entries that one or more servers have in their logs.
+
+  servers @0 :List(UInt64);
+  packed @1 :Data;
+  # One frame with an event EntriesAppended, packed by zlib.
+  sameAs @2 :UInt32;
+  # In a file only, in place of packed: the place of this part in the chapter before, from 1.
 }
 
 struct Mark {
@@ -303,6 +316,8 @@ struct MachineKnown {
   term @2 :UInt64;
   data @3 :Data;
   # As in a snapshot.
+  current @4 :Bool;
+  # It has applied nothing since. Then the entries are remembered, but need not be applied again.
 }
 
 # --- The network ----------------------------------------------------------------------------

@@ -24,9 +24,11 @@ from functools import partial
 from pathlib import Path
 from typing import NoReturn, Protocol
 
-from raft.core.messages import ServerId
+from raft.core.events import EntriesAppended
+from raft.core.messages import Entry, ServerId
 from raft.core.value import Unbounded, value
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError, FrameSplitter, UnionCodec
+from raft.wire.frames import ServerState
 from raft.wire.schema import load_schema
 from raft.wire.templates import FrameCodec
 from raftviz.children import LastWords, send_signal
@@ -300,6 +302,17 @@ class Recall:
 
 
 @value
+class LogPart:
+    """Entries that one or more servers have in their logs when a chapter begins."""
+
+    servers: tuple[ServerId, ...]
+    packed: bytes
+    """One frame with an event ``EntriesAppended``, packed by zlib."""
+    same_as: int = 0
+    """In a file only, in place of ``packed``: its place in the chapter before, from 1."""
+
+
+@value
 class Recalled:
     """The answer to the Recall with the same ``id``."""
 
@@ -310,6 +323,8 @@ class Recalled:
     """Events as frames, packed by zlib: first the whole state, then what happened."""
     marks: tuple[Mark, ...] = ()
     size: int = 0
+    logs: tuple[LogPart, ...] = ()
+    """The long logs of that state, lowest indexes first. Its events lack them."""
 
 
 @value
@@ -364,10 +379,27 @@ def events_of(packed: Iterable[bytes]) -> Iterator[Event]:
         raise RecordingError(f"it is damaged: {error}") from None
 
 
+def with_logs(events: Iterable[Event], parts: Iterable[LogPart]) -> Iterator[Event]:
+    """Yield the events of a chapter, with the logs that were kept apart. Raises RecordingError."""
+    logs: dict[ServerId, list[Entry]] = {}
+    for part in parts:
+        match [event.what for event in events_of([part.packed])]:
+            case [EntriesAppended(entries=entries)]:
+                for server in part.servers:
+                    logs.setdefault(server, []).extend(entries)
+            case _:
+                raise RecordingError("it is damaged: a part of a log has no entries")
+    for event in events:
+        if logs and isinstance(event.what, ServerState) and (log := logs.pop(event.source, None)):
+            yield replace(event, what=replace(event.what, entries=tuple(log)))
+        else:
+            yield event
+
+
 def past_of(answer: Recalled) -> Past:
     """Return what a laboratory recalled. Raises RecordingError."""
-    packed = [answer.chapter] if answer.chapter else []
-    return Past(answer.oldest, tuple(events_of(packed)), answer.marks, answer.size)
+    events = with_logs(events_of([answer.chapter]), answer.logs)
+    return Past(answer.oldest, tuple(events), answer.marks, answer.size)
 
 
 # --- The client ------------------------------------------------------------------------------

@@ -1,13 +1,13 @@
 """What a laboratory remembers: its stream of events, in chapters that each begin with all there is.
 
-So any moment is a chapter and a fold of a few thousand events away. A recording in a file is the
-same chapters, one after the other::
+So any moment is a chapter and a fold of a few thousand events away. Long logs are kept apart
+(``raftviz.lab.log_parts``). A recording in a file is the same chapters, one after the other::
 
-    MAGIC   head, packed frames   head, packed frames   …
+    MAGIC   [logs]  piece  piece  …  marks   [logs]  piece  piece  …  marks   …
 
-Frames are those that viewers get (``schemas/lab.capnp``), packed by zlib. A chapter has several
-pieces: each is written as soon as it is full, or ``PIECE_SECONDS`` old. A file that is cut off is
-good up to its last whole event.
+Each of these is a record: a head with checksums, and frames such as viewers get
+(``schemas/lab.capnp``). Those of a piece are packed by zlib; it is written as soon as it is full,
+or ``PIECE_SECONDS`` old. A file that is cut off is good up to its last whole event.
 """
 
 from __future__ import annotations
@@ -31,6 +31,7 @@ from raftviz.lab.api import (
     MAX_CHAPTER,
     LabError,
     LabOptions,
+    LogPart,
     Past,
     Recalled,
     RecordingError,
@@ -38,16 +39,21 @@ from raftviz.lab.api import (
     encode_event,
     encode_frame,
     events_of,
+    with_logs,
 )
+from raftviz.lab.log_parts import LogPacker, abridged, completed
 from raftviz.model.events import Event, LabStarted, Warned
 from raftviz.model.timeline import Mark, MarkKind, mark_of
 from raftviz.model.view import ClusterView
 from raftviz.model.words import clock_text
 
-MAGIC = b"raftviz recording 1\n"
+NAME = b"raftviz recording "
+MAGIC, WITHOUT_CHECKSUMS = NAME + b"2\n", NAME + b"1\n"
 HEAD = struct.Struct("<BIQd")
 """What follows, its bytes, and the number and time of the first event."""
-BEGINS, GOES_ON, MARKS = 1, 2, 3
+CHECKSUMS = struct.Struct("<II")
+"""The CRC-32 of that head, and of what follows."""
+BEGINS, GOES_ON, MARKS, LOGS = 1, 2, 3, 4
 MAX_MARKS = 5000
 """The newest ones are told to viewers."""
 CHAPTER_EVENTS = 2000
@@ -70,11 +76,19 @@ class Chapter:
     pieces: list[bytes] = field(default_factory=list)
     """Together one stream of zlib."""
     marks: list[Mark] = field(default_factory=list)
+    logs: tuple[LogPart, ...] = ()
+    """The long logs of that state."""
+    logs_size: int = 0
+    """The bytes of those parts that the chapter before does not have."""
 
     @property
     def size(self) -> int:
         """Its bytes."""
-        return sum(map(len, self.pieces))
+        return self.logs_size + sum(map(len, self.pieces))
+
+    def events(self) -> Iterator[Event]:
+        """Yield how things stood, and what happened. Raises RecordingError."""
+        return with_logs(events_of(self.pieces), self.logs)
 
 
 class Recorder:
@@ -100,6 +114,7 @@ class Recorder:
         self._limit = limit
         self._size = sum(chapter.size for chapter in self.chapters)
         self._packer = zlib.compressobj(1)
+        self._log_packer = LogPacker()
         self._unpacked: list[bytes] = []
         self._waiting = self._opening = self._since = self._events = 0
         self._piece_begun = 0.0
@@ -127,12 +142,22 @@ class Recorder:
     ) -> None:
         self._write_piece()
         self._write_marks()
-        self.chapters.append(Chapter(first, at, marks=[] if mark is None else [mark]))
+        state, logs, encoded = self._log_packer.take_out(state)
+        self._open(Chapter(first, at, marks=[] if mark is None else [mark], logs=logs))
         self._packer = zlib.compressobj(1)
-        self._opening = sum(map(self._add, state))
+        self._opening = encoded + sum(map(self._add, state))
         self._since = self._events = 0
         self._write_piece()
         self._forget()
+
+    def _open(self, chapter: Chapter) -> None:
+        """Let a chapter follow the others, and write its logs."""
+        logs = abridged(chapter.logs, self.chapters[-1].logs if self.chapters else ())
+        chapter.logs_size = sum(len(part.packed) for part in logs)
+        self.chapters.append(chapter)
+        self._size += chapter.size
+        if logs and self._file is not None:
+            self._write(chapter, LOGS, encode_frame(Recalled(0, 0, b"", logs=logs)))
 
     def _forget(self) -> None:
         """Drop the oldest chapters if there are too many."""
@@ -171,7 +196,7 @@ class Recorder:
         if self._file is None:
             return
         try:
-            self._file.write(HEAD.pack(kind, len(raw), chapter.first, chapter.time) + raw)
+            self._file.write(record(kind, chapter.first, chapter.time, raw))
             self._file.flush()
         except OSError as error:
             self._close_file()
@@ -193,10 +218,8 @@ class Recorder:
         chapter = self.chapter(event)
         if chapter is None:
             return Recalled(number, 0, b"")
-        first = self.chapters[0].first
-        return Recalled(
-            number, first, b"".join(chapter.pieces), marks_of(self.chapters), self._size
-        )
+        first, packed = self.chapters[0].first, b"".join(chapter.pieces)
+        return Recalled(number, first, packed, marks_of(self.chapters), self._size, chapter.logs)
 
     @property
     def has_forgotten(self) -> bool:
@@ -221,8 +244,7 @@ class Recorder:
         self._file, self._limit, other._file = other._file, other._limit, None
         for chapter in recorded:
             self._write_marks()
-            self.chapters.append(chapter)
-            self._size += chapter.size
+            self._open(chapter)
             for place, piece in enumerate(chapter.pieces):
                 self._write(chapter, GOES_ON if place else BEGINS, piece)
         self._forget()
@@ -241,7 +263,8 @@ def _renumbered(chapter: Chapter, by: int) -> Chapter:
         _NUMBER.pack_into(frames, at + _PLACE, _NUMBER.unpack_from(frames, at + _PLACE)[0] + by)
         at += frame_size(frames[at : at + HEADER_SIZE])
     marks = [replace(mark, event=mark.event + by) for mark in chapter.marks]
-    return Chapter(chapter.first + by, chapter.time, [zlib.compress(frames, 1)], marks)
+    pieces = [zlib.compress(frames, 1)]
+    return replace(chapter, first=chapter.first + by, pieces=pieces, marks=marks)
 
 
 _NUMBER = struct.Struct("<Q")
@@ -301,7 +324,7 @@ def moment(chapters: list[Chapter], at: float | None = None) -> tuple[Past, floa
     elif at > end:
         raise RecordingError(f"it ends at {clock_text(end)}")
     place = max(bisect_right(known, at, key=lambda chapter: chapter.time) - 1, 0)
-    events = (event for event in events_of(known[place].pieces) if event.virtual_time <= at)
+    events = (event for event in known[place].events() if event.virtual_time <= at)
     marks = (mark for mark in marks_of(known) if mark.time <= at)
     return Past(known[0].first, tuple(events), tuple(marks)), at
 
@@ -319,23 +342,21 @@ def open_recording(path: Path) -> list[Chapter]:
 
 def read(file: BinaryIO) -> list[Chapter]:
     """Return the chapters of a recording. Raises RecordingError, and OSError."""
-    if file.read(len(MAGIC)) != MAGIC:
-        raise RecordingError("it is not a recording of this version of raftviz")
     chapters: list[Chapter] = []
-    while len(head := file.read(HEAD.size)) == HEAD.size:
-        kind, size, first, at = HEAD.unpack(head)
-        fits = kind == BEGINS or (kind in (GOES_ON, MARKS) and chapters)
-        if not fits or size > MAX_CHAPTER:
-            raise RecordingError(f"it is damaged at byte {file.tell() - HEAD.size}")
-        if kind == BEGINS:
-            chapters.append(Chapter(first, at))
-        raw = file.read(size)
-        if kind == BEGINS and len(raw) < size:  # how things stood then is not known
-            chapters.pop()
-        elif kind == MARKS:
-            chapters[-1].marks = _marks(raw) if len(raw) == size else []
-        else:
+    logs: tuple[LogPart, ...] = ()
+    for kind, first, at, raw, is_whole in _records(file):
+        if kind == GOES_ON:
             chapters[-1].pieces.append(raw)
+        elif not is_whole:  # of these, a part says nothing
+            break
+        elif kind == MARKS:
+            chapters[-1].marks = list(_recalled(raw).marks)
+        elif kind == LOGS:
+            logs = _recalled(raw).logs
+        else:
+            whole = completed(logs, chapters[-1].logs if chapters else ())
+            size, logs = sum(len(part.packed) for part in logs), ()
+            chapters.append(Chapter(first, at, [raw], logs=whole, logs_size=size))
     # The last one may have been cut off before its first event, or before its marks.
     while chapters and not any(events_of(chapters[-1].pieces)):
         chapters.pop()
@@ -345,9 +366,41 @@ def read(file: BinaryIO) -> list[Chapter]:
     return chapters
 
 
-def _marks(raw: bytes) -> list[Mark]:
+def record(kind: int, first: int, at: float, raw: bytes) -> bytes:
+    """Return something of the chapter that begins at this event and time, as it is in a file."""
+    head = HEAD.pack(kind, len(raw), first, at)
+    return head + CHECKSUMS.pack(zlib.crc32(head), zlib.crc32(raw)) + raw
+
+
+def _records(file: BinaryIO) -> Iterator[tuple[int, int, float, bytes, bool]]:
+    """Yield what ``record`` was given, and whether all of it is there. Raises RecordingError."""
+    magic = file.read(len(MAGIC))
+    if not magic.startswith(NAME):
+        raise RecordingError("it is not a recording of raftviz")
+    if magic not in (MAGIC, WITHOUT_CHECKSUMS):
+        raise RecordingError("it is a recording of a newer version of raftviz")
+    head_size = HEAD.size + CHECKSUMS.size * (magic == MAGIC)
+    place, possible = len(magic), {BEGINS, LOGS}
+    while len(head := file.read(head_size)) == head_size:
+        kind, size, first, at = HEAD.unpack_from(head)
+        is_sound = kind in possible and size <= MAX_CHAPTER
+        raw = file.read(size) if is_sound else b""
+        if magic == MAGIC:
+            of_head, of_rest = CHECKSUMS.unpack_from(head, HEAD.size)
+            is_sound &= of_head == zlib.crc32(head[: HEAD.size])
+            is_sound &= of_rest == zlib.crc32(raw) or len(raw) < size
+        if not is_sound:
+            raise RecordingError(f"it is damaged at byte {place}")
+        yield kind, first, at, raw, len(raw) == size
+        place += head_size + size
+        possible = {BEGINS} if kind == LOGS else {BEGINS, GOES_ON, MARKS, LOGS}
+
+
+def _recalled(raw: bytes) -> Recalled:
     try:
         frame = decode_frame(raw)
     except DecodeError as error:
         raise RecordingError(f"it is damaged: {error}") from None
-    return list(frame.marks) if isinstance(frame, Recalled) else []
+    if not isinstance(frame, Recalled):
+        raise RecordingError(f"it is damaged: {type(frame).__name__} is no part of a recording")
+    return frame

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandError, parse
-from raftviz.lab.api import NOT_FORKING, Answer, LabError, Past, RecordingError, events_of
+from raftviz.lab.api import NOT_FORKING, Answer, LabError, Past, RecordingError
 from raftviz.lab.paced import PacedLab
 from raftviz.lab.recording import (
     Chapter,
@@ -53,7 +53,7 @@ class RecordedLab:
     @classmethod
     def of(cls, chapters: list[Chapter]) -> RecordedLab:
         """Return the laboratory of what was read from a recording. Raises RecordingError."""
-        return cls(chapters, tuple(events_of(chapters[-1].pieces)))
+        return cls(chapters, tuple(chapters[-1].events()))
 
     @property
     def watching(self) -> bool:
@@ -131,7 +131,7 @@ class RecordedLab:
         chapter = chapter_of(self._chapters, event)
         assert chapter is not None
         try:
-            events = tuple(events_of(chapter.pieces))
+            events = tuple(chapter.events())
             size = sum(one.size for one in self._chapters)
             return Past(self._chapters[0].first, events, marks_of(self._chapters), size)
         except RecordingError as error:

@@ -191,6 +191,9 @@ class MachineKnown:
     index: Index
     term: Term
     data: bytes
+    current: bool = False
+    """It has applied nothing since. Then the entries are remembered, but applying all of them
+    again would take long."""
 
 
 # --- The network -----------------------------------------------------------------------------

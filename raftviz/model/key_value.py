@@ -12,6 +12,9 @@ from raft.machine.batch import EntryMachine, describe_batch
 from raft.machine.kv import KeyValue, describe
 from raft.machine.sessions import Sessions
 
+SHARED = 1024
+"""How many of the newest entries ``shared`` remembers."""
+
 
 class KnownMachine:
     """A copy of a server's state machine, made from the entries that the server told of.
@@ -50,7 +53,7 @@ class KnownMachine:
     __hash__ = None  # type: ignore[assignment]
 
 
-@lru_cache(maxsize=1024)
+@lru_cache(maxsize=SHARED)
 def shared(entry: Entry) -> Entry:
     """Return an equal entry that was seen before, if one was: every server has its own copy."""
     return entry

@@ -20,7 +20,7 @@ from raft.core.value import value
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError
 from raft.wire.frames import DiskBusy, FollowerProgress, ServerState
 from raftviz.model import events as ev
-from raftviz.model.key_value import KnownMachine, shared
+from raftviz.model.key_value import SHARED, KnownMachine, shared
 
 LAB = ServerId(0)
 """The source of what the laboratory itself tells."""
@@ -56,6 +56,9 @@ class Past:
 
 Elsewhere = Callable[[Index, Term], Past | None]
 """Returns what led up to an entry with this index and term, None if no known server has it."""
+
+MAX_APPLIED_AGAIN = 200
+"""A viewer that comes late applies at most this many entries itself; else it is told the result."""
 
 MAX_SNAPSHOT = MAX_OBSERVATION // 2
 """A state machine of more bytes does not fit into an event: viewers that attach later lack it."""
@@ -235,10 +238,7 @@ class ServerView:
             return
         spawned = ev.ServerSpawned(self.id, self.pid, self.address)
         yield LAB, spawned
-        if self.known_from > 1 and self.past.machine is not None:
-            forgotten, data = Index(self.known_from - 1), self.past.machine.snapshot()
-            if len(data) <= MAX_SNAPSHOT:
-                yield LAB, ev.MachineKnown(self.id, forgotten, self.past.term_before, data)
+        yield from ((LAB, known) for known in self._machines() if len(known.data) <= MAX_SNAPSHOT)
         yield self.id, self._state()
         if self.snapshot is not None:
             yield self.id, core.LogCompacted(*self.snapshot, self.first_index)
@@ -262,6 +262,15 @@ class ServerView:
             yield self.id, core.TransferChanged(self.transferee)
         if self.paused:
             yield LAB, ev.ServerPaused(self.id)
+
+    def _machines(self) -> Iterator[ev.MachineKnown]:
+        """Yield its state machine before the entries that are known, and as it is now."""
+        forgotten, past = Index(self.known_from - 1), self.past
+        if forgotten and past.machine is not None:
+            yield ev.MachineKnown(self.id, forgotten, past.term_before, past.machine.snapshot())
+        index, last = self.last_applied, self.known_entry(self.last_applied)
+        if index - forgotten > MAX_APPLIED_AGAIN and last is not None and not self.hidden:
+            yield ev.MachineKnown(self.id, index, last.term, self.machine.snapshot(), current=True)
 
     def _told_of_machine(self) -> Iterator[tuple[ServerId, ev.Happening]]:
         if self.disk is not None:
@@ -365,10 +374,11 @@ class ServerView:
     def _whole_state(self, what: ServerState) -> None:
         if not self.alive and self.exit is None:
             return
+        has_machine = self.timer_kind is None and self.last_applied == what.last_applied
         self.term, self.voted_for = what.term, what.voted_for
         before = Index(what.first_index - 1)
         self._begin_log(before, what.snapshot_term, self.leading_to(before, what.snapshot_term))
-        self.log = list(map(shared, what.entries))
+        self.log = [*what.entries[:-SHARED], *map(shared, what.entries[-SHARED:])]
         self.configuration, self.forgotten = what.configuration, what.forgotten
         if not self.alive:
             return
@@ -381,12 +391,16 @@ class ServerView:
         self.disk_busy_until = what.disk_busy_until
         self.refused = self.transferee = None
         self.commit_index = what.commit_index
-        self._apply_anew(what.last_applied)
+        if not has_machine:
+            self._apply_anew(what.last_applied)
 
     def _machine_known(self, what: ev.MachineKnown) -> None:
         with suppress(DecodeError):
-            past = Past([], what.term, KnownMachine(what.data))
-            self._begin_log(what.index, what.term, past)
+            machine = KnownMachine(what.data)
+            if what.current:
+                self.machine, self.last_applied = machine, what.index
+            else:
+                self._begin_log(what.index, what.term, Past([], what.term, machine))
 
     # --- What happened inside ----------------------------------------------------------------
 

@@ -21,7 +21,7 @@ from raftviz.tui.state import ScreenState
 
 MAX_MARKS = 5000
 NO_PAST = "nothing earlier is remembered"
-RUN_UP = 2000
+RUN_UP = 1000
 """At least so many events before a moment are put into words, and at most twice as many."""
 
 

@@ -2,14 +2,13 @@
 
     printf 'load 10/s\\nwait 3600s\\n' | raftviz run - --in-process --record hour.raftviz
     python -m tests.bench.seek hour.raftviz
-
-That depends on how long the logs are, and not on how long the recording is.
 """
 
 from __future__ import annotations
 
 import argparse
 import asyncio
+import gc
 import random
 import time
 from pathlib import Path
@@ -39,9 +38,11 @@ async def run(recording: Path, times: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").partition("\n")[0])
     parser.add_argument("recording", type=Path)
-    parser.add_argument("--times", type=int, default=15)
+    parser.add_argument("--times", type=int, default=50)
     options = parser.parse_args()
     print(describe())
+    gc.freeze()  # as the program does
+    gc.set_threshold(10_000)
     asyncio.run(run(options.recording, options.times))
 
 

@@ -3,6 +3,7 @@
 import asyncio
 import errno
 import io
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -11,14 +12,19 @@ from raftviz.lab import local
 from raftviz.lab.api import LabError, LabOptions, RecordingError, events_of
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import (
+    BEGINS,
     CHAPTER_EVENTS,
+    GOES_ON,
     HEAD,
+    LOGS,
     MAGIC,
+    WITHOUT_CHECKSUMS,
     Recorder,
     happened,
     last_cluster,
     open_recording,
     read,
+    record,
 )
 from raftviz.lab.replay import RecordedLab
 from raftviz.model.events import Warned
@@ -106,8 +112,10 @@ def test_a_file_that_is_cut_off_is_good_up_to_its_last_whole_event(recorded):
         (b"", "not a recording"),
         (b"#!/bin/sh\necho no\n", "not a recording"),
         (MAGIC, "nothing is recorded"),
-        (MAGIC + HEAD.pack(2, 5, 0, 0.0) + b"12345", "damaged at byte 20"),
-        (MAGIC + HEAD.pack(1, 5, 0, 0.0) + b"12345", "damaged: "),
+        (b"raftviz recording 3\n", "a newer version"),
+        (MAGIC + record(GOES_ON, 0, 0.0, b"12345"), "damaged at byte 20"),
+        (MAGIC + record(BEGINS, 0, 0.0, b"12345"), "damaged: "),
+        (MAGIC + record(LOGS, 0, 0.0, b"12345"), "damaged: "),
     ],
 )
 async def test_what_is_no_recording_is_refused_in_words(tmp_path, raw, reason):
@@ -117,12 +125,46 @@ async def test_what_is_no_recording_is_refused_in_words(tmp_path, raw, reason):
         await RecordedLab.open(path)
 
 
-def test_damage_is_told(recorded):
+def test_any_bit_that_has_flipped_is_noticed_when_the_file_is_opened(recorded):
     raw = bytearray(recorded[0].read_bytes())
-    middle = len(raw) // 2
-    raw[middle : middle + 2 * HEAD.size] = bytes(2 * HEAD.size)  # more than the head of a piece
-    with pytest.raises(RecordingError, match="damaged"):
-        _ = [list(events_of(chapter.pieces)) for chapter in read(io.BytesIO(raw))]
+    for place in (*range(len(MAGIC), 100), *range(100, len(raw), len(raw) // 200)):
+        raw[place] ^= 1 << place % 8
+        with pytest.raises(RecordingError, match="damaged at byte"):
+            read(io.BytesIO(raw))
+        raw[place] ^= 1 << place % 8
+
+
+def test_a_file_from_before_the_checksums_can_be_read(recorded):
+    chapter = open_recording(recorded[0])[0]
+    packed = b"".join(chapter.pieces)
+    old = WITHOUT_CHECKSUMS + HEAD.pack(BEGINS, len(packed), 0, 0.0) + packed
+    assert [list(one.events()) for one in read(io.BytesIO(old))] == [list(chapter.events())]
+
+
+def test_long_logs_are_kept_once_and_every_chapter_begins_exactly(tmp_path, monkeypatch):
+    """Also where logs differ, begin at snapshots, and are those of the dead."""
+    monkeypatch.setattr("raftviz.lab.log_parts.PART_ENTRIES", 7)
+    monkeypatch.setattr("raftviz.model.server_view.KEPT", 20)
+    monkeypatch.setattr("raftviz.model.server_view.MAX_APPLIED_AGAIN", 5)
+    monkeypatch.setattr("raftviz.lab.recording.CHAPTER_EVENTS", 300)
+    monkeypatch.setattr("raftviz.lab.recording.CHAPTER_SHARE", 0)
+    script = "load 100/s\nwait 1s\nisolate leader\nwait 600ms\nkill 2\nheal all\nwait 600ms"
+
+    async def main(lab):
+        await lab.command(script)
+        return await lab.recall(3000)
+
+    path = tmp_path / "long"
+    options = LabOptions(servers=3, seed=1, in_process=True, snapshot_entries=40, record=path)
+    recalled = asyncio.run(run_here(options, main))
+    chapters, view = open_recording(path), ClusterView()
+    assert recalled.events in [tuple(chapter.events()) for chapter in chapters]
+    for chapter, after in pairwise(chapters):
+        for event in happened([chapter]):
+            view.apply(event)
+        assert folded(one for one in after.events() if one.sequence == after.first) == view
+    told = sum(len(part.packed) * len(part.servers) for one in chapters for part in one.logs)
+    assert 0 < sum(chapter.logs_size for chapter in chapters) < told / 5
 
 
 def test_memory_has_a_bound_and_forgets_the_oldest(recorded):

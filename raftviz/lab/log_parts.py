@@ -1,0 +1,97 @@
+"""Keeps long logs once in a recording, and not for each server at the start of each chapter.
+
+Logs are cut at the same indexes, so most parts are equal at all servers, and stay as they are from
+one chapter to the next. A chapter then costs little however long the logs are, and can be short.
+"""
+
+from __future__ import annotations
+
+import zlib
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field, replace
+
+from raft.core.events import EntriesAppended
+from raft.core.messages import Index, ServerId
+from raft.wire.frames import ServerState
+from raftviz.lab.api import LogPart, RecordingError, encode_frame
+from raftviz.model.events import Event
+
+PART_ENTRIES = 250
+"""A part has at most this many entries. A log with fewer stays in its event."""
+
+
+@dataclass(slots=True)
+class _Part:
+    entries: EntriesAppended
+    packed: bytes
+    servers: list[ServerId] = field(default_factory=list)
+
+
+_Parts = dict[Index, list[_Part]]
+"""By their first index. There are several where logs differ."""
+
+
+class LogPacker:
+    """Takes the long logs out of one state after the other, and packs what is new in them."""
+
+    def __init__(self) -> None:
+        self._before: _Parts = {}
+
+    def take_out(self, state: Iterable[Event]) -> tuple[list[Event], tuple[LogPart, ...], int]:
+        """Return these events without long logs, the logs, and how many bytes were encoded."""
+        events, encoded = [], 0
+        parts: _Parts = {}
+        for event in state:
+            if not isinstance(event.what, ServerState) or len(event.what.entries) < PART_ENTRIES:
+                events.append(event)
+                continue
+            events.append(replace(event, what=replace(event.what, entries=())))
+            for entries in _cut(event.what):
+                if (part := _find(entries, parts)) is None:
+                    if (old := _find(entries, self._before)) is not None:
+                        part = _Part(entries, old.packed)
+                    else:
+                        frame = encode_frame(Event(0, 0.0, 0.0, ServerId(0), entries))
+                        part, encoded = (
+                            _Part(entries, zlib.compress(frame, 1)),
+                            encoded + len(frame),
+                        )
+                    parts.setdefault(entries.first_index, []).append(part)
+                part.servers.append(event.source)
+        self._before = parts
+        ordered = (part for index in sorted(parts) for part in parts[index])
+        return events, tuple(LogPart(tuple(part.servers), part.packed) for part in ordered), encoded
+
+
+def _cut(state: ServerState) -> Iterator[EntriesAppended]:
+    """Yield a log in parts, each of which ends before a multiple of ``PART_ENTRIES``."""
+    first, begin = state.first_index, 0
+    while begin < len(state.entries):
+        end = begin + PART_ENTRIES - (first + begin) % PART_ENTRIES
+        yield EntriesAppended(Index(first + begin), state.entries[begin:end])
+        begin = end
+
+
+def _find(entries: EntriesAppended, parts: _Parts) -> _Part | None:
+    there = parts.get(entries.first_index, ())
+    return next((part for part in there if part.entries == entries), None)
+
+
+def abridged(parts: Iterable[LogPart], before: Iterable[LogPart]) -> tuple[LogPart, ...]:
+    """Return parts as they are in a file: those of the chapter before only by their places."""
+    places = {part.packed: place for place, part in enumerate(before, 1)}
+    return tuple(
+        LogPart(part.servers, b"", places[part.packed]) if part.packed in places else part
+        for part in parts
+    )
+
+
+def completed(parts: Iterable[LogPart], before: tuple[LogPart, ...]) -> tuple[LogPart, ...]:
+    """Return the parts of which ``abridged`` has made these. Raises RecordingError."""
+    try:
+        return tuple(
+            LogPart(part.servers, before[part.same_as - 1].packed) if part.same_as else part
+            for part in parts
+        )
+    except IndexError:
+        raise RecordingError("it is damaged: a part of a log is missing") from None
