@@ -359,7 +359,9 @@ def seeds(context: click.Context, /, seeds: range, jobs: int, broken: str | None
 @main.command()
 @click.argument("name", required=False)
 @click.option("--trials", type=click.IntRange(1), metavar="NUMBER", help="Trials of each point.")
-@click.option("--jobs", type=click.IntRange(1), default=1, metavar="NUMBER", help="Processes (1).")
+@click.option(
+    "--jobs", type=click.IntRange(1), metavar="NUMBER", help="Processes (one for each core)."
+)
 @click.option(
     "--line", type=click.IntRange(1), metavar="NUMBER", help="Only this line of the figure."
 )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import os
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -10,7 +11,7 @@ from pathlib import Path
 import click
 
 from raft.printable import printable
-from raft.testing.sim.campaign import Ending, campaign
+from raft.testing.sim.campaign import CHUNK, Ending, campaign
 from raftviz.experiments.chart import in_text, svg
 from raftviz.experiments.experiment import Experiment, load, names
 from raftviz.experiments.report import chart, table
@@ -30,7 +31,7 @@ def show_experiments() -> None:
 def experiment(
     name: str,
     trials: int | None,
-    jobs: int,
+    jobs: int | None,
     line: int | None,
     table_file: Path | None,
     picture: Path | None,
@@ -59,6 +60,7 @@ def experiment(
             bar = "█" * (30 * len(results.trials) // count)
             click.echo(f"\r{bar:<30} {len(results.trials)} of {count} trials", nl=False, err=True)
 
+    jobs = jobs or min(os.cpu_count() or 1, math.ceil(count / CHUNK))
     try:
         result = campaign(order, range(count), jobs, tell)
     except (LabError, OSError) as error:
@@ -71,6 +73,8 @@ def experiment(
         click.echo(row)
     if given_up := sum(trial.value == math.inf for trial in result.summary.trials):
         click.echo(f"{given_up} trials were given up")
+    if found.assumed:
+        click.echo(click.wrap_text(f"Assumed: {found.assumed}"))
     try:
         if picture is not None:
             picture.write_text(svg(drawn), encoding="utf-8")

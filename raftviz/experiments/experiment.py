@@ -84,6 +84,8 @@ class Experiment:
     """What ``{x}`` is; empty: there is none, and the figure shows how the times are spread."""
     reference: dict[str, Points] = field(default_factory=dict)
     """Curves of somebody else's, or of formulas, by the name of the line."""
+    assumed: str = ""
+    """What whoever reads the results should know of how they came about."""
 
     @property
     def counts(self) -> bool:
@@ -129,6 +131,7 @@ def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
     measure = printable(table.text("measure") or "ms")
     trials = table.number("trials", 100, 1, MAX_TRIALS)
     reference = _curves(table, folder)
+    assumed = printable(" ".join((table.text("assumed") or "").split()))
     common = _Common(table)
     series: list[Series] = []
     for line in table.tables("lines"):
@@ -145,7 +148,7 @@ def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
     table.finish()
     if not series:
         raise table.error("lines", "there are none", "write [[lines]] with a name and settings")
-    return Experiment(name, title, measure, trials, tuple(series), against, reference)
+    return Experiment(name, title, measure, trials, tuple(series), against, reference, assumed)
 
 
 def number_text(number: float) -> str:

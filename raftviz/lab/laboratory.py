@@ -14,10 +14,10 @@ from raft.clock import VirtualClock, machine_time
 from raft.testing.machine import at_rest
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
-from raftviz.lab.api import Answer, LabOptions
+from raftviz.lab.api import Answer, LabOptions, RecordingError
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.recording import Recorder
-from raftviz.lab.retelling import Order, Retelling
+from raftviz.lab.retelling import OTHER_PROGRAMS, Order, Retelling
 from raftviz.lab.run import Run
 from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
@@ -241,7 +241,7 @@ class Laboratory:
             return Answer(False, NO_CLUSTER)
         try:
             past = self._past(self._run, fork)
-        except ValueError as error:
+        except (ValueError, RecordingError) as error:
             return Answer(False, str(error))
         if self._successor is not None:
             self._forking = True
@@ -254,11 +254,13 @@ class Laboratory:
             return await self.repeat(past) if answer.ok else answer
 
     def _past(self, run: Run, fork: Fork) -> Retelling:
-        """Return what led to the moment that is meant. Raises ValueError."""
+        """Return what led to the moment that is meant. Raises ValueError and RecordingError."""
         if self._options.real_time:
             raise ValueError(UNREPEATABLE)
         if self._options.directory is not None:
             raise ValueError(f"it would lose the data in {self._options.directory}")
+        if 0 < fork.event <= self._before and (recorder := self._stream.recorder) is not None:
+            return self._earlier(recorder, fork)
         event = (
             fork.event - self._before - bisect_right(self._uncounted, fork.event)
             if fork.event
@@ -267,6 +269,14 @@ class Laboratory:
         if event is not None and not 0 < event <= self._events:
             raise ValueError(f"event {fork.event} is not one of this cluster's")
         return self._known(run).up_to(fork.time, event).changed(fork)
+
+    def _earlier(self, recorder: Recorder, fork: Fork) -> Retelling:
+        """Return what led to a moment of a cluster before this one, for servers such as ours."""
+        past, ours = Retelling.recorded(recorder.chapters, fork), self._options
+        if past.options.programs != ours.programs:  # no recording starts programs
+            raise ValueError(OTHER_PROGRAMS)
+        options = replace(past.options, in_process=ours.in_process, record=ours.record)
+        return replace(past, options=options)
 
     def _known(self, run: Run) -> Retelling:
         return Retelling(run.options, tuple(self._orders), tuple(self._lines), run.time.clock.now())

@@ -86,6 +86,11 @@ class Chapter:
         """Its bytes."""
         return self.logs_size + sum(map(len, self.pieces))
 
+    @property
+    def is_beginning(self) -> bool:
+        """Whether a cluster begins with it."""
+        return any(mark.kind is MarkKind.BEGINNING for mark in self.marks)
+
     def events(self) -> Iterator[Event]:
         """Yield how things stood, and what happened. Raises RecordingError."""
         return with_logs(events_of(self.pieces), self.logs)
@@ -296,11 +301,7 @@ def marks_of(chapters: Iterable[Chapter]) -> tuple[Mark, ...]:
 
 def last_cluster(chapters: list[Chapter]) -> list[Chapter]:
     """Return those of the cluster that was there at the end: others may have been before it."""
-    begun = (
-        place
-        for place, chapter in enumerate(chapters)
-        if any(mark.kind is MarkKind.BEGINNING for mark in chapter.marks)
-    )
+    begun = (place for place, chapter in enumerate(chapters) if chapter.is_beginning)
     return chapters[max(begun, default=0) :]
 
 

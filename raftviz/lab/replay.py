@@ -16,12 +16,10 @@ from raftviz.lab.recording import (
     Chapter,
     Recorder,
     chapter_of,
-    happened,
-    last_cluster,
     marks_of,
     open_recording,
 )
-from raftviz.lab.retelling import Retelling
+from raftviz.lab.retelling import OTHER_PROGRAMS, Retelling
 from raftviz.model.events import Event
 
 ONLY_SHOWN = "this is a recording: to change something, begin again from one of its moments (f)"
@@ -115,14 +113,10 @@ class RecordedLab:
         """Return what led to the moment that is meant. Raises ValueError and RecordingError."""
         if self._end is None or fork.event > self._end.sequence:
             raise ValueError(f"event {fork.event} is not in it")
-        cluster = last_cluster(
-            [one for one in self._chapters if not fork.event or one.first < fork.event]
-        )
-        known = Retelling.of(happened(cluster))
-        if known.options.programs:
-            raise ValueError("servers of somebody's own ran there, which are not here")
-        event = fork.event - cluster[0].first if fork.event else None
-        return known.up_to(fork.time, event).changed(fork)
+        past = Retelling.recorded(self._chapters, fork)
+        if past.options.programs:
+            raise ValueError(OTHER_PROGRAMS)
+        return past
 
     async def recall(self, event: int) -> Past:
         """Return the chapter that tells of an event. Raises LabError."""

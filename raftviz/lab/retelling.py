@@ -5,9 +5,11 @@ Or another one is: with one thing changed, people see what came of it.
 
 from __future__ import annotations
 
+import math
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
+from itertools import takewhile
 from typing import NamedTuple
 
 from raft.core.events import Role, RoleChanged
@@ -16,11 +18,13 @@ from raftviz import __version__
 from raftviz.commands.begin import NOW, Fork
 from raftviz.commands.language import BeginCommand, CommandError, LabCommand, ScriptCommand, parse
 from raftviz.lab.api import LabOptions, RecordingError
+from raftviz.lab.recording import Chapter, happened, last_cluster
 from raftviz.model import events as ev
 from raftviz.model.words import clock_text
 
 MAX_LISTED = 8
 """Commands that are named if the one that is meant is not among them."""
+OTHER_PROGRAMS = "servers of somebody's own ran there, which are not here"
 
 
 class Order(NamedTuple):
@@ -80,6 +84,20 @@ class Retelling:
                     orders.append(Order(event.monotonic_time, now, count, number, text, leader))
         return cls(options, tuple(orders), tuple(orders), now)
 
+    @classmethod
+    def recorded(cls, chapters: Iterable[Chapter], fork: Fork) -> Retelling:
+        """Return what led to the moment of a fork, in whichever recorded cluster that is.
+
+        Raises RecordingError and ValueError.
+        """
+        end = fork.event or math.inf
+        cluster = last_cluster([chapter for chapter in chapters if chapter.first < end])
+        if not cluster or not cluster[0].is_beginning:
+            raise ValueError("the beginning of that cluster is no longer remembered")
+        # By its time, not by counting events: what scripts waited for is not given again.
+        known = cls.of(takewhile(lambda event: event.sequence <= end, happened(cluster)))
+        return known.up_to(fork.time).changed(fork)
+
     def share(self, events: int, now: float) -> float:
         """Return how much of it is done after these events, at this time of the cluster."""
         done, all_of_it = (now, self.time) if self.event is None else (events, self.event)
@@ -125,6 +143,13 @@ def options_of(began: ev.LabStarted) -> LabOptions:
     """Return what a laboratory was started with. Raises RecordingError if no run repeats it."""
     if began.real_time:
         raise RecordingError("not all servers were held: time was real, and no run repeats that")
+    try:
+        return _options(began)
+    except ValueError as error:
+        raise RecordingError(f"no laboratory can have begun so: {error}") from None
+
+
+def _options(began: ev.LabStarted) -> LabOptions:
     return LabOptions(
         len(began.servers),
         began.rate,

@@ -6,11 +6,12 @@ from dataclasses import dataclass, field
 
 from raft.core.events import Role, RoleChanged
 from raft.core.messages import Entry, EntryKind, ServerId, Term
-from raftviz.model.events import Event, OperationKind, OperationReturned, Outcome
+from raftviz.model.events import CommandGiven, Event, OperationKind, OperationReturned, Outcome
 from raftviz.model.view import ClusterView
 from raftviz.model.words import clock_text, duration_text
 
 MAX_LEADERS = 5
+_WRITES = EntryKind.COMMAND, EntryKind.BATCH
 
 
 @dataclass(slots=True)
@@ -26,6 +27,8 @@ class Summary:
     """How many puts and deletes of clients ended how."""
     lost: set[int] = field(default_factory=set)
     """The indexes of commands that were committed, and then replaced by others."""
+    refused: int = 0
+    """How many commands were: what was possible in one run may not be in another."""
     _committed: dict[int, Entry] = field(default_factory=dict)
     _looked_at: dict[ServerId, int] = field(default_factory=dict)
 
@@ -39,6 +42,8 @@ class Summary:
         match event.what:
             case RoleChanged(role=Role.LEADER, term=term):
                 self.leaders.append((event.source, term))
+            case CommandGiven(ok=False, number=number) if number:  # else it was chaos
+                self.refused += 1
             case OperationReturned(number, outcome):
                 known = self.view.operation(number)
                 if known is not None and known.kind is not OperationKind.GET:
@@ -54,13 +59,15 @@ class Summary:
         for index in range(first, server.commit_index + 1):
             entry = server.known_entry(index)
             known = self._committed.setdefault(index, entry) if entry is not None else None
-            if known != entry and known is not None and known.kind is EntryKind.COMMAND:
+            if known != entry and known is not None and known.kind in _WRITES:
                 self.lost.add(index)
 
     def rows(self) -> dict[str, str]:
         """Return all of it in words, by what it is."""
         led = [f"S{server} ({term})" for server, term in self.leaders]
         more = [f"and {len(led) - MAX_LEADERS} more"] if len(led) > MAX_LEADERS else []
+        violated = [name for name, (_, one) in self.view.verdicts.items() if one.violated]
+        others = f" and {len(violated) - 1} more" if violated[1:] else ""
         return {
             "leaders (their terms)": ", ".join(led[:MAX_LEADERS] + more) or "none",
             "terms": str(self.view.term),
@@ -69,5 +76,7 @@ class Summary:
             "writes without effect": str(self.writes[Outcome.FAILED]),
             "writes of unknown outcome": str(self.writes[Outcome.UNKNOWN]),
             "committed writes lost": str(len(self.lost)),
+            "promises violated": violated[0] + others if violated else "none",
+            "commands that failed": str(self.refused),
             "ends at": clock_text(self.view.time),
         }

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import shlex
+import shutil
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
-from tempfile import TemporaryDirectory
+from tempfile import TemporaryDirectory, TemporaryFile
 
 import click
 
@@ -280,8 +281,12 @@ def _write(lines: Iterable[str], output: Path | None) -> None:
     if output is None:
         sys.stdout.writelines(f"{line}\n" for line in lines)
         return
-    with output.open("w", encoding="utf-8") as file:
-        file.writelines(f"{line}\n" for line in lines)
+    # The file stays as it was if the recording turns out to be of no use.
+    with TemporaryFile("w+", encoding="utf-8") as made:
+        made.writelines(f"{line}\n" for line in lines)
+        made.seek(0)
+        with output.open("w", encoding="utf-8") as file:
+            shutil.copyfileobj(made, file)
 
 
 def _write_bytes(data: bytes, output: Path | None) -> None:

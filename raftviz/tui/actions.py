@@ -293,7 +293,8 @@ class Actions:
 
     def _come_back(self) -> None:
         """Show the present, also if a moment of the past is just being recalled."""
-        self._app.workers.cancel_group(self._app, "travel")
+        if self._app.workers.cancel_group(self._app, "travel"):
+            self._state.remark = ""
         self._app.travel.leave()
 
     def _press_before(self) -> None:
@@ -318,10 +319,14 @@ class Actions:
 
     def _press_without(self) -> None:
         """Let all happen once more but for the command that was given last up to that moment."""
-        number = self._app.travel.command
-        if number:
-            self._come_back()
-            self.give(f"fork now without {number}")
+        self._go(self._leave_out())
+
+    async def _leave_out(self) -> None:
+        travel = self._app.travel
+        if number := await travel.command():
+            moment = f"event {travel.end}" if travel.end else "now"
+            travel.leave()
+            self.give(f"fork {moment} without {number}")
         else:
             self._state.remark = "go to a moment behind a command first: click on its mark"
 

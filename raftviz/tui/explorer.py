@@ -26,7 +26,7 @@ from raftviz.commands.language import CommandError
 from raftviz.lab.api import NOT_FORKING, Lab, LabError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.tui.actions import Actions
-from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate
+from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep
 from raftviz.tui.keys import KEYS, LESSON_KEYS
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.main import MainScreen
@@ -247,6 +247,7 @@ class Explorer(App[None]):
             self.draw()
         else:
             self.on_idle()
+        sweep()
         self._still += 1
         if self._still > AWAKE and self._ticks is not None:
             self._ticks.pause()
@@ -276,8 +277,9 @@ class Explorer(App[None]):
         is_past = self._given_now is None and [event.monotonic_time for event in newest] == [now]
         state.fold(events, now, is_past=is_past)
         self.travel.note(events)
-        if events and state.recorded and not self._unread:
-            self.run_worker(self.travel.survey())
+        if (self.travel.has_missed or (events and state.recorded)) and not self._unread:
+            self.travel.has_missed = False
+            self.run_worker(self._survey())
         self.sharing.tell(events)
         if self._given_now is None:
             runs = not state.recorded and state.forking == NOT_FORKING
@@ -287,6 +289,11 @@ class Explorer(App[None]):
             self.panels.lesson.view_changed()
         if (len(state.view.servers), self.panels.led) != known:
             self.panels.arrange(self.size)
+
+    async def _survey(self) -> None:
+        await self.travel.survey()
+        self._has_news = True
+        self._stir()
 
     def draw(self) -> None:
         """Draw what looks different than in the last picture."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import math
 import time
 from collections.abc import Callable
@@ -20,6 +21,17 @@ IDLE = 0.6
 WINDOW = 1.0
 NEARLY = 0.8
 """Of the rate that was asked for: what is reached is told when it is less."""
+SWEEPS = 9000
+"""Looks at new objects before one at all of them: five minutes of a picture that moves."""
+
+
+def sweep() -> None:
+    """Look for garbage among the objects that are new since the last tick.
+
+    Python would wait until there are many, and keys would wait for it. To look at all objects takes
+    a tenth of a second in a busy cluster, and hardly finds any: that is done seldom.
+    """
+    gc.collect(2 if gc.get_count()[2] >= SWEEPS else 1)
 
 
 @dataclass(slots=True)

@@ -6,16 +6,19 @@ one event, and the cluster goes on unseen.
 
 from __future__ import annotations
 
+import asyncio
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from functools import cached_property
+from itertools import groupby
 
-from raftviz.lab.api import Lab, LabError
-from raftviz.model.conditions import Condition
+from raftviz.lab.api import Lab, LabError, Past
+from raftviz.model.conditions import Condition, ConditionError
 from raftviz.model.events import CommandBegun, CommandGiven, Event
 from raftviz.model.timeline import Mark, MarkKind, mark_of
 from raftviz.model.view import ClusterView
-from raftviz.model.words import noteworthy
+from raftviz.model.words import clock_text, noteworthy
 from raftviz.tui.picture import Picture
 from raftviz.tui.state import ScreenState
 
@@ -23,6 +26,7 @@ MAX_MARKS = 5000
 NO_PAST = "nothing earlier is remembered"
 RUN_UP = 1000
 """At least so many events before a moment are put into words, and at most twice as many."""
+_STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 
 
 class _Chapter:
@@ -38,9 +42,23 @@ class _Chapter:
         """The events at which something happened that is worth a look."""
         return _stops(self.events)
 
+    @property
+    def first(self) -> int:
+        """The number of its first event, and of all that tell how things stood then."""
+        return self.events[0].sequence
+
+    @property
+    def goes_on(self) -> bool:
+        """Whether its cluster began in an earlier chapter."""
+        return self._behind(self.first) > 1
+
+    def behind(self, earlier: _Chapter) -> _Chapter:
+        """Return it as one chapter with the one before it."""
+        return _Chapter((*earlier.events, *self.events[self._behind(self.first) :]))
+
     def leading_to(self, event: int) -> Sequence[Event]:
         """Return events whose fold is the cluster right after this one, or else the first."""
-        first = self.events[0].sequence
+        first = self.first
         event = min(event, self.events[-1].sequence)
         begin = event - (event - first) % RUN_UP - RUN_UP
         if begin <= first:
@@ -67,6 +85,10 @@ class Travel:
         self.marks: list[Mark] = []
         self._state = state
         self._past: _Chapter | None = None
+        self._noted = 0
+        """The number of the last event that was heard of."""
+        self.has_missed = False
+        """It was told only how things stand, so there is something to ``survey``."""
 
     @property
     def away(self) -> bool:
@@ -79,19 +101,32 @@ class Travel:
         return self._state.view.sequence
 
     @property
-    def command(self) -> int:
-        """The number of the last command that was given up to the moment that is shown; 0: none."""
-        events = self._past.events if self._past is not None and self.away else ()
-        given = (
-            event.what.number
-            for event in reversed(events)
-            if event.sequence <= self.here and isinstance(event.what, CommandBegun | CommandGiven)
-        )
-        return next(filter(None, given), 0)
+    def end(self) -> int:
+        """The last event of the cluster that is shown; 0: it is the one that is there now."""
+        later = (one for one in self.marks if one.event > self.here)
+        return next((one.event - 1 for one in later if one.kind is MarkKind.BEGINNING), 0)
+
+    async def command(self) -> int:
+        """Return the number of the last command that the cluster that is shown was given; or 0."""
+        end = self.here
+        while self.away and (past := await self._recall(end)) is not None:
+            for what in (event.what for event in reversed(past.events) if event.sequence <= end):
+                if isinstance(what, CommandBegun | CommandGiven) and what.number:
+                    return what.number
+            kinds = MarkKind.COMMAND, MarkKind.BEGINNING
+            before = [one for one in self.marks if one.event < past.first and one.kind in kinds]
+            if not past.goes_on or not before or before[-1].event >= end:
+                break
+            end = before[-1].event
+        return 0
 
     def note(self, events: Iterable[Event]) -> None:
         """Take note of what has just happened."""
-        for mark in filter(None, map(mark_of, events)):
+        for event in events:
+            is_retold, self._noted = event.sequence == self._noted, event.sequence
+            self.has_missed |= is_retold
+            if is_retold or (mark := mark_of(event)) is None:
+                continue
             if (
                 mark.kind is MarkKind.BEGINNING
                 and self.marks[-1:]
@@ -103,8 +138,19 @@ class Travel:
             del self.marks[: -MAX_MARKS // 2]
 
     async def survey(self) -> None:
-        """Learn the marks of all that happened before this screen was there."""
-        await self._recall(self.here)
+        """Learn what happened before this screen heard of the cluster: all marks, and the end."""
+        live = self._state.live
+        asked = live.view.sequence
+        try:
+            past = await self.lab.recall(asked) if self.lab is not None else None
+        except LabError:  # whoever goes there is told
+            return
+        if past is None or not past.events:
+            return
+        self._learn(past, asked)
+        if live.view.sequence == asked and live.view.time and not self._state.recorded:
+            again = Picture.after(_Chapter(past.events).leading_to(asked))
+            live.history, live.causes, live.decisions = again.history, again.causes, again.decisions
 
     def leave(self) -> None:
         """Show the present."""
@@ -117,12 +163,16 @@ class Travel:
         past = await self._recall(event)
         if past is None:
             return
+        if past.goes_on and event < past.first + RUN_UP:  # or nothing would have led to it
+            earlier = await self._recall(past.first - 1)
+            if earlier is not None and earlier.events[-1].sequence == past.first:
+                self._past = past = past.behind(earlier)
         self._state.past = Picture.after(past.leading_to(event))
 
     async def _recall(self, event: int) -> _Chapter | None:
         """Return the chapter that tells of an event; if there is none, say so: None."""
         known = self._past
-        if known and known.events[0].sequence <= event <= known.events[-1].sequence:
+        if known and known.first <= event <= known.events[-1].sequence:
             return known
         if self.lab is None:
             return None
@@ -136,23 +186,23 @@ class Travel:
             self._state.remark = NO_PAST
             return None
         self._past = _Chapter(past.events)
-        self._state.remembered = past.size
-        self._learn(past.marks, asked)
+        self._learn(past, asked)
         return self._past
 
-    def _learn(self, marks: tuple[Mark, ...], asked: int) -> None:
+    def _learn(self, past: Past, asked: int) -> None:
         """Take in the marks of all that is remembered, at least up to the event ``asked``.
 
         Where this screen first heard of a cluster is no beginning, nor a violation: that is known
         now. And what has not come here yet is brought by the stream, with its marks.
         """
+        self._state.remembered = past.size
         newest = self._state.live.view.sequence
         known = {
             mark.event: mark
             for mark in self.marks
             if mark.kind < MarkKind.BEGINNING or mark.event > asked
         }
-        known |= {mark.event: mark for mark in marks if mark.event <= newest}
+        known |= {mark.event: mark for mark in past.marks if mark.event <= newest}
         self.marks = sorted(known.values(), key=lambda mark: mark.event)
 
     # --- Step by step ------------------------------------------------------------------------
@@ -164,11 +214,10 @@ class Travel:
             if before := past.stops[: bisect_left(past.stops, here)]:
                 await self.go(before[-1])
                 return
-            first = past.events[0].sequence
-            if first > end:  # there is no older chapter
+            if past.first > end:  # there is no older chapter
                 self._state.remark = NO_PAST
                 return
-            end = first - 1
+            end = past.first - 1
 
     async def later(self) -> None:
         """Show the next thing that mattered; after the last one, the present."""
@@ -178,15 +227,15 @@ class Travel:
             if after := past.stops[bisect_right(past.stops, here) :]:
                 await self.go(after[0])
                 return
-            if past.events[0].sequence == first:  # the newest chapter, which still grows
+            if past.first == first:  # the newest chapter, which still grows
                 self.leave()
                 return
-            first = past.events[0].sequence
+            first = past.first
             past = await self._recall(past.events[-1].sequence + 1)
 
     async def to_mark(self, step: int) -> None:
         """Go to the next election, fault or violation (1), or to the one before (-1)."""
-        places = [mark.event for mark in self.marks if mark.kind >= MarkKind.FAULT]
+        places = [mark.event for mark in self.marks if mark.kind in _STOPS]
         if step > 0:
             ahead = [event for event in places if event > self.here]
             if ahead and self.away:
@@ -200,28 +249,37 @@ class Travel:
             self._state.remark = NO_PAST
 
     async def until(self, condition: Condition) -> None:
-        """Go back to the last moment at which a condition held. Raises ConditionError."""
+        """Go back to the last moment at which a condition held."""
+        try:
+            condition.holds(self._state.view)
+            hint = ""
+        except ConditionError as error:  # it may name a server that has gone since
+            hint = f" ({error.reason})"
         end = self.here
         while (past := await self._recall(end - 1)) is not None:
-            first = past.events[0].sequence
             if found := _last(condition, past.events, end):
+                self._state.remark = ""
                 await self.go(found)
                 return
-            if first >= end:
-                self._state.remark = f"it never held in what is remembered: {condition.text}"
+            if past.first >= end:
+                self._state.remark = f"it never held in what is remembered: {condition.text}{hint}"
                 return
-            end = first
+            end, time = past.first, clock_text(past.events[0].virtual_time)
+            self._state.remark = f"it has not held since {time}; looking further back (Esc stops)"
+            await asyncio.sleep(0)
 
 
 def _last(condition: Condition, events: tuple[Event, ...], end: int) -> int:
     """Return the last event before ``end`` after which a condition held, 0 if there is none."""
     view, found = ClusterView(), 0
-    for event in events:
-        if event.sequence >= end:
+    # Those that tell how things stood have one number, and only all of them make a cluster.
+    for number, together in groupby(events, lambda event: event.sequence):
+        if number >= end:
             break
-        view.apply(event)
-        if condition.holds(view):
-            found = event.sequence
+        for event in together:
+            view.apply(event)
+        with suppress(ConditionError):  # a server that it names was not there yet
+            found = number if condition.holds(view) else found
     return found
 
 

@@ -1,7 +1,7 @@
 """How long it takes to go to any moment of a recording, and to the event before it.
 
-    printf 'load 10/s\\nwait 3600s\\n' | raftviz run - --in-process --record hour.raftviz
-    python -m tests.bench.seek hour.raftviz
+printf 'load 10/s\\nwait 3600s\\n' | raftviz run - --in-process --record hour.raftviz
+python -m tests.bench.seek hour.raftviz
 """
 
 from __future__ import annotations

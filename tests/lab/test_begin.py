@@ -20,7 +20,7 @@ from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab, _place
 from raftviz.lab.retelling import Retelling
 from raftviz.model.as_json import event_json
-from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven
+from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, OperationReturned
 from raftviz.model.view import ClusterView
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.memory import clusters_of, comparison
@@ -153,12 +153,25 @@ def test_a_fork_left_alone_goes_on_as_the_original_did(seed):
     asyncio.run(run_here(LabOptions(seed=seed, in_process=seed != 2), main))
 
 
+@pytest.mark.parametrize("_", [0, pytest.param(1, marks=pytest.mark.processes)])
+async def test_one_can_go_back_to_the_run_before_a_fork(start_lab, _):
+    lab = await start_lab(seed=1, servers=3, rate=0.0)
+    waits = "wait 10ms\n" * 20  # which are not given again, and make events
+    await lab.do(f"thaw\nwait settled\n{waits}kill 2\nwait 30ms\nput x 1\nwait 100ms\nfreeze")
+    (moment,) = (one for one in lab.events if isinstance(one.what, OperationReturned))
+    await lab.do("fork now without kill 2")
+    assert lab.view.servers[2].alive
+    await lab.do(f"fork event {moment.sequence}")
+    assert (lab.view.servers[2].alive, lab.view.time) == (False, pytest.approx(moment.virtual_time))
+    assert lab.view.servers[lab.view.leader].kv == {b"x": b"1"}
+
+
 async def test_a_fork_can_have_other_settings(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("wait 500ms")
     assert "time stands still" in await lab.do("fork 400ms with pre-vote")
     assert (lab.view.began.pre_vote, lab.view.clock.rate, round(lab.view.time, 3)) == (True, 0, 0.4)
-    assert "is not one of this cluster's" in await lab.refused("fork event 1")
+    assert "is not one of this cluster's" in await lab.refused("fork event 999999")
     assert "it is only" in await lab.refused("fork 99s")
 
 

@@ -5,6 +5,7 @@ import os
 import signal
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import replace
 from itertools import zip_longest
@@ -39,6 +40,9 @@ wait 500ms
 """
 """Whatever may happen at the same moment, in an order that only chance and time may decide."""
 BUSY_LOOPS = 4
+TOGETHER = 5
+"""Seeds that are played at the same time on a busy machine."""
+BACKENDS = (), ("--in-process",)
 
 
 def story(seed, *options):
@@ -90,14 +94,25 @@ def busy_machine():
             loop.wait()
 
 
+def story_aside(seed, *options):
+    """The same from a process of its own, so that several can be told at once."""
+    command = [sys.executable, "-m", "raftviz", "run", "--comparable", "--seed", str(seed)]
+    script = BUSY.format(seed=seed)
+    played = subprocess.run([*command, *options, "-"], input=script, capture_output=True, text=True)
+    assert "wait 500ms" in played.stderr, played.stderr
+    return played.stdout.splitlines()
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(1, 201))
-def test_a_busy_machine_changes_nothing_of_a_story(seed):
-    told = story(seed)
-    assert first_difference(told, story(seed, "--in-process")) is None
-    with busy_machine():
-        assert first_difference(told, story(seed)) is None
-        assert first_difference(told, story(seed, "--in-process")) is None
+@pytest.mark.parametrize("first", range(1, 201, TOGETHER))
+def test_a_busy_machine_changes_nothing_of_a_story(first):
+    runs = [(seed, *how) for seed in range(first, first + TOGETHER) for how in BACKENDS]
+    quiet = {run: story(*run) for run in runs}
+    with busy_machine(), ThreadPoolExecutor(len(runs)) as threads:
+        busy = dict(zip(runs, threads.map(lambda run: story_aside(*run), runs), strict=True))
+    for run in runs:
+        assert first_difference(quiet[run], quiet[run[:1]]) is None, run
+        assert first_difference(quiet[run], busy[run]) is None, run
 
 
 @pytest.mark.processes

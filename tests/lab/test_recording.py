@@ -3,11 +3,13 @@
 import asyncio
 import errno
 import io
+import zlib
 from itertools import pairwise
 from pathlib import Path
 
 import pytest
 
+from raft import read_secret
 from raftviz.lab import local
 from raftviz.lab.api import LabError, LabOptions, RecordingError, events_of
 from raftviz.lab.local import run_here
@@ -191,6 +193,19 @@ async def test_a_live_laboratory_remembers_for_viewers_elsewhere(start_lab):
     await lab.leader()
     past = await lab.client.recall(10**9)
     assert folded(past.events).leader == lab.view.leader
+
+
+@pytest.mark.processes
+async def test_the_secret_of_the_cluster_is_not_recorded(start_lab, tmp_path):
+    lab = await start_lab(seed=1, servers=3, record=tmp_path / "run")
+    await lab.do("wait settled\nput x 1\nadd 4")
+    secret = read_secret(next(lab.client.socket.parent.rglob("secret")))
+    await lab.close()
+    pieces = (b"".join(chapter.pieces) for chapter in open_recording(tmp_path / "run"))
+    recorded = b"".join(zlib.decompressobj().decompress(piece) for piece in pieces)
+    assert b"add 4" in recorded
+    assert secret not in recorded
+    assert secret.hex().encode() not in recorded
 
 
 class FullDisk(io.BytesIO):

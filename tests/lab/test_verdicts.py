@@ -4,8 +4,10 @@ import asyncio
 import re
 
 import pytest
+from click.testing import CliRunner
 
 from raftviz import scenarios
+from raftviz.cli import main
 from raftviz.commands.rules import rule_names
 from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
@@ -189,6 +191,13 @@ def test_a_broken_rule_is_caught_where_sound_servers_raise_nothing(rule):
     promise, settings, scene = SCENES[rule]
     assert found(settings, scene) == []
     assert promise in found(f"{settings} broken {rule}", scene)
+
+
+@pytest.mark.slow
+def test_an_hour_of_chaos_on_sound_servers_raises_nothing():
+    command = ["run", "--seed", "1", "--in-process", "-"]
+    played = CliRunner().invoke(main, command, input="chaos on seed 7\nload 10/s\nwait 3600s")
+    assert played.exit_code == 0, played.output[-2000:]
 
 
 async def test_a_violation_is_proved_marked_told_to_latecomers_and_stops_time(start_lab):

@@ -2,6 +2,7 @@
 
 import csv
 import math
+import re
 from xml.etree import ElementTree
 
 import pytest
@@ -50,7 +51,9 @@ def run(tmp_path, text, *options):
     """Run an experiment of one's own; return what it printed, and its table."""
     mine, table = tmp_path / "mine.toml", tmp_path / "t.csv"
     mine.write_text(text)
-    result = CliRunner().invoke(main, ["experiment", str(mine), "--csv", str(table), *options])
+    result = CliRunner().invoke(
+        main, ["experiment", str(mine), "--csv", str(table), "--jobs", "1", *options]
+    )
     return result, list(csv.DictReader(table.read_text().splitlines()))
 
 
@@ -126,6 +129,16 @@ def test_a_reference_that_cannot_be_drawn_is_refused(tmp_path, row):
     (tmp_path / "curve.csv").write_text(row)
     with pytest.raises(LessonError, match=r"reference: curve\.csv: "):
         parse("mine", f'reference = "curve.csv"\n{FAILOVER}', tmp_path)
+
+
+@pytest.mark.slow
+def test_figure_16_comes_out_as_in_the_paper():
+    said = CliRunner().invoke(main, ["experiment", "failover"]).output
+    off = {line: int(by) for line, by in re.findall(r"^(\d+–\d+) ms .* ([+-]\d+)%$", said, re.M)}
+    off.pop("150–150", None)
+    assert len(off) == 9, said
+    assert max(map(abs, off.values())) <= 15, said
+    assert "Assumed: " in said
 
 
 def test_what_a_terminal_would_obey_is_only_shown(tmp_path):

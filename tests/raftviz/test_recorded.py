@@ -127,7 +127,14 @@ def test_what_cannot_be_exported_is_refused_in_words(recording, options, reason)
 def test_what_is_no_recording_is_refused_in_words():
     result = raftviz("export", __file__, "--to", "json")
     assert result.exit_code == 2
-    assert result.stderr == f"{__file__}: it is not a recording of this version of raftviz\n"
+    assert result.stderr == f"{__file__}: it is not a recording of raftviz\n"
+
+
+def test_an_export_that_fails_leaves_the_file_as_it_was(tmp_path):
+    output = tmp_path / "precious"
+    output.write_text("as it was")
+    assert raftviz("export", __file__, "--to", "json", "--output", str(output)).exit_code == 2
+    assert output.read_text() == "as it was"
 
 
 async def session(lab):
@@ -178,6 +185,7 @@ def test_the_first_difference_is_named_and_both_runs_are_summed_up(recording, tm
     assert re.search(r"without a leader +\d+ ms +\d+ ms\n", said)
     assert re.search(r"writes acknowledged +2 +2\n", said)
     assert re.search(r"committed writes lost +0 +0\n", said)
+    assert re.search(r"promises violated +none +none\n", said)
 
 
 def test_a_run_is_the_same_as_its_json_and_whoever_goes_on_longer_is_named(recording, tmp_path):

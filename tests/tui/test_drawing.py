@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import gc
 import math
+import weakref
 
 import pytest
 from hypothesis import example, given
@@ -16,7 +18,7 @@ from raftviz.model.events import Event, LinkChanged
 from raftviz.model.view import ClusterView
 from raftviz.model.words import milliseconds, rate_text
 from raftviz.tui.canvas import Canvas, Run, clip, dots_at, width_of
-from raftviz.tui.frame_rate import SLOWEST, Pace, ReachedRate
+from raftviz.tui.frame_rate import SLOWEST, Pace, ReachedRate, sweep
 from raftviz.tui.geometry import CARD_ROWS, circle, ring
 from raftviz.tui.scene.groups import groups_of, outlines, ring_order
 from raftviz.tui.scene.links import MOST_SERVERS, arrow, draw_links
@@ -231,6 +233,23 @@ def test_the_pace_gives_way_to_a_busy_processor_and_comes_back() -> None:
         now, spent = now + 1.1, spent + 0.1
         pace.tick()
     assert all(pace.tick() for _ in range(10))
+
+
+def test_new_garbage_goes_at_once_and_old_garbage_in_the_end(monkeypatch) -> None:
+    class Circle:
+        def __init__(self) -> None:
+            self.me = self
+
+    monkeypatch.setattr("raftviz.tui.frame_rate.SWEEPS", 3)
+    gc.collect()
+    kept = Circle()
+    new, old = weakref.ref(Circle()), weakref.ref(kept)
+    sweep()
+    assert new() is None
+    del kept
+    for _ in range(3):
+        sweep()
+    assert old() is None
 
 
 def test_a_rate_that_is_not_reached_is_told() -> None:

@@ -9,6 +9,7 @@ from raft.core.events import Role, RoleChanged, RoleReason
 from raftviz.commands.language import parse
 from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
+from raftviz.lab.paced import PacedLab
 from raftviz.lab.recording import CHAPTER_EVENTS
 from raftviz.lab.replay import RecordedLab
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
@@ -86,6 +87,7 @@ async def test_the_bottom_line_offers_in_the_past_what_can_be_done_there(watchin
 
 async def test_marks_and_conditions_are_places_to_go_to():
     lab = lab_of(scenes.replication())
+    lab.feed(ServerExited(5, 85, "killed", True), CommandGiven("kill 5", True, "S5 killed", 7))
     async with explorer(lab, NARROW) as pilot:
         state = pilot.app.state
         await press(pilot, "less_than_sign")
@@ -107,6 +109,62 @@ async def test_one_can_ask_what_if_a_command_had_not_been_given():
         await press(pilot, "F")
         assert lab.commands == ["fork now without 7"]
         assert pilot.app.state.said.text == "compare"
+
+
+@pytest.fixture
+async def long_run(monkeypatch):
+    """A real laboratory in which S2 was killed long ago, in its first chapter; and its screen."""
+    monkeypatch.setattr("raftviz.lab.recording.CHAPTER_EVENTS", 200)
+    monkeypatch.setattr("raftviz.tui.travel.RUN_UP", 100)
+    lab = await PacedLab().start(LabOptions(servers=3, seed=1, rate=0.0))
+    await lab.command("thaw\ntimeout 1\nwait settled\nput x 1\nkill 2\nwait 6s\nadd 4\nfreeze")
+    async with explorer(lab, WIDE) as pilot:
+        await caught_up(pilot)
+        yield pilot
+    await lab.close()
+
+
+async def caught_up(pilot):
+    """Wait until all that was begun is done, and seen."""
+    app = pilot.app
+    while True:
+        await show(pilot)
+        busy = [one for one in app.workers if one.name != "_attend" and not one.is_finished]
+        if not busy and not app._unread:
+            return
+        await asyncio.gather(*(worker.wait() for worker in busy))
+
+
+async def test_conditions_are_judged_of_whole_clusters_in_any_chapter(long_run):
+    app, state = long_run.app, long_run.app.state
+
+    async def back_until(condition):
+        app.travel.leave()
+        app.actions.give(f"back until {condition}")
+        await caught_up(long_run)
+
+    await back_until("leaders == 0")
+    assert (state.view.leader, state.view.time < 1) == (None, True)
+    await back_until("s4.term == 0")  # which was not there before
+    assert state.view.time > 6
+    await back_until("s9.term == 1")
+    assert (state.past, "there is no s9" in state.remark) == (None, True)
+    border = (await app.travel.lab.recall(600)).events[0].sequence
+    await app.travel.go(border + 1)
+    assert state.history.everything[0].event < border - 50, "what led to it is told, too"
+
+
+async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_run(long_run):
+    app, state = long_run.app, long_run.app.state
+    for _ in range(2):  # the second time, that moment is of the run before
+        await app.travel.go(700)
+        await press(long_run, "F")
+        await caught_up(long_run)
+        assert state.said.answer.text.startswith("without kill 2, ")
+        assert state.live.view.servers[2].alive
+        assert [mark.kind for mark in app.travel.marks][-1] is not MarkKind.BEGINNING
+        assert "add 4" in "".join(line.text for line in state.live.history.notable)
+        await press(long_run, "escape")
 
 
 async def test_who_begins_again_sees_how_far_that_is_and_can_stop_it():

@@ -290,6 +290,7 @@ _NARROW = {
     "version": st.integers(0, 2**32 - 1),
     "port": st.integers(0, 2**16 - 1),
     "bytes": st.integers(0, 2**32 - 1),
+    "same_as": st.integers(0, 2**32 - 1),
     "revision": st.integers(0, 2**32 - 1),
     "seed": st.integers(-(2**63), 2**63 - 1),
 }

@@ -118,6 +118,8 @@ class Header(Panel):
             return [(" ■ ENDED ", palette.fill_bad)]
         if state.starting:
             return [("starting the servers …", palette.fill_panel)]
+        if state.recorded:
+            return [(" ■ RECORDING ", palette.fill_frozen)]
         if state.frozen:
             return [(" ❄ FROZEN ", palette.fill_frozen)]
         reached = "" if state.reached is None else f"(reached: ×{state.reached:g}) "

@@ -52,6 +52,7 @@ async function imported(loaded) {
   python.pyimport("raftviz.web.start");
   garbage.freeze();
   garbage.enable();
+  garbage.set_threshold(10_000); // as on a terminal
   if (keeps) keep(python).catch((error) => console.info("The next visit takes as long:", error.message));
   return python;
 }
