@@ -49,6 +49,9 @@ MAX_BATCH_BYTES = 64 * 1024
 LARGE = 8 * 1024
 """A request with more bytes is sent alone, after the small ones of the same turn."""
 
+MAX_LARGE_BYTES = 1024 * 1024
+"""With this many bytes of large requests under way, further ones wait, and small ones pass them."""
+
 _ANSWERED = Result(b"")
 
 
@@ -173,12 +176,14 @@ class RequestQueue:
         self._router = router
         self._columns = columns
         self._waiting: deque[Waiter] = deque()
+        self._passed: deque[Waiter] = deque()
+        """Large requests whose turn it was when too many bytes were under way."""
         self._tickets = count()
         self._under_way: dict[Batch, None] = {}
         """The batches that were sent, the oldest first."""
         self._going = False
         """Whether ``_go`` is scheduled for the next turn of the loop."""
-        self._sweeping = False
+        self._tidying = False
         self._alarm: asyncio.TimerHandle | None = None
         self._served_at = -math.inf
         """When the last answers arrived, by the loop's clock."""
@@ -194,23 +199,25 @@ class RequestQueue:
             if self._alarm is None or deadline < self._alarm.when():
                 self._set_alarm(deadline)
         waiter = Waiter(data, loop.create_future(), now, deadline, next(self._tickets))
-        self._waiting.append(waiter)
-        if not self._going:
-            self._go_on()
         try:
             if limit is None:
-                return await waiter.answer
-            async with limit:
-                return await waiter.answer
+                return await self._add(waiter)
+            async with limit:  # first: it raises if it is in use, and then nothing must be sent
+                return await self._add(waiter)
         except TimeoutError:
             error = self._out_of_time(waiter, "in time")
             self._sweep(late=True)
+            self._tidy_soon()
             raise error from None
         except asyncio.CancelledError:
-            if not self._sweeping:
-                self._sweeping = True
-                loop.call_soon(self._sweep)
+            self._tidy_soon()
             raise
+
+    def _add(self, waiter: Waiter) -> asyncio.Future[bytes]:
+        self._waiting.append(waiter)
+        if not self._going:
+            self._go_on()
+        return waiter.answer
 
     # --- Sending ---------------------------------------------------------------------------------
 
@@ -218,9 +225,16 @@ class RequestQueue:
         """Return how many more requests may be sent now."""
         return MAX_UNDER_WAY - sum(len(batch.waiters) for batch in self._under_way)
 
+    def _large_room(self) -> int:
+        """Return how many more bytes of large requests may be sent now."""
+        sizes = (len(waiter.data) for batch in self._under_way for waiter in batch.waiters[:1])
+        return MAX_LARGE_BYTES - sum(size for size in sizes if size > LARGE)
+
     def _go_on(self) -> None:
         """Send the waiting requests at the end of this turn of the loop, with all new ones."""
-        if not self._going and self._waiting and self._room() > 0:
+        if self._going:
+            return
+        if (self._waiting or (self._passed and self._large_room() > 0)) and self._room() > 0:
             self._going = True
             asyncio.get_running_loop().call_soon(self._go)
 
@@ -235,12 +249,20 @@ class RequestQueue:
         room, size = self._room(), 0
         small: list[list[Waiter]] = [[]]
         large: list[list[Waiter]] = []
-        while self._waiting and room > 0:
-            waiter = self._waiting.popleft()
+        large_room = self._large_room()
+        while room > 0:
+            line = self._passed if self._passed and large_room > 0 else self._waiting
+            if not line:
+                break
+            waiter = line.popleft()
             if waiter.answer.done():
+                continue
+            if len(waiter.data) > LARGE and large_room <= 0:
+                self._passed.append(waiter)
                 continue
             room -= 1
             if len(waiter.data) > LARGE:
+                large_room -= len(waiter.data)
                 large.append([waiter])
                 continue
             size += len(waiter.data)
@@ -324,6 +346,7 @@ class RequestQueue:
     # --- Timeouts and cancellation ---------------------------------------------------------------
 
     def _everybody(self) -> Iterator[Waiter]:
+        yield from self._passed
         yield from self._waiting
         for batch in self._under_way:
             yield from batch.waiters
@@ -348,6 +371,7 @@ class RequestQueue:
                 urgent = min(urgent, waiter.deadline)
         self._set_alarm(urgent)
         self._sweep(late=True)
+        self._tidy_soon()
 
     def _out_of_time(self, waiter: Waiter, when: str) -> RaftError:
         """Return the error for a request whose time is up."""
@@ -357,8 +381,8 @@ class RequestQueue:
             return BusyError(
                 server,
                 Refusal.BUSY,
-                f"it had no room for this request {when}: {MAX_UNDER_WAY} others of this client "
-                "were under way",
+                f"it had no room for this request {when}: too many others of this client were "
+                "under way",
             )
         request = PendingRequest(Propose(b""))
         if (ahead := self._ahead) is not None:
@@ -372,9 +396,22 @@ class RequestQueue:
         """The oldest open request, for which the waiting ones must wait."""
         return next(iter(self._under_way), None)
 
+    def _tidy_soon(self) -> None:
+        """Let go of the requests of all callers who give up in this turn of the loop."""
+        if not self._tidying:
+            self._tidying = True
+            asyncio.get_running_loop().call_soon(self._tidy)
+
+    def _tidy(self) -> None:
+        self._tidying = False
+        self._waiting, self._passed = (
+            deque(waiter for waiter in line if not waiter.answer.done())
+            for line in (self._waiting, self._passed)
+        )
+        self._sweep()
+
     def _sweep(self, *, late: bool = False) -> None:
         """Stop batches without callers. ``late``: their servers did not answer in time."""
-        self._sweeping = False
         for batch in [batch for batch in self._under_way if batch.deserted]:
             if late and batch.sent_to is not None:
                 self._router.distrust(batch.sent_to)

@@ -99,7 +99,8 @@ class Session(RequestQueue):
                 self._numbering = None
             for waiter in batch.expired:
                 waiter.batch = None
-            everybody = (*batch.expired, *self._waiting)
+            everybody = (*batch.expired, *self._passed, *self._waiting)
+            self._passed.clear()
             self._waiting = deque(sorted(everybody, key=lambda waiter: waiter.ticket))
 
     def _everybody(self) -> Iterator[Waiter]:

@@ -135,6 +135,47 @@ async def test_a_large_command_lets_small_ones_go_first() -> None:
     assert list(map(data_of, one.requests)) == [b"a", b"b", b"c", large, large]
 
 
+@pytest.mark.parametrize("sessions", [True, False])
+async def test_a_small_command_passes_large_ones_that_wait(
+    sessions: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(queue, "MAX_LARGE_BYTES", 3 * queue.LARGE)
+    done: list[int] = []
+
+    async def propose(number: int, size: int) -> None:
+        await raft.propose(bytes(size))
+        done.append(number)
+
+    async with cluster(
+        Scripted(ONE, Machine().answers if sessions else echo), sessions=sessions
+    ) as raft:
+        large = asyncio.gather(*(propose(n, queue.LARGE + 1) for n in range(1, 41)))
+        await until(lambda: done)
+        await propose(0, 1)
+        await large
+    assert done.index(0) < 20
+    assert [number for number in done if number] == [*range(1, 41)]
+
+
+async def test_nothing_is_kept_of_those_who_gave_up_while_nobody_answers() -> None:
+    async with cluster(Scripted(ONE, lambda *_: None), sessions=True) as raft:
+        patient = asyncio.create_task(raft.propose(b"patient", None))
+        await asyncio.gather(*(in_vain(raft.propose(b"hasty", 0.001)) for _ in range(10)))
+        assert [waiter.data for waiter in raft._commands._waiting] == [b"patient"]
+        patient.cancel()
+
+
+async def test_a_command_whose_limit_is_in_use_is_not_sent() -> None:
+    one = Scripted(ONE, echo)
+    async with cluster(one) as raft:
+        limit = asyncio.timeout(None)
+        await raft.propose(b"first", limit)
+        with pytest.raises(RuntimeError):
+            await raft.propose(b"second", limit)
+        await raft.propose(b"third")
+    assert list(map(data_of, one.requests)) == [b"first", b"third"]
+
+
 # --- Each has its own outcome --------------------------------------------------------------------
 
 
