@@ -58,8 +58,8 @@ def ended_by(
             end_within(seconds)
 
 
-def die_with_parent() -> None:
-    """Ask Linux for SIGKILL when our parent dies.
+def die_with_parent(by: signal.Signals = signal.SIGKILL) -> None:
+    """Ask Linux for a signal when our parent dies.
 
     Its end would also be seen in our standard input, but not while we load, or are stopped.
     """
@@ -67,4 +67,4 @@ def die_with_parent() -> None:
         import ctypes
 
         set_parent_death_signal = 1
-        ctypes.CDLL(None).prctl(set_parent_death_signal, signal.SIGKILL)
+        ctypes.CDLL(None).prctl(set_parent_death_signal, by)

@@ -175,6 +175,8 @@ def _text(value: Any) -> str:
             text = message_line(value)
         case (Entry(), *_):
             text = entries_text(len(value))
+        case Random():  # Python shows where it lies, which differs from run to run
+            text = "the server's source of chance"
         case set():
             text = " ".join(f"S{server}" for server in sorted(value))
         case Mapping():

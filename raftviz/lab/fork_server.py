@@ -212,7 +212,8 @@ def _run(control: int) -> NoReturn:
     status = 1
     try:
         os.setpgid(0, 0)  # the terminal's Ctrl-C is the viewer's affair
-        die_with_parent()
+        # Not SIGKILL: it must live to end what other people's programs have started.
+        die_with_parent(by=signal.SIGCONT)
         _keep_files(control, os.open(os.devnull, os.O_WRONLY), 2)
         for name in os.environ.keys() - KEPT_ENVIRONMENT:
             del os.environ[name]
@@ -253,9 +254,10 @@ class _Parent:
         os.set_blocking(tell, False)
         signal.set_wakeup_fd(tell, warn_on_full_buffer=False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
-        asked = self._control.fileno()
+        signal.signal(signal.SIGCONT, lambda *_: None)
+        asked, owner = self._control.fileno(), os.getppid()
         with suppress(ConnectionError):
-            while True:
+            while os.getppid() == owner:
                 ready, _, _ = select.select([asked, told], [], [])
                 if asked in ready and not self._hear():
                     break
@@ -316,7 +318,8 @@ def _serve(arguments: list[str], program: list[str], stdin: int, stderr: int) ->
         os.setpgid(0, 0)
         gc.enable()
         signal.set_wakeup_fd(-1)
-        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+        for number in (signal.SIGCHLD, signal.SIGCONT):
+            signal.signal(number, signal.SIG_DFL)
         _keep_files(stdin, stdin if program else 1, stderr)
         if program:
             _run_program([*program, *arguments])

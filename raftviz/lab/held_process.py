@@ -31,6 +31,8 @@ PROGRAM_SECONDS = 10.0
 """Those of somebody's own program: it may know nothing of laboratories."""
 HANG_SECONDS = 10.0
 """Real seconds that a turn may take; then time goes on without the server."""
+MAX_TURNS = 2000
+"""Turns of somebody's own program, one leading to the next, during which no time can pass."""
 MAX_QUOTED = 40
 """Bytes that are repeated of what is no frame."""
 LAST_WORDS_SECONDS = 1.0
@@ -56,6 +58,8 @@ class ServerProcess(HeldServer, asyncio.Protocol):
         """Why it had to be ended."""
         self._now = 0.0
         """When its last turn was."""
+        self._round = self._turns = 0
+        """The pacer's round of its last turn, and how many turns it has had in that."""
         self._signals = 0
         """That are on their way to it: it must have them before its next turn."""
         self._works = self._hangs = self._lost = self._ending = False
@@ -116,6 +120,8 @@ class ServerProcess(HeldServer, asyncio.Protocol):
         if isinstance(what, Resting) and what.next and what.next <= self._now:
             moments = f"at {what.next:g} s, and it is {self._now:g} s already"
             raise MisbehavedError(f"it wants its next turn {moments}")
+        if self._is_foreign and self._turns > MAX_TURNS:
+            raise MisbehavedError(f"it lets no time pass: {MAX_TURNS} turns at {self._now:g} s")
         self._heard.append(what)
         if isinstance(what, Resting):
             self._rests()
@@ -173,6 +179,8 @@ class ServerProcess(HeldServer, asyncio.Protocol):
         assert self._transport is not None
         assert isinstance(said[-1], Turn)
         self._now = said[-1].now
+        self._turns = 1 + (self._turns if self._round == self._pacer.rounds else 0)
+        self._round = self._pacer.rounds
         self._transport.write(encode_all(said))
         self._begin_turn()
 

@@ -36,7 +36,7 @@ from raft.wire.frames import Turn
 from raftviz.lab.api import LabOptions
 from raftviz.lab.held import HeldServer
 from raftviz.lab.pacer import Pacer
-from raftviz.lab.supervisor import CLUSTER, KILLED, Seeds, ServerStartError
+from raftviz.lab.supervisor import CLUSTER, KILLED, Founders, Seeds, ServerStartError
 
 FIRST_PID = 1001
 _NOWHERE = logging.NullHandler()
@@ -212,14 +212,14 @@ class InProcess:
         self._options = options
         self._secret = secret
         self.warn: Callable[[str], None] = lambda text: None
-        self._seeds = Seeds(options)
+        self._seeds, self._founders = Seeds(options), Founders(options)
         self._pids = itertools.count(FIRST_PID)
         self._disks: dict[ServerId, HostDisk] = {}
         self.joining: set[ServerId] = set()
 
     def renew(self, options: LabOptions) -> None:
         """Forget all servers, which have ended, with their disks: others are to start."""
-        self._options, self._seeds = options, Seeds(options)
+        self._options, self._seeds, self._founders = options, Seeds(options), Founders(options)
         self._pids = itertools.count(FIRST_PID)
         self._disks.clear()
         self.joining.clear()
@@ -249,7 +249,7 @@ class InProcess:
             life.open(self._open(config, tuple(broken), disk))
         except (StorageError, OSError) as error:
             disk.kill()
-            raise ServerStartError(server, error) from error
+            raise ServerStartError(server, _in_words(error)) from error
         try:
             await life.begin()
         except asyncio.CancelledError:
@@ -274,13 +274,10 @@ class InProcess:
     def _config(self, server: ServerId, port: int, peers: Mapping[ServerId, str]) -> ServerConfig:
         options = self._options
         low, high = options.election_timeout
-        founders = (
-            () if server in self.joining else tuple(map(ServerId, range(1, options.servers + 1)))
-        )
-        there = {one: peers[one] for one in founders if one in peers}
+        there = {} if server in self.joining else self._founders.among(peers)
         core = Config(
             server,
-            members=founders,
+            members=tuple(there),
             addresses=tuple(there.items()),
             election_timeout_min=low,
             election_timeout_max=high,

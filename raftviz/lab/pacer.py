@@ -106,6 +106,8 @@ class Pacer:
         """Called when ``clock`` is another: somebody chose a speed, or time had to wait."""
         self.horizon = math.inf
         """The machine's time goes no further than this."""
+        self.rounds = 0
+        """How often all that was due has been worked off."""
         self._outside: list[tuple[asyncio.Task[Any], asyncio.Future[Any]]] = []
         """What is being done in the outer loop, with those in the machine who wait for it."""
         self._rests = False
@@ -253,6 +255,7 @@ class Pacer:
             reached = [held for held in self.held if held.due < now + CLOCK_RESOLUTION]
             if not reached:
                 if not self._outside:
+                    self.rounds += 1
                     return False
                 if not self._come_back():
                     return True

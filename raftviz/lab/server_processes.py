@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Mapping
+from decimal import Decimal
 from pathlib import Path
 
 from raft.core.messages import ServerId
@@ -14,7 +15,7 @@ from raftviz.lab.held_process import ServerProcess
 from raftviz.lab.pacer import Pacer
 from raftviz.lab.real_time import RealTimeServer
 from raftviz.lab.run_directory import RunDirectory
-from raftviz.lab.supervisor import CLUSTER, Seeds, ServerStartError
+from raftviz.lab.supervisor import CLUSTER, Founders, Seeds, ServerStartError
 
 
 class ServerProcesses:
@@ -29,12 +30,12 @@ class ServerProcesses:
         self.joining: set[ServerId] = set()
         self._options = options
         self._run = run
-        self._seeds = Seeds(options)
+        self._seeds, self._founders = Seeds(options), Founders(options)
         self._pacer = pacer
 
     def renew(self, options: LabOptions) -> None:
         """Forget all servers, which have ended, with their disks: others are to start."""
-        self._options, self._seeds = options, Seeds(options)
+        self._options, self._seeds, self._founders = options, Seeds(options), Founders(options)
         self.joining.clear()
         self._run.remove_data()
         self._pacer.begin_again(options.seed)
@@ -83,9 +84,9 @@ class ServerProcesses:
         options = self._options
         low, high = options.election_timeout
         words = ["--id", str(server), "--cluster", CLUSTER, "--advertise", peers[server]]
-        for founder in range(1, options.servers + 1) if server not in self.joining else ():
-            # Of those who joined later the cluster's configuration tells.
-            if founder != server and (address := peers.get(ServerId(founder))) is not None:
+        # Of those who joined later the cluster's configuration tells.
+        for founder, address in self._founders.among(peers).items():
+            if founder != server and server not in self.joining:
                 words += ["--peer", f"{founder}={address}"]
         words += ["--join"] if server in self.joining else []
         words += [] if options.pre_vote else ["--no-pre-vote"]
@@ -94,7 +95,12 @@ class ServerProcesses:
         words += ["--snapshot-entries", str(options.snapshot_entries)]
         words += ["--data", str(self.data_of(server))]
         words += ["--secret-file", str(self._run.secret_file)]
-        words += ["--election-timeout", f"{low:.6f}s..{high:.6f}s"]
-        words += ["--heartbeat", f"{options.heartbeat:.6f}s"]
+        words += ["--election-timeout", f"{_exactly(low)}..{_exactly(high)}"]
+        words += ["--heartbeat", _exactly(options.heartbeat)]
         words += [word for rule in broken for word in ("--rules", rule)]
         return [*words, "--seed", str(self._seeds.draw(server))]
+
+
+def _exactly(seconds: float) -> str:
+    """Return a duration as an option, from which a server reads the very same number."""
+    return f"{Decimal(repr(seconds)):f}s"

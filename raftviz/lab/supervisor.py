@@ -90,6 +90,22 @@ class Processes(Protocol):
         """Return the directory in which a server keeps what it must not forget."""
 
 
+class Founders:
+    """The servers with which a cluster began. One that has lost its disk is told of all of them.
+
+    Also of those that were removed since: else it might take itself for a majority.
+    """
+
+    def __init__(self, options: LabOptions) -> None:
+        self._servers = options.servers
+        self._addresses: dict[ServerId, str] = {}
+
+    def among(self, peers: Mapping[ServerId, str]) -> dict[ServerId, str]:
+        """Return where each of them is, or was last; ``peers`` are the servers that there are."""
+        self._addresses |= {one: at for one, at in peers.items() if one <= self._servers}
+        return dict(sorted(self._addresses.items()))
+
+
 class Seeds:
     """What decides by chance in each process of each server: the same in every run of a seed."""
 

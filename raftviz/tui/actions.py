@@ -64,6 +64,8 @@ class Actions:
         self._state = app.state
         self._panels = app.panels
         self.lab: Lab | None = None
+        self._origin = 0
+        """The event from which the last command began again; 0: it did not, or from the present."""
         self._keys = {key.name: key for key in (*LESSON_KEYS, *KEYS)}
 
     # --- Commands ----------------------------------------------------------------------------
@@ -104,6 +106,7 @@ class Actions:
             case Wait() | Until() | Expect():
                 self._say(text, Answer(False, "that is for scripts and lessons: raftviz run FILE"))
             case command:
+                self._origin = command.event if isinstance(command, Fork) else 0
                 if isinstance(command, Fork) and command.change:
                     more = (*more, "compare")  # that is the question behind it
                 self._app.run_worker(self._perform_all(text, more), group="commands")
@@ -428,7 +431,7 @@ class Actions:
         if self.lab is None:
             return
         try:
-            self._say(text, Answer(True, await comparison(self.lab)))
+            self._say(text, Answer(True, await comparison(self.lab, self._origin)))
         except LabError as error:
             self._say(text, Answer(False, str(error)))
         else:

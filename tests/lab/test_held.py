@@ -61,6 +61,25 @@ def test_one_seed_tells_one_story_on_processes_and_without():
     assert first_difference(story(1), story(1, "--in-process")) is None
 
 
+@pytest.mark.parametrize(
+    ("options", "script"),
+    [
+        ("--break fixed-timeouts", "wait 400ms"),
+        ("--heartbeat 33.3333ms", "wait 400ms"),
+        ("--servers 4", "wait settled; remove 1; kill 3; disk 3 wipe; restart 3; wait 300ms"),
+        ("--servers 1", "wait settled; put x 1; kill 1; disk 1 flip log; restart 1"),
+    ],
+)
+def test_seldom_things_are_the_same_on_processes_and_without(options, script):
+    command = ["run", "--comparable", "--seed", "1", "--servers", "3", *options.split(), "-"]
+    there, here = (
+        CliRunner().invoke(main, command + more, input=script.replace("; ", "\n"))
+        for more in ([], ["--in-process"])
+    )
+    assert script.split("; ")[-1] in here.stderr
+    assert first_difference(there.stdout.splitlines(), here.stdout.splitlines()) is None
+
+
 async def test_what_is_done_outside_comes_back_in_the_order_in_which_it_was_asked():
     """Else servers would start in the order in which the system happens to make processes."""
     pacer, second_done, back = Pacer(MachineLoop(), paced=False), asyncio.Event(), []

@@ -14,6 +14,19 @@ from raftviz.model.events import Program
 
 SERVE = f"{sys.executable} -m raft serve"
 OWN_SERVER = f"{sys.executable} {Path(__file__).parent / 'own_server.py'}"
+HASTY = """
+import sys
+sys.path.insert(0, sys.argv.pop(1))
+import own_server
+
+say = own_server.Server.say
+
+def hastily(self, kind, **fields):
+    say(self, kind, **({"next": self.now + 1e-12} if kind == "resting" and self.now else fields))
+
+own_server.Server.say = hastily
+own_server.Server(own_server.options()).run()
+"""
 
 
 def play(script, *options, **programs):
@@ -72,6 +85,14 @@ def test_what_wrong_programs_do_is_said_and_the_cluster_goes_on(tmp_path):
         assert f"S{server} died by itself: {reason}" in played.output
 
 
+def test_a_program_that_lets_no_time_pass_is_given_up(tmp_path, monkeypatch):
+    monkeypatch.setattr(held_process, "MAX_TURNS", 50)
+    (tmp_path / "hasty.py").write_text(HASTY)
+    hasty = f"{sys.executable} {tmp_path / 'hasty.py'} {Path(__file__).parent}"
+    played = play("wait 1s", "--servers", "3", **{"3": hasty})
+    assert "S3 died by itself: it lets no time pass: 50 turns at" in played.output
+
+
 def test_a_silent_program_is_given_up_with_all_that_it_started(monkeypatch):
     monkeypatch.setattr(held_process, "PROGRAM_SECONDS", 0.2)
     played = play("wait leader != 0", "--servers", "3", **{"3": "sh -c 'sleep 1000; true'"})
@@ -90,6 +111,7 @@ async def test_a_server_that_cannot_be_held_takes_part_in_real_time(start_lab):
     await lab.do("put y 1")  # with the copy of S3
     await lab.until(lambda view: view.servers[3].kv == {b"x": b"1", b"y": b"1"})
     assert "cannot be held" in await lab.refused("disk 3 full")
+    assert "cannot be held" in await lab.refused("break vote-twice in 3")
     assert "runs in real time" in await lab.refused("rate 1/10")
     assert lab.view.began.real_time
 

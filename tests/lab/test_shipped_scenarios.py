@@ -24,6 +24,14 @@ def test_a_scenario_keeps_what_it_promises(name):
     assert "passed" in played.output.splitlines()[-1]
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("name", scenarios.names())
+def test_a_scenario_keeps_its_promises_whatever_the_seed(name):
+    for seed in range(1, 51):
+        played = CliRunner().invoke(main, ["run", name, "--in-process", "--seed", str(seed)])
+        assert played.exit_code == 0, f"seed {seed}: {played.output}"
+
+
 @pytest.mark.parametrize("name", scenarios.names())
 def test_a_scenario_says_what_it_shows_and_expects_something(name):
     raw = scenarios.path(name).read_bytes()

@@ -14,6 +14,7 @@ import psutil
 import pytest
 
 from tests.cases import few
+from tests.processes import all_end, of_run
 
 ROOT = Path(__file__).parents[2]
 COMMAND = [sys.executable, "-m", "raftviz", "run"]
@@ -226,6 +227,19 @@ def test_an_interrupted_script_leaves_no_process(number: signal.Signals, tmp_pat
     assert killed or list(tmp_path.iterdir()) == [], "the cluster's secret is gone with the run"
     process.stdout.close()
     process.stderr.close()
+
+
+def test_what_a_program_has_started_ends_when_the_laboratory_is_killed(tmp_path: Path) -> None:
+    program = f"""1=sh -c 'sleep 1000 & exec {sys.executable} -m raft serve "$@"' sh"""
+    with start("--servers", "1", "--program", program, "-", TMPDIR=str(tmp_path)) as process:
+        assert process.stdin is not None
+        assert process.stdout is not None
+        process.stdin.write("wait leader != 0\nwait 3600s\n")
+        process.stdin.close()
+        assert any("line 1" in row for row in process.stdout)
+        assert "sleep" in [one.name() for one in of_run(tmp_path)]
+        process.kill()
+    all_end(tmp_path)
 
 
 KILLED_AT_START = """

@@ -63,6 +63,8 @@ class OnRules:
             broken((*already, rule))
         except ValueError as error:
             return f"S{server}: {error}"
+        if not self._context.view.began.holds(server):
+            return f"S{server} cannot be held: only a laboratory's own servers break rules"
         return self._cluster.paused_objection(server)
 
     def _whole(self, server: ServerId, rule: str | None) -> str | None:
