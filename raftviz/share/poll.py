@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Container
 from dataclasses import dataclass, field
 
 MAX_GUESTS = 400
@@ -36,14 +37,23 @@ class Ballot:
             self.number += 1
             self._votes.clear()
 
-    def vote(self, guest: str, number: int, choice: int) -> None:
-        """Take a guest's vote on question ``number``. One that comes too late changes nothing."""
+    def vote(self, guest: str, number: int, choice: int, present: Container[str] = ()) -> None:
+        """Take a guest's vote on question ``number``. One that comes too late changes nothing.
+
+        If there is no room for it, it takes the place of the newest one of somebody who is not
+        ``present``: whoever comes again and again under new names keeps nobody else from voting.
+        """
         poll = self.poll
         if poll is None or poll.answer is not None or number != self.number:
             return
-        has_room = guest in self._votes or len(self._votes) < MAX_GUESTS
-        if has_room and 0 <= choice < len(poll.choices):
-            self._votes[guest] = choice
+        if not 0 <= choice < len(poll.choices):
+            return
+        if guest not in self._votes and len(self._votes) >= MAX_GUESTS:
+            gone = next((one for one in reversed(self._votes) if one not in present), None)
+            if gone is None:
+                return
+            del self._votes[gone]
+        self._votes[guest] = choice
 
     @property
     def votes(self) -> tuple[int, ...]:

@@ -17,6 +17,7 @@ import logging
 import re
 import secrets
 from base64 import b64encode
+from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache, partial
@@ -63,6 +64,8 @@ class Room:
         self._obeying: dict[Visitor, asyncio.Task[None]] = {}
         self.pictures, self.events = Audience(), Audience()
         """Who sees the picture, and who hears of the events and looks around alone."""
+        self._present = Counter[str]()
+        """How many connections each guest has."""
         self._files = files
         self._server: Server
         self._arrivals = Arrivals()
@@ -210,6 +213,7 @@ class Room:
         visitor = cast(Visitor, connection)
         audience = self.events if visitor.alone else self.pictures
         audience.add(visitor)
+        self._present[visitor.guest] += 1
         try:
             with suppress(ConnectionClosed):
                 async for message in visitor:
@@ -217,11 +221,12 @@ class Room:
                         break
         finally:
             audience.remove(visitor)
+            self._present -= Counter([visitor.guest])
 
     def _hear(self, visitor: Visitor, message: str) -> bool:
         """Take a vote, or a command behind a colon; False: it is neither."""
         if vote := _VOTE.fullmatch(message):
-            self.ballot.vote(visitor.guest, int(vote[1]), int(vote[2]))
+            self.ballot.vote(visitor.guest, int(vote[1]), int(vote[2]), self._present)
         elif not message.startswith(":") or self.place.tls is None:
             return False
         elif visitor not in self._obeying:  # one at a time; its votes need not wait for it

@@ -25,11 +25,16 @@ RED = json.dumps(
 
 
 def visit(link: str, profile: Path) -> tuple[Any, list[str]]:
-    """Open the page and vote; return the colours of the first two cells, and all errors."""
+    """Open the page, and vote while the connection is down.
+
+    Return the colours of the first two cells, and all errors.
+    """
     with browser(profile) as page:
         page.open(link)
         page.until("document.querySelectorAll('button').length === 3")
-        page.evaluate("document.querySelectorAll('button')[1].click()")
+        page.evaluate("line.close(), document.querySelectorAll('button')[1].click()")
+        page.until("votedOn")
+        assert page.evaluate("kept({ number: 1 })") == 1
         page.until("document.querySelector('[aria-pressed=true]')?.textContent === 'Banother'")
         colours = page.evaluate(
             """(() => {

@@ -85,6 +85,22 @@ async def test_a_class_of_two_hundred_votes(room: Room) -> None:
         await until(lambda: room.ballot.votes == (67, 67, 66))
 
 
+async def test_who_votes_under_ever_new_names_keeps_nobody_from_voting(
+    room: Room, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("raftviz.share.poll.MAX_GUESTS", 3)
+    room.ballot.ask(POLL)
+    for count, choice in enumerate((2, 1, 1), 1):
+        async with line_to(room.place) as line:
+            await line.send(f"1 {choice}")
+            await until(lambda count=count: sum(room.ballot.votes) == count)
+    await until(lambda: room.guests == 0)
+    async with line_to(room.place) as line:
+        await line.send("1 0")
+        await until(lambda: room.ballot.votes[0] == 1)
+    assert room.ballot.votes == (1, 1, 1), "the early vote of somebody who has left stays"
+
+
 async def test_strangers_are_refused(room: Room) -> None:
     async def ask(path: str, host: str) -> bytes:
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
