@@ -292,6 +292,11 @@ def _of_lab(
             return f"warning: {printable(text, LONG)}"
 
 
+def exit_text(how: str, *, simulated: bool) -> str:
+    """Return how a server ended; a ``simulated`` one gets no signals."""
+    return how.removesuffix(" (SIGKILL)") if simulated else how
+
+
 def _of_process(
     what: ev.ServerSpawned | ev.ServerExited | ev.ServerPaused | ev.ServerResumed,
     *,
@@ -304,11 +309,11 @@ def _of_process(
             process = "" if simulated else f"as process {pid} "
             return f"{me} starts {process}at {printable(address, LONG)}"
         case ev.ServerExited(how=how, expected=expected):
-            how = how.removesuffix(" (SIGKILL)") if simulated else how
+            how = exit_text(how, simulated=simulated)
             return f"{me} {'is dead' if expected else 'died by itself'}: {printable(how, LONG)}"
         case ev.ServerPaused():
-            signal = "" if simulated else " (SIGSTOP)"
-            return f"{me} is paused{signal}: its process stops where it is"
+            how = ": it" if simulated else " (SIGSTOP): its process"
+            return f"{me} is paused{how} stops where it is"
         case ev.ServerResumed():
             signal = "" if simulated else " (SIGCONT)"
             return f"{me} goes on{signal}: to itself, no time has passed"

@@ -125,17 +125,15 @@ class Travel:
         for event in events:
             is_retold, self._noted = event.sequence == self._noted, event.sequence
             self.has_missed |= is_retold
-            if is_retold or (mark := mark_of(event)) is None:
-                continue
-            if (
-                mark.kind is MarkKind.BEGINNING
-                and self.marks[-1:]
-                and self.marks[-1].kind is mark.kind
-            ):
-                del self.marks[-1]  # nothing happened in that cluster, or this one is told of again
-            self.marks.append(mark)
+            if not is_retold and (mark := mark_of(event)) is not None:
+                self._add(mark)
         if len(self.marks) > MAX_MARKS:
             del self.marks[: -MAX_MARKS // 2]
+
+    def _add(self, mark: Mark) -> None:
+        if self.marks and self.marks[-1].kind is mark.kind is MarkKind.BEGINNING:
+            del self.marks[-1]  # nothing happened in that cluster, or this one is told of again
+        self.marks.append(mark)
 
     async def survey(self) -> None:
         """Learn what happened before this screen heard of the cluster: all marks, and the end."""
@@ -203,7 +201,9 @@ class Travel:
             if mark.kind < MarkKind.BEGINNING or mark.event > asked
         }
         known |= {mark.event: mark for mark in past.marks if mark.event <= newest}
-        self.marks = sorted(known.values(), key=lambda mark: mark.event)
+        self.marks = []
+        for event in sorted(known):
+            self._add(known[event])
 
     # --- Step by step ------------------------------------------------------------------------
 

@@ -2,7 +2,8 @@
 
 All else that ``raftviz run`` has as an option can stand there, too, in the same words. ``do`` has
 commands, a line each: the page opens where they have led. ``?replay=run.raftviz`` opens a recording
-that lies beside the page.
+that lies beside the page. ``step=3`` opens a lesson at its third step, a story after three lines,
+and a recording at its third event. Other names are passed over: sites add their own to links.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
-from urllib.parse import parse_qsl
+from urllib.parse import parse_qsl, quote, urlencode
 
 from raft.printable import printable
 from raftviz.lab.api import LabOptions
@@ -23,6 +24,7 @@ SLOW_MOTION = 1 / 10
 """How fast time runs if nobody chooses."""
 MAX_SHOWN = 200
 FILE = re.compile(r"\w[\w.-]*")
+STEP = re.compile(r"[0-9]{1,9}")
 NOT_IN_A_PAGE = ("record", "programs", "real_time")
 """These options need files, processes or sockets."""
 
@@ -41,17 +43,44 @@ class Opened:
     """What has been done already when the page opens."""
     recording: str = ""
     """The file with the run that is shown."""
+    step: int = 0
+    """Where to be in the lesson, the story or the recording; 0: as usual."""
+    unknown: tuple[str, ...] = ()
+    """The names in the address that mean nothing."""
 
 
 def opened(address: str) -> Opened:
     """Read the part of an address from the question mark on. Raises AddressError."""
     asked = dict(parse_qsl(address.removeprefix("?"), keep_blank_values=True))
+    step = asked.pop("step", "0")
+    if not STEP.fullmatch(step):
+        raise AddressError(f"{printable(step, 40)!r} is not a step; expected a whole number")
     if recording := asked.get("replay"):
         if not FILE.fullmatch(recording):
             raise AddressError("a recording lies beside the page: its name has no folder")
-        return Opened(LabOptions(in_process=True), recording=recording)
+        return Opened(LabOptions(in_process=True), recording=recording, step=int(step))
     commands = asked.pop("do", "")
-    return Opened(*_opened(asked), commands)
+    unknown = tuple(name for name in asked if not _is_known(name))
+    options, told = _opened({name: asked[name] for name in asked if name not in unknown})
+    return Opened(options, told, commands, step=int(step), unknown=unknown)
+
+
+def at_step(address: str, step: int, lesson: str = "") -> str:
+    """Return what leads to a step of what an address has opened, or of another ``lesson``."""
+    asked = dict(parse_qsl(address.removeprefix("?"), keep_blank_values=True))
+    if lesson and asked.get("lesson") != lesson:
+        asked = {"lesson": lesson}
+    kept = {name: asked[name] for name in asked if name == "replay" or _is_known(name)}
+    return "?" + urlencode({**kept, "step": step} if step else kept, quote_via=quote)
+
+
+def _is_known(name: str) -> bool:
+    """Tell whether a name says what is opened, or is an option of a laboratory."""
+    if name in ("lesson", "play"):
+        return True
+    from raftviz.cli import run  # which takes a while to load
+
+    return any(f"--{name}" in (*option.opts, *option.secondary_opts) for option in run.params)
 
 
 def _opened(asked: dict[str, str]) -> tuple[LabOptions, Lesson | Story | None]:
@@ -101,7 +130,7 @@ def _with_options(
         wrong = error.problems[0]
         why = f"{story}, line {wrong.line}: {wrong.reason}"
         raise AddressError(printable(why, MAX_SHOWN)) from None
-    rate = SLOW_MOTION if options.rate == LabOptions().rate else options.rate
+    rate = options.rate if "rate" in asked or options.rate != LabOptions().rate else SLOW_MOTION
     options = replace(options, rate=rate, in_process=True)
     if story is not None:
         return options, tell(raw.decode(), lines)

@@ -8,14 +8,16 @@ from typing import Any
 
 from textual import events
 from textual._xterm_parser import XTermParser
+from textual.constants import ESCAPE_DELAY
 from textual.driver import Driver
 from textual.geometry import Size
 from textual.message import Message
 
 MODES = (1049, 1000, 1003, 1006, 2004)
 """Another screen than the usual one, the mouse, and pasted text that is marked as such."""
-ESCAPE = 0.05
-"""Seconds after which an escape that nothing follows is a key."""
+ESCAPE = "\x1b"
+UNFINISHED = 2 * ESCAPE_DELAY
+"""Seconds after which the parser has surely given up waiting for the rest of a sequence."""
 
 
 class Screen:
@@ -65,10 +67,13 @@ class PageDriver(Driver):
 
     def type(self, text: str) -> None:
         """Take what was typed."""
+        if text == ESCAPE:  # a page sends each sequence in one piece, so nothing follows
+            self.process_message(events.Key("escape", ESCAPE))
+            return
         self._hear(self._parser.feed(text))
         if self._escape is not None:
             self._escape.cancel()
-        self._escape = self._loop.call_later(ESCAPE, lambda: self._hear(self._parser.tick()))
+        self._escape = self._loop.call_later(UNFINISHED, lambda: self._hear(self._parser.tick()))
 
     def _hear(self, messages: Iterable[Message]) -> None:
         for message in messages:

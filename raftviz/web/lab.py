@@ -19,7 +19,8 @@ class PageLab(PacedLab):
     async def open(self, options: LabOptions, commands: str) -> PageLab:
         """Start, and be where these commands lead. Raises LabError."""
         await self.start(options)
-        if commands and not (answer := await self.command(commands)).ok:
+        # Time has run since the start, and how far depends on the machine: so begin once more.
+        if commands and not (answer := await self.command(f"begin\n{commands}")).ok:
             await self.close()
             raise LabError(answer.text)
         return self

@@ -51,7 +51,7 @@ _fetch: Callable[[str], Any] = _nowhere
 
 
 def file_of_page(name: str) -> bytes:
-    """Return a file that lies beside the page."""
+    """Return a file that lies beside the page; no bytes if there is none."""
     return bytes(_fetch(name))
 
 

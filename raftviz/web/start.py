@@ -11,11 +11,13 @@ from typing import TYPE_CHECKING, cast
 
 from textual.driver import Driver
 
+from raft.printable import printable
 from raftviz.lab.api import Lab, LabError, RecordingError
 from raftviz.progress import Progress
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.frame_rate import Pace
-from raftviz.web.address import AddressError, Opened, opened
+from raftviz.tui.screens.text import TextScreen
+from raftviz.web.address import AddressError, Opened, at_step, opened
 from raftviz.web.driver import PageDriver, Screen
 from raftviz.web.loop import SLICE, PageLoop
 
@@ -27,6 +29,8 @@ BUSY = 0.85
 """The share of its core that the worker may take: in a browser, Python is three times as slow."""
 WATCH = "?watch"
 """The address at which a guest sees the cluster of whoever has sent the page."""
+TO_THE_STEP = "the link leads to this step, without what you have done in it"
+NO_LINK = "no link leads beyond a recording; `save FILE` keeps all that was done"
 
 
 class Page:
@@ -100,6 +104,8 @@ class Page:
             driver=cast(type[Driver], partial(PageDriver, self.screen)),
         )
         explorer.say, explorer.download, explorer.shown = self._say, self._download, shown
+        if asked is not None:
+            explorer.open_at(asked)
         await explorer.run_async()
 
     async def _start(self, asked: Opened, shown: asyncio.Event) -> Lab:
@@ -115,13 +121,22 @@ class Page:
 
     def address(self) -> str | None:
         """Return what leads to the moment that is shown, from the ? on; None: nothing does."""
-        if self._lab is None or self.explorer is None or self.explorer.actions.lab is None:
+        explorer = self.explorer
+        if explorer is None or explorer.actions.lab is None or self._watched is not None:
             return self._address
-        travel = self.explorer.travel
+        event = explorer.travel.here if explorer.travel.away else 0
         try:
-            return self._lab.address(travel.here if travel.away else None)
+            if (guide := explorer.panels.lesson) is not None:
+                lesson, step = guide.place
+                explorer.state.remark = TO_THE_STEP
+                return at_step(self._address, step, lesson)
+            if explorer.state.recorded:
+                return at_step(self._address, event)
+            if self._lab is None:
+                raise LabError(NO_LINK)
+            return self._lab.address(event or None)
         except LabError as error:
-            self.explorer.state.remark = str(error)
+            explorer.state.remark = str(error)
             return None
 
 
@@ -156,7 +171,9 @@ def _recorded(name: str) -> Lab:
     from raftviz.web.more import file_of_page
 
     try:
-        return RecordedLab.of(read(BytesIO(file_of_page(name))))
+        if not (raw := file_of_page(name)):
+            raise LabError(f"{name}: there is no such file beside this page")
+        return RecordedLab.of(read(BytesIO(raw)))
     except RecordingError as error:
         raise LabError(f"{name}: {error}") from None
 
@@ -174,6 +191,18 @@ class _Explorer(Explorer):
     """The first picture is drawn."""
     _said: object = None
     _told: Sequence[str] = ()
+    _first_event = 0
+    """Where to go in a recording, once it is there."""
+
+    def open_at(self, asked: Opened) -> None:
+        """Be ready to show the step that an address names, and say what of it means nothing."""
+        if self.panels.lesson is not None:
+            self.panels.lesson.opens_at = asked.step
+        elif asked.recording:
+            self._first_event = asked.step
+        if asked.unknown:
+            names = printable(", ".join(asked.unknown), 40)
+            self.state.remark = f"passed over, since it means nothing in this address: {names}"
 
     def hand_over(self, path: Path) -> Path:
         """Let the browser save a file: it lies in the page's own memory, where nobody finds it."""
@@ -187,13 +216,17 @@ class _Explorer(Explorer):
 
     def draw(self) -> None:
         """Draw; say the sentence above the cluster, a lesson, and what is wrong, when it is new."""
+        if self._first_event and self.state.live.view.sequence:
+            self.run_worker(self.travel.go(self._first_event), group="travel")
+            self._first_event = 0
         super().draw()
         lesson, said = self.panels.lesson, self.state.said
         told = [] if lesson is None else lesson.words
         if said is not None and said.answer is not None and not said.answer.ok:
             told.append(said.answer.text)
-        if self.state.remark:
-            told.append(self.state.remark)
+        told += filter(None, (self.state.remark, self.state.ended))
+        if isinstance(self.screen, TextScreen):
+            told.append(self.screen.words)
         for text in told:
             if text not in self._told:
                 self.say(text)

@@ -1,10 +1,17 @@
 """From the command to five live servers on the screen, and to the first leader, at real-time rate.
 
+And from `restart 3` until that server answers; and all of `raftviz run figure-8`.
 Run it with `python -m tests.bench.start [TIMES]`.
 """
 
 from __future__ import annotations
 
+import asyncio
+import subprocess
+import sys
+import time
+
+from raftviz.lab.api import LabClient, LabOptions
 from tests.bench.machine import asked, describe, spread
 from tests.bench.terminal import Explorer
 
@@ -20,6 +27,28 @@ def once() -> tuple[float, float]:
         explorer.close()
 
 
+async def restarts(times: int) -> list[float]:
+    """Return the seconds of each restart: it is answered when the server has told its state."""
+    lab, took = await LabClient.spawn(LabOptions(seed=1)), []
+    try:
+        for _ in range(times):
+            await lab.command("wait settled\nkill 3")
+            began = time.monotonic()
+            assert (await lab.command("restart 3")).ok
+            took.append(time.monotonic() - began)
+    finally:
+        await lab.close()
+    return took
+
+
+def scenario(*options: str) -> float:
+    """Return the seconds of playing Figure 8, from the command to its end."""
+    began = time.monotonic()
+    command = [sys.executable, "-m", "raftviz", "run", "figure-8", *options]
+    subprocess.run(command, check=True, capture_output=True)
+    return time.monotonic() - began
+
+
 def main() -> None:
     times = asked(__doc__, "TIMES", int, 10)
     measured = [once() for _ in range(times)]
@@ -27,6 +56,9 @@ def main() -> None:
     print(f"{times} starts (files cached; the first one {1000 * measured[0][1]:.0f} ms)")
     print(f"five servers on the screen   {spread([servers for servers, _ in measured])}")
     print(f"a leader on the screen       {spread([leader for _, leader in measured])}")
+    print(f"restart 3                    {spread(asyncio.run(restarts(times)))}")
+    for name, options in (("on processes", ()), ("in one process", ("--in-process",))):
+        print(f"figure-8 {name:20}{spread([scenario(*options) for _ in range(times)])}")
 
 
 if __name__ == "__main__":

@@ -4,10 +4,10 @@ import pytest
 
 from raftviz.lab.api import LabOptions
 from raftviz.lesson import Lesson
-from raftviz.model.events import ServerExited
+from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView
 from raftviz.story import Story
-from raftviz.web.address import AddressError, opened
+from raftviz.web.address import AddressError, at_step, opened
 from raftviz.web.lab import PageLab
 
 FIRST = "wait until 400ms\nkill leader\nwait until 1s\nput x 1\nfreeze"
@@ -18,6 +18,7 @@ FIRST = "wait until 400ms\nkill leader\nwait until 1s\nput x 1\nfreeze"
     [
         ("", type(None), {"servers": 5, "rate": 0.1}),
         ("?seed=7&servers=3&pre-vote", type(None), {"seed": 7, "servers": 3, "pre_vote": True}),
+        ("?seed=7&rate=1&utm_source=course", type(None), {"seed": 7, "rate": 1}),
         ("?lesson=figure-8", Lesson, {"servers": 5, "seed": 1}),
         ("?lesson=figure-8&seed=9", Lesson, {"seed": 9}),
         ("?play=split-vote&seed=7&rate=1/5", Story, {"servers": 4, "seed": 7, "rate": 0.2}),
@@ -38,7 +39,7 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
         ("?play=/etc/passwd", "there is no story"),
         ("?play=split-vote&servers=2", "split-vote, line 7: there is no S3 in a cluster of 2"),
         ("?seed=x", "Invalid value for '--seed'"),
-        ("?colour=red", "No such option '--colour'"),
+        ("?lesson=figure-8&step=last", "'last' is not a step"),
         ("?record=x", "--record needs a computer of your own"),
         ("?program=1=sh", "--program needs a computer of your own"),
         ("?lesson=%1b]0;x", r"\x1b]0;x"),
@@ -49,6 +50,27 @@ def test_what_cannot_be_opened_is_said(address: str, why: str) -> None:
         opened(address)
     assert why in str(caught.value)
     assert "\x1b" not in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("address", "lesson", "link"),
+    [
+        ("?lesson=reads&seed=9&step=1&fbclid=x", "reads", "?lesson=reads&seed=9&step=3"),
+        ("?seed=9&do=kill%201", "reads", "?lesson=reads&step=3"),
+        ("?play=split-vote", "", "?play=split-vote&step=3"),
+        ("?replay=run.raftviz", "", "?replay=run.raftviz&step=3"),
+    ],
+)
+def test_a_link_leads_to_a_step(address: str, lesson: str, link: str) -> None:
+    assert at_step(address, 3, lesson) == link
+    assert opened(link).step == 3
+
+
+async def test_the_first_command_of_an_address_is_given_at_time_0() -> None:
+    lab = await PageLab().open(LabOptions(seed=7, in_process=True), "timeout 1\nfreeze")
+    begun = [one for one in await lab.next_events() if isinstance(one.what, CommandBegun)]
+    await lab.close()
+    assert [one.virtual_time for one in begun] == [0, 0]
 
 
 @pytest.mark.parametrize("then", ["expect true", "fork now"])

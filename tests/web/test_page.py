@@ -104,6 +104,10 @@ def test_a_leader_is_elected_and_another_when_a_key_kills_it(
         page.press("k")
         page.until(said("is dead"))
         page.until(said("wins term 2"))
+        page.press(",")
+        page.until(drawn("PAST"))
+        page.press("Escape")
+        page.until(f"!{drawn('PAST')}")
         page.evaluate("document.getElementById('share').click()")
         page.until("location.search.includes('kill')")
         page.open(f"{address}?lesson=figure-8")
@@ -210,6 +214,20 @@ def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
             page.press("n")
         page.until(f"JSON.stringify(localStorage).includes('majorities') && !{drawn('✓ Done.')}")
         assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_window_that_changes_while_the_page_loads_is_filled(address: str, tmp_path: Path) -> None:
+    with browser(tmp_path) as page:
+        for width, height in ((1366, 768), (1000, 600)):
+            size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
+            page.ask("Emulation.setDeviceMetricsOverride", **size)
+            if width > 1000:
+                page.open(address)
+                page.until("document.querySelector('.xterm-rows')")
+        page.until(said("wins term"))
+        first, *_, last = page.evaluate(ROWS)
+        assert ("raftviz" in first, "k kill" in last) == (True, True)
 
 
 def test_a_first_visit_loads_little(folder: Path) -> None:

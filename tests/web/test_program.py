@@ -34,17 +34,22 @@ until(lambda view: view.leader)
 first = page.explorer.state.view.leader
 page.typed("k")
 until(lambda view: view.leader not in (None, first) and not view.servers[first].alive)
+page.typed("?")
+until(lambda view: any(sentence.startswith("help: ") for sentence in said))
+page.typed("\\x1b")
+until(lambda view: len(page.explorer.screen_stack) == 1)
 page.typed("q")
 while page.turn() >= 0:
     pass
 assert any("wins term" in sentence for sentence in said), said
 
-page = Page("?lesson=figure-8", 160, 48, drawn.append, said.append, lambda: None)
+page = Page("?lesson=figure-8&step=2", 160, 48, drawn.append, said.append, lambda: None)
 until(lambda view: len(view.servers) == 5)
 while "Figure" not in "".join(drawn):
     time.sleep(page.turn() / 1000)
 lesson = page.explorer.panels.lesson
 until(lambda view: lesson.words and lesson.words[-1] in said)
+assert page.address() == "?lesson=figure-8&step=2"
 page.typed(":kill 9\\r")
 # The second one while the lesson's scene begins.
 refusals = "there is no S9", "another cluster has taken the place of this one"
@@ -52,14 +57,17 @@ until(lambda view: any(refusal in sentence for sentence in said for refusal in r
 
 from raftviz.web import more
 more._fetch = lambda name: open(RECORDING, "rb").read()
-page = Page("?replay=run.raftviz", 160, 48, drawn.append, said.append, lambda: None)
-until(lambda view: view.leader)
-page.typed(",")
+page = Page(f"?replay=run.raftviz&step={END - 9}", 160, 48, drawn.append, said.append, lambda: None)
 until(lambda view: page.explorer.state.past is not None)
+assert page.address() == f"?replay=run.raftviz&step={END - 9}"
 page.typed("f")
 until(lambda view: view.sequence > END and view.clock.rate == 0)
 page.typed("k")
 until(lambda view: any(not server.alive for server in view.servers.values()))
+assert page.address() is None
+
+page = Page("?seed=x", 160, 48, drawn.append, said.append, lambda: None)
+until(lambda view: "Invalid value for '--seed'" in said[-1])
 
 strangers = {"capnp", "cel", "cryptography", "raftviz.lab.fork_server"} & set(sys.modules)
 assert not strangers, strangers

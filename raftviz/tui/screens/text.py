@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterable
+from functools import cached_property
 from typing import ClassVar
 
 from rich.text import Text
@@ -39,6 +40,12 @@ class TextScreen(ModalScreen[None]):
     def lines(self, width: int) -> Iterable[Text]:
         """Return the text for rows of ``width`` cells; a screen of no kind has none."""
         return ()
+
+    @cached_property
+    def words(self) -> str:
+        """All of it, for those who cannot see it."""
+        lines = (" ".join(line.plain.split()) for line in self.lines(WIDEST))
+        return f"{self._title}: {'. '.join(filter(None, lines))}. Escape closes."
 
     def compose(self) -> ComposeResult:
         """Lay the text into a frame."""

@@ -37,6 +37,8 @@ class LessonPanel(Vertical):
     BORDER_TITLE = "lesson"
     MOVES = True
     """A scene may be set without an event."""
+    opens_at = 0
+    """The step to begin with, from 1; 0: where the reader was."""
 
     class Failed(Message):
         """A step's scene could not be set, and why."""
@@ -128,7 +130,13 @@ class LessonPanel(Vertical):
             self._run = self._head.run = LessonRun(self._lesson, lab, view, usual=usual)
             known = self._progress.of(self._lesson.name) if self._progress else Reading()
             self._lab = lab
-            self._go(self._run.resume(known))
+            last = self._run.resume(known)
+            self._go(min(self.opens_at, len(self._lesson.steps)) - 1 if self.opens_at else last)
+
+    @property
+    def place(self) -> tuple[str, int]:
+        """The name of the lesson, and the step that the reader is on, from 1."""
+        return self._lesson.name, self.opens_at if self._run is None else self._run.index + 1
 
     def view_changed(self) -> None:
         """Judge the goal, and whether the hint still helps."""

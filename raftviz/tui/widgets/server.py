@@ -13,7 +13,7 @@ from raft.core.words import entries_text, short_vote_refusal, vote_refusal
 from raft.printable import printable
 from raftviz.model.fault_words import disk_text
 from raftviz.model.view import ServerView
-from raftviz.model.words import milliseconds
+from raftviz.model.words import exit_text, milliseconds
 from raftviz.tui.canvas import Canvas, width_of
 from raftviz.tui.scene.servers import NO, OPEN, YES, bar, role_mark, role_word, time_left
 from raftviz.tui.state import ScreenState
@@ -82,9 +82,10 @@ class ServerPanel(Panel):
     def _headline(self, server: ServerView) -> list[Span]:
         palette = self.state.palette
         style = palette.term(server.term, bold=True) if server.alive else palette.bad
-        process = "" if self.state.view.began.in_process else f"pid {server.pid} · "
+        simulated = self.state.view.began.in_process
+        process = "" if simulated else f"pid {server.pid} · "
         where = f"{process}{server.address}" if server.pid else "no process yet"
-        how = f" · {server.exit}" if server.exit else ""
+        how = f" · {exit_text(server.exit, simulated=simulated)}" if server.exit else ""
         return [
             (f"{role_mark(server)}S{server.id} {role_word(server)}", style),
             (f"   {where}{how}", palette.dim),

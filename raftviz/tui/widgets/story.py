@@ -31,6 +31,8 @@ class StoryPanel(Panel):
 
     poll = None
     """A story asks nobody."""
+    opens_at = 0
+    """How many lines are played at once when it begins."""
 
     def __init__(self, state: ScreenState, story: Story, *, id: str) -> None:
         super().__init__(state, id=id)
@@ -42,6 +44,13 @@ class StoryPanel(Panel):
         """Begin, once; later calls change nothing."""
         if self._run is None:
             self._run = StoryRun(self._story, lab)
+            if self.opens_at:
+                self._do(self._run.go(min(self.opens_at, len(self._story.lines))))
+
+    @property
+    def place(self) -> tuple[str, int]:
+        """No name of a lesson, and how many lines have been played."""
+        return "", self.opens_at if self._run is None else self._run.place
 
     def view_changed(self) -> None:
         """Judge nothing: the laboratory does."""

@@ -9,7 +9,7 @@ const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the 
 const at = (id) => document.getElementById(id);
 const terminal = new Terminal({
   fontFamily: '"DejaVu Sans Mono", Menlo, Consolas, "Liberation Mono", monospace',
-  fontSize: innerWidth < 900 ? 11 : 14,
+  fontSize: innerWidth < 420 ? 9 : innerWidth < 900 ? 11 : 14,
   scrollback: 0,
   theme: { background: "#101418" },
 });
@@ -121,6 +121,7 @@ if (matchMedia("(pointer: coarse)").matches) {
   };
 }
 terminal.focus();
+worker.postMessage({ resized: [terminal.cols, terminal.rows] });
 worker.postMessage({
-  start: { address: location.search || (document.documentElement.dataset.opens ?? ""), columns: terminal.cols, rows: terminal.rows, kept: remembered() },
+  start: { address: location.search || (document.documentElement.dataset.opens ?? ""), kept: remembered() },
 });

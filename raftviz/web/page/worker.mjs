@@ -4,7 +4,7 @@ import { explorer } from "./python.mjs";
 const MOST_UNDRAWN = 2; // pictures that the page has not drawn yet: then Python waits
 const here = new URL("./", import.meta.url).href;
 const turns = new MessageChannel(); // setTimeout would wait for 4 ms each time
-let page, timer, drawing = "", undrawn = 0, asked = false;
+let page, size, timer, drawing = "", undrawn = 0, asked = false;
 
 function ask() {
   if (asked || undrawn > MOST_UNDRAWN) return;
@@ -45,7 +45,7 @@ function fetchNow(name) {
   request.open("GET", here + name, false);
   request.responseType = "arraybuffer";
   request.send();
-  return new Uint8Array(request.response);
+  return new Uint8Array(request.status === 200 ? request.response : 0);
 }
 
 // The cluster of a teacher, who has sent this page; and what the class is asked.
@@ -72,7 +72,7 @@ function watch() {
   };
 }
 
-async function start({ address, columns, rows, kept }) {
+async function start({ address, kept }) {
   const python = await explorer(() => postMessage({ stage: 1 }));
   postMessage({ stage: 2 });
   python.pyimport("raftviz.web.more").find_in(fetchNow);
@@ -81,7 +81,7 @@ async function start({ address, columns, rows, kept }) {
   const keep = (keep) => postMessage({ keep });
   const download = (name, text) => postMessage({ download: { name, text } });
   const { Page } = python.pyimport("raftviz.web.start");
-  page = Page(address, columns, rows, draw, say, ask, keep, kept, download);
+  page = Page(address, ...size, draw, say, ask, keep, kept, download);
   if (address === "?watch") watch();
   ask();
 }
@@ -96,7 +96,8 @@ onmessage = ({ data }) => {
     postMessage({ address: page.address() });
   } else if (page && data.typed !== undefined) {
     page.typed(data.typed);
-  } else if (page && data.resized) {
-    page.resized(...data.resized);
+  } else if (data.resized) {
+    size = data.resized; // also while Python loads
+    page?.resized(...size);
   }
 };
