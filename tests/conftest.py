@@ -5,12 +5,14 @@ from __future__ import annotations
 import asyncio
 import faulthandler
 import gc
+import math
 import os
 import signal
 import sys
 import threading
 from collections.abc import Iterator
 from contextlib import suppress
+from time import monotonic, sleep
 
 import psutil
 import pytest
@@ -46,12 +48,14 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--limit", type=float, default=600.0, help="Seconds that one test may take.")
 
 
-_standard_error = pytest.StashKey[int]()
+_running: tuple[float, str] = math.inf, ""
+"""When the test that runs must have ended, and what to say if it has not."""
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    """Keep the standard error that is not captured."""
-    config.stash[_standard_error] = os.dup(2)
+def pytest_configure() -> None:
+    """Keep the standard error that is not captured, for a thread that watches the tests."""
+    error = os.dup(2)
+    threading.Thread(target=_watch, args=[error], name="watch", daemon=True).start()
 
 
 def pytest_collection() -> None:
@@ -69,15 +73,25 @@ def pytest_collection_finish() -> None:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Iterator[None]:
     """Let no test hang: neither an exception nor a signal would end one that waits in `finally`."""
+    global _running
     limit = item.config.getoption("limit") * (10 if item.get_closest_marker("slow") else 1)
-    error = item.config.stash[_standard_error]
-    timer = threading.Timer(limit, _give_up, [f"{item.nodeid} still runs after {limit:g} s", error])
-    timer.daemon = True
-    timer.start()
+    _running = monotonic() + limit, f"{item.nodeid} still runs after {limit:g} s"
     try:
         return (yield)
     finally:
-        timer.cancel()
+        _running = math.inf, ""
+
+
+def _watch(error: int) -> None:
+    while monotonic() < (running := _running)[0]:
+        sleep(0.5)
+    _give_up(running[1], error)
+
+
+def pytest_unconfigure() -> None:
+    """Look for garbage once, which may hold a file that was left open; pytest would five times."""
+    gc.collect()
+    gc.freeze()
 
 
 def _give_up(reason: str, error: int) -> None:

@@ -25,12 +25,13 @@ class Grid:
         self.rows: list[list[Cell]] = []
         self._x = self._y = 0
         self._style = ""
+        self._text: str | None = None
         self._rest = ""
         """A sequence of which the end has not been written yet."""
 
     def write(self, data: str) -> None:
         """Take in what a program writes."""
-        data, place = self._rest + data, 0
+        data, place, self._text = self._rest + data, 0, None
         while piece := PIECE.match(data, place):
             place = piece.end()
             if text := piece["text"]:
@@ -64,4 +65,6 @@ class Grid:
     @property
     def text(self) -> str:
         """All rows without their colours."""
-        return "\n".join("".join(char for char, _ in row) for row in self.rows)
+        if self._text is None:  # it is asked for a thousand times a second
+            self._text = "\n".join(["".join([char for char, _ in row]) for row in self.rows])
+        return self._text

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, fields
-from typing import Annotated, Any, TypeVar, dataclass_transform
+from operator import attrgetter
+from typing import Annotated, Any, TypeVar, cast, dataclass_transform
 
 T = TypeVar("T")
 
@@ -20,7 +21,17 @@ def value(cls: type[T]) -> type[T]:
     """
     if cls.__repr__ is object.__repr__:
         cls.__repr__ = _text  # type: ignore[method-assign]
-    return dataclass(slots=True, unsafe_hash=True, repr=False)(cls)
+    made: Any = dataclass(slots=True, eq=False, repr=False)(cls)
+    # A dataclass would compile these two, as it would its text.
+    key = attrgetter(
+        *[each.name for each in fields(made) if each.compare] or ["__class__.__name__"]
+    )
+
+    def is_equal(self: Any, other: Any) -> Any:
+        return key(self) == key(other) if other.__class__ is self.__class__ else NotImplemented
+
+    made.__eq__, made.__hash__ = is_equal, lambda self: hash(key(self))
+    return cast("type[T]", made)
 
 
 def _text(self: Any) -> str:

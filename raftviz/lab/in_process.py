@@ -248,7 +248,7 @@ class InProcess:
         try:
             life.open(self._open(config, tuple(broken), disk))
         except (StorageError, OSError) as error:
-            disk.kill()
+            life.end(_in_words(error))
             raise ServerStartError(server, _in_words(error)) from error
         try:
             await life.begin()

@@ -37,6 +37,9 @@ async def _drawn(*_: float) -> None:
     """Wait until all is worked off and drawn; the toolkit would draw at its timer's next tick."""
     await _worked_off()
     shown = active_app.get()
+    if shown._resize_timer is not None:  # it would wait a moment for the next size
+        shown._check_resize()
+        await _worked_off()
     while shown.is_running and shown.screen._update_timer._active.is_set():
         shown.screen._on_timer_update()
         await _worked_off()
