@@ -62,6 +62,7 @@ class Session(RequestQueue):
         if self._numbering is not None:
             super()._go()
             return
+        self._wait_again(())
         # If the reply is lost, the servers have a session that is not used, and expires.
         self._opening = PendingRequest(Propose(encode_request(OpenSession())), numbered=True)
         self._task = asyncio.create_task(self._open(self._opening))
@@ -99,9 +100,13 @@ class Session(RequestQueue):
                 self._numbering = None
             for waiter in batch.expired:
                 waiter.batch = None
-            everybody = (*batch.expired, *self._passed, *self._waiting)
-            self._passed.clear()
-            self._waiting = deque(sorted(everybody, key=lambda waiter: waiter.ticket))
+            self._wait_again(batch.expired)
+
+    def _wait_again(self, more: Sequence[Waiter]) -> None:
+        """Let all who wait for a new session stand in one line, in the order of asking."""
+        everybody = (*more, *self._passed, *self._waiting)
+        self._passed.clear()
+        self._waiting = deque(sorted(everybody, key=lambda waiter: waiter.ticket))
 
     def _everybody(self) -> Iterator[Waiter]:
         yield from super()._everybody()

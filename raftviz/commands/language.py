@@ -186,6 +186,14 @@ def parse(text: str) -> Command:
         raise CommandError(text, error.column, error.expected, nearest) from None
 
 
+def only_waits(text: str) -> bool:
+    """Tell whether a line is one of those that only scripts have: it does nothing to a cluster."""
+    try:
+        return isinstance(parse(text), ScriptCommand)
+    except CommandError:
+        return False
+
+
 def is_blank(text: str) -> bool:
     """Tell whether a line has no command: it is empty, or only a comment."""
     return text.strip() == "" or text.lstrip().startswith("#")

@@ -89,6 +89,8 @@ class RecordedLab:
             return self._making.result()
         finally:
             self._making = None
+            if self._live is not None:  # only now: its events go by its own clock
+                self._changed.set()
 
     async def _go_on(self, fork: Fork) -> Answer:
         """Make the cluster of a moment, with all that is recorded before it."""
@@ -106,7 +108,6 @@ class RecordedLab:
             if isinstance(error, LabError):
                 return Answer(False, str(error))
             raise
-        self._changed.set()
         return answer
 
     def _past(self, fork: Fork) -> Retelling:

@@ -125,7 +125,7 @@ class Retelling:
         """Return it with what is otherwise in a fork. Raises ValueError."""
         options, orders = replace(self.options, **fork.changed.settings), self.orders
         if fork.without:
-            orders = _without(self._line(fork.without), orders)
+            orders = _without(self._line(fork.without), self.lines, orders)
         if fork.added is not None:
             _check(*fork.added, self.time)
         return replace(self, options=options, orders=orders, added=fork.added)
@@ -186,12 +186,16 @@ def _cut(script: Order, given: tuple[Order, ...], late: Order) -> Order:
     return script._replace(text="\n".join(rows[:done]) + "\n")
 
 
-def _without(line: Order, orders: tuple[Order, ...]) -> tuple[Order, ...]:
-    """Leave out a command: it was given alone, or as a line of a script."""
+def _without(line: Order, given: tuple[Order, ...], orders: tuple[Order, ...]) -> tuple[Order, ...]:
+    """Leave out one of the commands that were ``given``: alone, or as a line of a script."""
     for place, order in reversed(list(enumerate(orders))):
         lines = order.text.split("\n")
-        if order.time <= line.time and line.text in lines:
-            lines.remove(line.text)
+        equal = [row for row, text in enumerate(lines) if text == line.text]
+        if order.after <= line.after and equal:
+            before = sum(
+                one.text == line.text and order.after <= one.after < line.after for one in given
+            )
+            del lines[equal[min(before, len(equal) - 1)]]
             text = "\n".join([*lines, ""])  # what is left of a script is still one
             rest = (order._replace(text=text),) if text.strip() else ()
             return (*orders[:place], *rest, *orders[place + 1 :])

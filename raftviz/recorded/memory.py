@@ -6,7 +6,7 @@ import asyncio
 from collections import Counter
 
 from raft.printable import printable
-from raftviz.commands.language import CommandError, ScriptCommand, parse
+from raftviz.commands.language import only_waits
 from raftviz.lab.api import Lab, LabError
 from raftviz.model.events import CommandBegun, Event, LabStarted
 from raftviz.recorded.comparison import Run, compare
@@ -36,15 +36,17 @@ async def clusters_of(lab: Lab) -> list[list[Event]]:
     return clusters
 
 
-async def comparison(lab: Lab, origin: int = 0) -> str:
+async def comparison(lab: Lab, fork: tuple[int, int] = (0, 0)) -> str:
     """Say where the cluster that is there and the one before it part. Raises LabError.
 
-    Or the one of the event ``origin``, if there is such a one.
+    ``fork`` are two events: the last fork began again from the first, and was done at the second.
+    If that made the cluster that is there, the one that it came from counts as the one before.
     """
     clusters = await clusters_of(lab)
     if len(clusters) < 2:
         raise LabError("there was no other cluster before this one, or it is no longer remembered")
     *earlier, after = clusters
+    origin = fork[0] if fork[1] >= after[0].sequence else 0
     of_origin = (one for one in earlier if one[0].sequence <= origin <= one[-1].sequence)
     before = next(of_origin, earlier[-1])
     _, said = await asyncio.to_thread(compare, Run("before", before), Run("now", after))
@@ -58,12 +60,5 @@ def _left_out(before: list[Event], after: list[Event]) -> str:
         for cluster in (before, after)
     )
     # What only waits is not given again where the run is known from its recording.
-    missing = [text for text in (given - again).elements() if not _only_waits(text)]
+    missing = [text for text in (given - again).elements() if not only_waits(text)]
     return f"without {printable(missing[0], LONG)}, " if len(missing) == 1 else ""
-
-
-def _only_waits(text: str) -> bool:
-    try:
-        return isinstance(parse(text), ScriptCommand)
-    except CommandError:
-        return False

@@ -64,8 +64,8 @@ class Actions:
         self._state = app.state
         self._panels = app.panels
         self.lab: Lab | None = None
-        self._origin = 0
-        """The event from which the last command began again; 0: it did not, or from the present."""
+        self._fork = 0, 0
+        """From which event the last fork began again (0: a time), and at which one it was done."""
         self._keys = {key.name: key for key in (*LESSON_KEYS, *KEYS)}
 
     # --- Commands ----------------------------------------------------------------------------
@@ -106,7 +106,6 @@ class Actions:
             case Wait() | Until() | Expect():
                 self._say(text, Answer(False, "that is for scripts and lessons: raftviz run FILE"))
             case command:
-                self._origin = command.event if isinstance(command, Fork) else 0
                 if isinstance(command, Fork) and command.change:
                     more = (*more, "compare")  # that is the question behind it
                 self._app.run_worker(self._perform_all(text, more), group="commands")
@@ -116,6 +115,8 @@ class Actions:
 
     async def _perform_all(self, text: str, more: tuple[str, ...]) -> None:
         answer = await self.perform(text)
+        if answer.ok and isinstance(command := language.parse(text), Fork):
+            self._fork = command.event, answer.sequence
         if more and answer.ok:
             self.give(*more)
 
@@ -431,7 +432,7 @@ class Actions:
         if self.lab is None:
             return
         try:
-            self._say(text, Answer(True, await comparison(self.lab, self._origin)))
+            self._say(text, Answer(True, await comparison(self.lab, self._fork)))
         except LabError as error:
             self._say(text, Answer(False, str(error)))
         else:

@@ -162,7 +162,7 @@ class ScreenState:
         delay = self.now - events[-1].monotonic_time if events else 0.0
         if delay > LATE:
             self.behind, self._late = delay, self.now
-        elif events or self.now - self._late > LATE:
+        elif events or abs(self.now - self._late) > LATE:  # a fork sets the clock back
             self.behind = 0.0
 
     @property

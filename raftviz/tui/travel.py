@@ -13,6 +13,7 @@ from contextlib import suppress
 from functools import cached_property
 from itertools import groupby
 
+from raftviz.commands.language import only_waits
 from raftviz.lab.api import Lab, LabError, Past
 from raftviz.model.conditions import Condition, ConditionError
 from raftviz.model.events import CommandBegun, CommandGiven, Event
@@ -26,6 +27,7 @@ MAX_MARKS = 5000
 NO_PAST = "nothing earlier is remembered"
 RUN_UP = 1000
 """At least so many events before a moment are put into words, and at most twice as many."""
+_COMMANDS = CommandBegun, CommandGiven
 _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 
 
@@ -85,6 +87,8 @@ class Travel:
         self.marks: list[Mark] = []
         self._state = state
         self._past: _Chapter | None = None
+        self._remembered: tuple[Mark, ...] = ()
+        """The marks as the laboratory has them: also of clusters in which nothing happened."""
         self._noted = 0
         """The number of the last event that was heard of."""
         self.has_missed = False
@@ -103,15 +107,15 @@ class Travel:
     @property
     def end(self) -> int:
         """The last event of the cluster that is shown; 0: it is the one that is there now."""
-        later = (one for one in self.marks if one.event > self.here)
-        return next((one.event - 1 for one in later if one.kind is MarkKind.BEGINNING), 0)
+        later = (one for one in (*self._remembered, *self.marks) if one.event > self.here)
+        return min((one.event - 1 for one in later if one.kind is MarkKind.BEGINNING), default=0)
 
     async def command(self) -> int:
         """Return the number of the last command that the cluster that is shown was given; or 0."""
         end = self.here
         while self.away and (past := await self._recall(end)) is not None:
             for what in (event.what for event in reversed(past.events) if event.sequence <= end):
-                if isinstance(what, CommandBegun | CommandGiven) and what.number:
+                if isinstance(what, _COMMANDS) and what.number and not only_waits(what.text):
                     return what.number
             kinds = MarkKind.COMMAND, MarkKind.BEGINNING
             before = [one for one in self.marks if one.event < past.first and one.kind in kinds]
@@ -193,7 +197,7 @@ class Travel:
         Where this screen first heard of a cluster is no beginning, nor a violation: that is known
         now. And what has not come here yet is brought by the stream, with its marks.
         """
-        self._state.remembered = past.size
+        self._state.remembered, self._remembered = past.size, past.marks
         newest = self._state.live.view.sequence
         known = {
             mark.event: mark

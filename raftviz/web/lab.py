@@ -20,7 +20,8 @@ class PageLab(PacedLab):
         """Start, and be where these commands lead. Raises LabError."""
         await self.start(options)
         # Time has run since the start, and how far depends on the machine: so begin once more.
-        if commands and not (answer := await self.command(f"begin\n{commands}")).ok:
+        script = commands if commands.lower().split()[:1] == ["begin"] else f"begin\n{commands}"
+        if commands and not (answer := await self.command(script)).ok:
             await self.close()
             raise LabError(answer.text)
         return self

@@ -157,6 +157,20 @@ async def test_a_small_command_passes_large_ones_that_wait(
     assert [number for number in done if number] == [*range(1, 41)]
 
 
+async def test_large_commands_that_wait_end_with_their_handle(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(queue, "MAX_LARGE_BYTES", queue.LARGE)
+    machine = Machine()
+    one = Scripted(ONE, lambda *asked: None if machine.journal else machine.answers(*asked))
+    async with cluster(one, sessions=True) as raft:
+        await raft.propose(b"first")
+        large = bytes(queue.LARGE + 1)
+        asked = asyncio.gather(*(in_vain(raft.propose(large, None)) for _ in range(3)))
+        await until(lambda: len(one.requests) == 3)
+    assert len(await asked) == 3
+
+
 async def test_nothing_is_kept_of_those_who_gave_up_while_nobody_answers() -> None:
     async with cluster(Scripted(ONE, lambda *_: None), sessions=True) as raft:
         patient = asyncio.create_task(raft.propose(b"patient", None))

@@ -166,6 +166,22 @@ async def test_one_can_go_back_to_the_run_before_a_fork(start_lab, _):
     assert lab.view.servers[lab.view.leader].kv == {b"x": b"1"}
 
 
+@pytest.mark.parametrize("as_script", [False, True])
+@pytest.mark.parametrize(("place", "left"), [(0, b"1"), (2, b"2")])
+async def test_of_equal_commands_the_one_that_is_meant_is_left_out(
+    start_lab, as_script, place, left
+):
+    lab = await start_lab(seed=1, servers=3, rate=0.0)
+    await lab.do("run until settled")
+    puts = ["put x 1", "put x 2", "put x 1"]
+    for text in ["\n".join(puts)] if as_script else puts:
+        await lab.do(text)
+    await lab.do("advance 100ms")
+    numbers = [one.number for one in lab.told(CommandBegun) if one.text in puts]
+    await lab.do(f"fork now without {numbers[place]}")
+    assert lab.view.servers[lab.view.leader].kv == {b"x": left}
+
+
 async def test_a_fork_can_have_other_settings(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("wait 500ms")

@@ -61,6 +61,13 @@ def test_a_put_whose_outcome_is_unknown_may_take_effect_later_or_never():
     assert judged(*put, *one, asked(4, GET), told(4)) is not None
 
 
+def test_a_put_that_takes_effect_twice_cannot_be_explained():
+    first = asked(1, PUT, b"1"), asked(2, GET), told(2, b"1")  # its client still sends it again
+    other = asked(3, PUT, b"2"), told(3)
+    assert judged(*first, *other, told(1), asked(4, GET), told(4, b"2")) is None
+    assert judged(*first, *other, told(1), asked(4, GET), told(4, b"1")) is not None
+
+
 def test_a_put_that_failed_had_no_effect():
     put = asked(1, PUT, b"1"), told(1, outcome=Outcome.FAILED)
     assert judged(*put, asked(2, GET), told(2)) is None

@@ -14,6 +14,7 @@ import pytest
 from raftviz.share.place import Place
 from tests.bench.terminal import Explorer
 from tests.share.guest import Guest, guest
+from tests.share.test_room import GARBAGE, send
 from tests.web.browser import CHROMIUM, browser
 from tests.web.firefox import FIREFOX, firefox
 
@@ -128,3 +129,21 @@ async def test_a_class_predicts_and_five_processes_tell_the_truth(tmp_path: Path
         await until(lambda: "wins term 2" in guests[0].text)
         for task in listening:
             task.cancel()
+
+
+@pytest.mark.slow
+async def test_the_cluster_goes_on_under_a_flood_of_garbage() -> None:
+    async with teacher("share", "--rate", "1") as explorer:
+        await until(lambda: "http://" in explorer.shown)
+        link = re.search(r"http://(\S+)/(\w+)", explorer.shown)
+        assert link
+        place = Place((), link[1], link[2])
+        async with guest(place) as watching:
+            listening = asyncio.create_task(listen(watching))
+            explorer.press("q")
+            for _ in range(100_000 // len(GARBAGE) + 1):
+                await asyncio.gather(*(send(place, garbage) for garbage in GARBAGE))
+            assert re.search("5/5 alive +term 1 ", watching.text)
+            explorer.press("k")
+            await until(lambda: re.search("4/5 alive +term [2-9] +★", watching.text))
+            listening.cancel()

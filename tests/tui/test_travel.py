@@ -165,6 +165,18 @@ async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_ru
         assert [mark.kind for mark in app.travel.marks][-1] is not MarkKind.BEGINNING
         assert "add 4" in "".join(line.text for line in state.live.history.notable)
         await press(long_run, "escape")
+        for command in ("begin", "begin"):
+            await app.actions.perform(command)  # a cluster without marks
+        await caught_up(long_run)
+
+
+async def test_a_fork_is_compared_with_the_run_that_it_came_from(long_run):
+    app = long_run.app
+    for command in ("begin seed 9", "fork event 300", "advance 10ms", "compare"):
+        app.actions.give(command)
+        await caught_up(long_run)
+    assert app.state.said.answer.ok
+    assert "seed: 9" not in app.state.said.answer.text
 
 
 async def test_who_begins_again_sees_how_far_that_is_and_can_stop_it():

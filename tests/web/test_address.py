@@ -66,8 +66,9 @@ def test_a_link_leads_to_a_step(address: str, lesson: str, link: str) -> None:
     assert opened(link).step == 3
 
 
-async def test_the_first_command_of_an_address_is_given_at_time_0() -> None:
-    lab = await PageLab().open(LabOptions(seed=7, in_process=True), "timeout 1\nfreeze")
+@pytest.mark.parametrize("first", ["", "begin servers 3\n"])
+async def test_the_first_command_of_an_address_is_given_at_time_0(first: str) -> None:
+    lab = await PageLab().open(LabOptions(seed=7, in_process=True), f"{first}timeout 1\nfreeze")
     begun = [one for one in await lab.next_events() if isinstance(one.what, CommandBegun)]
     await lab.close()
     assert [one.virtual_time for one in begun] == [0, 0]

@@ -12,7 +12,10 @@ from raftviz.lab.local import run_here
 from raftviz.web.build import gather
 
 PLAY = """
-import asyncio, os, socket, subprocess, sys, threading, time
+import asyncio, os, socket, subprocess, sys, threading, time, traceback
+
+# The toolkit keeps to itself what is printed while it runs.
+sys.excepthook = lambda *error: traceback.print_exception(*error, file=sys.__stderr__)
 
 def refuse(*_, **__):
     raise AssertionError("a page has no threads, processes or sockets")

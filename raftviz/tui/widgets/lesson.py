@@ -131,7 +131,9 @@ class LessonPanel(Vertical):
             known = self._progress.of(self._lesson.name) if self._progress else Reading()
             self._lab = lab
             last = self._run.resume(known)
-            self._go(min(self.opens_at, len(self._lesson.steps)) - 1 if self.opens_at else last)
+            first = min(self.opens_at, len(self._lesson.steps)) - 1 if self.opens_at else last
+            self._run.index = first  # at once: or the first step would be shown, and read out
+            self._go(first)
 
     @property
     def place(self) -> tuple[str, int]:
