@@ -11,11 +11,13 @@ from raft.core.events import CommitAdvanced
 from raft.core.messages import ServerId, Term
 from raft.wire.frames import ServerState
 from raftviz.model.causes import Causes
-from raftviz.model.events import Event, LabStarted, Warned
+from raftviz.model.events import Event, LabStarted, OperationInvoked, OperationReturned, Warned
 from raftviz.model.reasons import Decisions
 from raftviz.model.view import ClusterView
 from raftviz.tui.history import Caption, History
 from raftviz.tui.message_looks import MessageLooks
+
+_OPERATIONS = OperationInvoked, OperationReturned
 
 
 @dataclass(slots=True)
@@ -77,6 +79,9 @@ class Picture:
         for event in events:
             if isinstance(event.what, LabStarted):
                 self._begin()
+            elif event.sequence == self.view.sequence and isinstance(event.what, _OPERATIONS):
+                self.view.apply(event)  # hundreds are told again with a state; they are no news
+                continue
             self.traffic.apply(event, self.view, event.monotonic_time if now is None else now)
             self.causes.apply(event, self.view, self.history.apply(event, self.view))
             self.decisions.apply(event, self.view)
