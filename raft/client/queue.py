@@ -199,25 +199,23 @@ class RequestQueue:
             if self._alarm is None or deadline < self._alarm.when():
                 self._set_alarm(deadline)
         waiter = Waiter(data, loop.create_future(), now, deadline, next(self._tickets))
+        self._waiting.append(waiter)
+        if not self._going:
+            self._go_on()
         try:
             if limit is None:
-                return await self._add(waiter)
-            async with limit:  # first: it raises if it is in use, and then nothing must be sent
-                return await self._add(waiter)
+                return await waiter.answer
+            async with limit:
+                return await waiter.answer
         except TimeoutError:
             error = self._out_of_time(waiter, "in time")
             self._sweep(late=True)
             self._tidy_soon()
             raise error from None
-        except asyncio.CancelledError:
+        except (asyncio.CancelledError, RuntimeError):  # the second: the limit is in use
+            waiter.answer.cancel()  # then it is not sent
             self._tidy_soon()
             raise
-
-    def _add(self, waiter: Waiter) -> asyncio.Future[bytes]:
-        self._waiting.append(waiter)
-        if not self._going:
-            self._go_on()
-        return waiter.answer
 
     # --- Sending ---------------------------------------------------------------------------------
 
