@@ -14,6 +14,7 @@ from __future__ import annotations
 
 import functools
 import struct
+from collections.abc import Callable
 
 _WORD = 8
 _BYTES = 2
@@ -37,7 +38,7 @@ class FrameTemplate:
         self._pointers = struct.Struct(f"<{len(strings)}Q")
         self._end = begin + self._pointers.size
         # Few different sizes are in use at a time, so this nearly always hits the cache.
-        self._head = functools.lru_cache(_KNOWN)(self._make_head)
+        self._filler = functools.lru_cache(_KNOWN)(self._make_filler)
         self._places: dict[bytes, struct.Struct] = {}
         """The length of a frame and the places of its strings, by the bytes before them."""
         if self.fill(*strings) != example:
@@ -57,10 +58,12 @@ class FrameTemplate:
 
     def fill(self, *strings: bytes) -> bytes:
         """Return the frame with these byte strings."""
-        parts = [self._head(*map(len, strings))]
-        for string in strings:
-            parts += (string, bytes(-len(string) % _WORD))
-        return b"".join(parts)
+        return self._filler(*map(len, strings))(*strings)
+
+    def _make_filler(self, *sizes: int) -> Callable[..., bytes]:
+        """Return what makes a frame of strings of these sizes; ``struct`` pads them with zeros."""
+        layout = struct.Struct(f"{self._end}s" + "".join(f"{_padded(size)}s" for size in sizes))
+        return functools.partial(layout.pack, self._make_head(*sizes))
 
     def strings(self, frame: bytes) -> tuple[bytes, ...] | None:
         """Return the byte strings of a frame, None if it does not match this template."""

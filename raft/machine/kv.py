@@ -271,8 +271,11 @@ def _describe_plain(data: bytes) -> str:
             return f"{key}{amount:+d}"
 
 
+_WITH_VALUE = Put, Cas, Append  # a union would be made anew for every command
+
+
 def _too_long(command: Command) -> str | None:
-    if isinstance(command, Put | Cas | Append):
+    if isinstance(command, _WITH_VALUE):
         return _too_long_put(command.key, command.value)
     if too_long := _too_long_key(command.key):
         return too_long

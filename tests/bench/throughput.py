@@ -73,10 +73,10 @@ Operation = Callable[[int], Awaitable[object]]
 """Does the nth operation."""
 
 
-async def drive(operation: Operation, window: int, seconds: float) -> list[tuple[float, float]]:
-    """Keep ``window`` operations in flight; return when each ended, and how long it took."""
+async def drive(operation: Operation, window: int, seconds: float) -> list[float]:
+    """Keep ``window`` operations in flight; return how long each took."""
     numbers = itertools.count()
-    done: list[tuple[float, float]] = []
+    done: list[float] = []  # as for PySyncObj; tuples would keep the garbage collector busy
     until = time.perf_counter() + seconds
 
     async def worker() -> None:
@@ -84,7 +84,7 @@ async def drive(operation: Operation, window: int, seconds: float) -> list[tuple
         while began < until:
             await operation(next(numbers))
             ended = time.perf_counter()
-            done.append((ended, ended - began))
+            done.append(ended - began)
             began = ended
 
     await asyncio.gather(*(worker() for _ in range(window)))
@@ -109,7 +109,7 @@ async def measure(
         window,
         len(done),
         took,
-        sorted(latency for _, latency in done),
+        sorted(done),
         {name: value / len(done) for name, value in used.items()},
     )
 
