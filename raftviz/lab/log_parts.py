@@ -48,19 +48,20 @@ class LogPacker:
             events.append(replace(event, what=replace(event.what, entries=())))
             for entries in _cut(event.what):
                 if (part := _find(entries, parts)) is None:
-                    if (old := _find(entries, self._before)) is not None:
-                        part = _Part(entries, old.packed)
-                    else:
-                        frame = encode_frame(Event(0, 0.0, 0.0, ServerId(0), entries))
-                        part, encoded = (
-                            _Part(entries, zlib.compress(frame, 1)),
-                            encoded + len(frame),
-                        )
+                    part, size = self._part_of(entries)
+                    encoded += size
                     parts.setdefault(entries.first_index, []).append(part)
                 part.servers.append(event.source)
         self._before = parts
         ordered = (part for index in sorted(parts) for part in parts[index])
         return events, tuple(LogPart(tuple(part.servers), part.packed) for part in ordered), encoded
+
+    def _part_of(self, entries: EntriesAppended) -> tuple[_Part, int]:
+        """Return a part of no server yet, and the bytes that had to be encoded for it."""
+        if (old := _find(entries, self._before)) is not None:
+            return _Part(entries, old.packed), 0
+        frame = encode_frame(Event(0, 0.0, 0.0, ServerId(0), entries))
+        return _Part(entries, zlib.compress(frame, 1)), len(frame)
 
 
 def _cut(state: ServerState) -> Iterator[EntriesAppended]:

@@ -32,7 +32,7 @@ _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 
 
 class _Chapter:
-    """A chapter that was recalled. Where logs are long, it has tens of thousands of events."""
+    """A chapter that was recalled. Where the state is large, it has many thousands of events."""
 
     def __init__(self, events: tuple[Event, ...]) -> None:
         self.events = events

@@ -176,7 +176,7 @@ async def test_a_fork_is_compared_with_the_run_that_it_came_from(long_run):
         app.actions.give(command)
         await caught_up(long_run)
     assert app.state.said.answer.ok
-    assert "seed: 9" not in app.state.said.answer.text
+    assert "seed:" not in app.state.said.answer.text, "both have the seed of the first run"
 
 
 async def test_who_begins_again_sees_how_far_that_is_and_can_stop_it():

@@ -63,9 +63,7 @@ class OnRules:
             broken((*already, rule))
         except ValueError as error:
             return f"S{server}: {error}"
-        if not self._context.view.began.holds(server):
-            return f"S{server} cannot be held: only a laboratory's own servers break rules"
-        return self._cluster.paused_objection(server)
+        return self._cluster.not_held(server) or self._cluster.paused_objection(server)
 
     def _whole(self, server: ServerId, rule: str | None) -> str | None:
         already = self._cluster.machine(server).broken
