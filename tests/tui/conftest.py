@@ -5,17 +5,21 @@ from __future__ import annotations
 import asyncio
 
 import pytest
-from textual import app, pilot
+from textual import app, pilot, screen
 from textual._context import active_app
 from textual.css.stylesheet import Stylesheet
 
 MOST_TURNS = 1000
 """Of the loop, in one wait: beside a laboratory at full speed there is always something to do."""
+NEVER = 86_400.0
+"""Seconds between two ticks of the toolkit's timer for layouts. With its own 1/60 s, a test that
+looks at the screen without waiting for it passes nearly always; now it fails every time."""
 
 _in_threads: set[asyncio.Future[object]] = set()
 _parsed: dict[object, object] = {}
 _run_in_executor = asyncio.BaseEventLoop.run_in_executor
 _parse_rules = Stylesheet._parse_rules
+_press = pilot.Pilot.press
 
 
 async def _worked_off(*_: float) -> None:
@@ -40,9 +44,19 @@ async def _drawn(*_: float) -> None:
     if shown._resize_timer is not None:  # it would wait a moment for the next size
         shown._check_resize()
         await _worked_off()
-    while shown.is_running and shown.screen._update_timer._active.is_set():
-        shown.screen._on_timer_update()
+    while shown.is_running and (due := [*filter(_waits_for_its_timer, shown.screen_stack)]):
+        for one in due:
+            one._on_timer_update()
         await _worked_off()
+
+
+def _waits_for_its_timer(one: screen.Screen[object]) -> bool:
+    return one._update_timer._active.is_set()
+
+
+async def _pressed_and_drawn(someone: pilot.Pilot[object], *keys: str) -> None:
+    await _press(someone, *keys)
+    await _drawn()
 
 
 def _noted(loop, *work):
@@ -63,5 +77,7 @@ def _parsed_once(sheet, *source, **how):
 def _quick_toolkit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(app, "wait_for_idle", _worked_off)
     monkeypatch.setattr(pilot, "wait_for_idle", _drawn)
+    monkeypatch.setattr(pilot.Pilot, "press", _pressed_and_drawn)
+    monkeypatch.setattr(screen, "UPDATE_PERIOD", NEVER)
     monkeypatch.setattr(asyncio.BaseEventLoop, "run_in_executor", _noted)
     monkeypatch.setattr(Stylesheet, "_parse_rules", _parsed_once)
