@@ -419,8 +419,13 @@ def _share(address: str, page: str | None) -> str:
 
 @main.command()
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.option(
+    "--in-process",
+    is_flag=True,
+    help="When you begin again from a moment, run all servers in one process.",
+)
 @click.pass_context
-def replay(context: click.Context, /, file: Path) -> None:
+def replay(context: click.Context, /, file: Path, in_process: bool) -> None:
     """Look at what `--record FILE` has written: any moment of it, forwards and backwards."""
     if not can_draw():
         complain("raftviz draws on a terminal, and there is none")
@@ -428,7 +433,7 @@ def replay(context: click.Context, /, file: Path) -> None:
     from raftviz.lab.replay import RecordedLab
     from raftviz.tui import app
 
-    context.exit(app.show(RecordedLab.open(file)))
+    context.exit(app.show(RecordedLab.open(file, in_process=in_process)))
 
 
 for _command in (export, compare, attach, watch, do):

@@ -1,8 +1,11 @@
 """The laboratory process: ``python -m raftviz.lab``, started by ``LabClient.spawn``.
 
-Its options come as one JSON line on standard input, or from whoever forked it, and its one
-line of output says where viewers attach. It ends when standard input does, so that it cannot
-outlive whoever started it, and on SIGTERM, SIGINT and SIGHUP; it stops every server before that.
+Its options come as one JSON line on standard input, or from whoever forked it. An argument says how
+many bytes follow that line: a pickled ``Sequel``, from which it goes on. Its last line of output
+says where viewers attach.
+
+It ends when standard input does, so that it cannot outlive whoever started it, and on SIGTERM,
+SIGINT and SIGHUP; it stops every server before that.
 """
 
 import gc
@@ -19,18 +22,23 @@ from raft.cli import streams
 def main(options: bytes | None) -> int:
     """Run a laboratory and return the exit status."""
     gc.disable()  # what is loaded is no garbage: to look for some takes a tenth of the time
+    size = 0
     if options is None:
-        options = sys.stdin.buffer.readline()
+        options, size = sys.stdin.buffer.readline(), sum(map(int, sys.argv[1:]))
     from raftviz.lab.fork_server import ForkServer
 
     forks = ForkServer.start()  # before there is a thread: those do not go well with a fork
+    sequel = sys.stdin.buffer.read(size) if size else b""
+    if len(sequel) < size:  # whoever started us has gone
+        forks.close()
+        return 1
     # Before the rest is loaded: whoever started us may be gone before it is there.
     threading.Thread(target=_end_with_owner, name="owner", daemon=True).start()
     from raftviz.lab.process import run
 
     gc.freeze()
     gc.enable()
-    return run(options, forks)
+    return run(options, forks, sequel)
 
 
 def _end_with_owner() -> None:

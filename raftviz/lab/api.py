@@ -412,13 +412,16 @@ class _LabProcess:
     process: asyncio.subprocess.Process
     last_words: LastWords
 
-    async def address(self) -> Path:
-        """Wait for the one line that names the socket. Raises LabError."""
+    async def address(self, progress: Callable[[float], object]) -> Path:
+        """Wait for the line that names the socket; those before are progress. Raises LabError."""
         assert self.process.stdout is not None
         try:
-            async with asyncio.timeout(START_SECONDS):
-                line = await self.process.stdout.readline()
-            return Path(json.loads(line)["socket"])
+            while True:
+                async with asyncio.timeout(START_SECONDS):
+                    said = json.loads(await self.process.stdout.readline())
+                if "socket" in said:
+                    return Path(said["socket"])
+                progress(said["done"])
         except TimeoutError:
             reason = f"it said nothing for {START_SECONDS:g} s"
         except (ValueError, KeyError, TypeError):
@@ -540,17 +543,24 @@ class LabClient:
 
     @classmethod
     async def spawn(
-        cls, options: LabOptions, *, forked: Callable[[bytes], NoReturn] | None = None
+        cls,
+        options: LabOptions,
+        *,
+        forked: Callable[[bytes], NoReturn] | None = None,
+        sequel: bytes = b"",
+        progress: Callable[[float], object] = lambda share: None,
     ) -> LabClient:
         """Start a laboratory and attach to it as its owner. Raises LabError.
 
         ``forked`` is what its process does where it would run the laboratory as a new program. It
         gets the options at once, as a line: the viewer may be busy before it can write one.
+        With a pickled ``sequel`` it goes on from a recording; ``progress`` hears how far it is.
         """
         line = options.to_json().encode() + b"\n"
         try:
             process = await asyncio.create_subprocess_exec(
                 *cls.COMMAND,
+                *([str(len(sequel))] if sequel else []),
                 stdin=asyncio.subprocess.PIPE,
                 stdout=asyncio.subprocess.PIPE,
                 stderr=asyncio.subprocess.PIPE,
@@ -565,9 +575,9 @@ class LabClient:
         lab = _LabProcess(process, LastWords(process))
         assert process.stdin is not None
         if forked is None:
-            process.stdin.write(line)
+            process.stdin.write(line + sequel)
         try:
-            return await cls._connect(await lab.address(), Attach(owner=True), lab)
+            return await cls._connect(await lab.address(progress), Attach(owner=True), lab)
         except BaseException:
             await lab.stop()
             raise

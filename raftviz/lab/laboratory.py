@@ -17,7 +17,7 @@ from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, F
 from raftviz.lab.api import Answer, LabOptions, RecordingError
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.recording import Recorder
-from raftviz.lab.retelling import OTHER_PROGRAMS, Order, Retelling
+from raftviz.lab.retelling import OTHER_PROGRAMS, Order, Retelling, as_it_was
 from raftviz.lab.run import Run
 from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
@@ -363,7 +363,7 @@ class Laboratory:
             return Answer(False, f"{clock_text(past.added[0])} is behind the end: {now}")
         if added.done() and not added.cancelled() and (refused := added.result()):
             return Answer(False, refused)
-        return Answer(True, f"as it was at {now}; time stands still")
+        return Answer(True, as_it_was(time.clock.now()))
 
     async def _go_on_until(self, reached: asyncio.Future[None], time: ClusterTime) -> None:
         """Let time, and the commands that are under way, go on; then let time stand still."""

@@ -18,7 +18,7 @@ from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk, Laboratory
 from raftviz.lab.pacer import Pacer
 from raftviz.lab.recording import Recorder, recorder_for
-from raftviz.lab.retelling import Retelling
+from raftviz.lab.retelling import Retelling, Sequel
 from raftviz.lab.stream import Stream
 from raftviz.lab.succession import Succession
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
@@ -159,19 +159,17 @@ class PacedLab:
         self._ending = asyncio.create_task(self._wait_for_end())
         return self
 
-    async def go_on(self, past: Retelling, recorder: Recorder, after: int) -> Answer:
-        """Start at a moment of the past, behind all that was recorded. Raises LabError.
-
-        ``after`` is the number of the last event of that.
-        """
-        options = replace(past.options, in_process=True, record=None)
-        past = replace(past, options=options)
+    async def go_on(self, sequel: Sequel, progress: Callable[[float], object]) -> PacedLab:
+        """Start at a moment of a recording, or leave nothing behind. Raises LabError."""
         try:
-            answer = await self._laboratories.go_on(past, recorder, after)
-        except ServerStartError as error:
-            raise LabError(f"the laboratory did not start: {error}") from error
+            await self._laboratories.go_on(sequel, progress)
+        except BaseException as error:
+            await self.close()
+            if isinstance(error, ServerStartError):
+                raise LabError(f"the laboratory did not start: {error}") from error
+            raise
         self._ending = asyncio.create_task(self._wait_for_end())
-        return answer
+        return self
 
     def _show(self, there: Generation) -> None:
         self._inbox.add(*there.desk.stream.view.as_events())

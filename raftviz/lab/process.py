@@ -5,18 +5,20 @@ from __future__ import annotations
 import asyncio
 import functools
 import json
+import pickle
 import shutil
 import signal
 import sys
-from contextlib import closing
+from contextlib import closing, suppress
 
 from raft.cli.signals import ended_by
-from raftviz.lab.api import LabOptions
+from raftviz.lab.api import LabError, LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.pacer import AwakeTasks
 from raftviz.lab.real_time import pacer_for
 from raftviz.lab.recording import recorder_for
+from raftviz.lab.retelling import Sequel
 from raftviz.lab.run_directory import RunDirectory
 from raftviz.lab.server_processes import ServerProcesses
 from raftviz.lab.succession import Succession
@@ -25,8 +27,11 @@ from raftviz.lab.viewers import Viewers
 from raftviz.open_files import allow_files
 
 
-def run(line: bytes, forks: ForkServer) -> int:
-    """Run a laboratory with the options that this line says, and return the exit status."""
+def run(line: bytes, forks: ForkServer, sequel: bytes = b"") -> int:
+    """Run a laboratory with the options that this line says, and return the exit status.
+
+    With a pickled ``sequel`` it goes on from a moment of a recording.
+    """
     try:
         options = LabOptions.from_json(line)
     except ValueError as error:
@@ -34,17 +39,23 @@ def run(line: bytes, forks: ForkServer) -> int:
         return 2
     allow_files()  # each link of a lab is two connections
     failures: list[BaseException] = []
+    goes_on = pickle.loads(sequel) if sequel else None  # noqa: S301 - from our own viewer
     try:
         with closing(forks):
-            asyncio.run(_live(options, forks))
-    except* (ServerStartError, OSError) as errors:
+            asyncio.run(_live(options, forks, goes_on))
+    except* (ServerStartError, LabError, OSError) as errors:
         failures.append(first_of(errors))
     for failure in failures:
         print(failure, file=sys.stderr)
     return 1 if failures else 0
 
 
-async def _live(options: LabOptions, forks: ForkServer) -> None:
+def _say(**what: object) -> None:
+    with suppress(BrokenPipeError):  # that our owner has gone is told by standard input
+        print(json.dumps(what), flush=True)
+
+
+async def _live(options: LabOptions, forks: ForkServer, sequel: Sequel | None) -> None:
     options = options.with_seed()
     recorder = recorder_for(options)  # first: if there is none, nothing else is left behind
     run = RunDirectory(options.directory)
@@ -76,9 +87,12 @@ async def _live(options: LabOptions, forks: ForkServer) -> None:
     # Until nothing is left: that our owner lets go of us is told by a signal, and may come late.
     with ended_by((signal.SIGTERM, signal.SIGINT, signal.SIGHUP), stop):
         try:
-            await laboratories.start(options, recorder)
+            if sequel is None:
+                await laboratories.start(options, recorder)
+            else:
+                await laboratories.go_on(sequel, lambda share: _say(done=share))
             await viewers.open(run.socket)
-            print(json.dumps({"socket": str(run.socket)}), flush=True)
+            _say(socket=str(run.socket))
             await laboratories.ended()
         except asyncio.CancelledError:
             pass

@@ -1,62 +1,84 @@
 """A laboratory that was: a recording, for the viewers that a live one has.
 
-It can be looked at. Whoever begins again from one of its moments gets a laboratory in this process.
+It can be looked at. Whoever begins again from one of its moments gets a live laboratory.
 """
 
 from __future__ import annotations
 
 import asyncio
+import pickle
+from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 
 from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandError, parse
-from raftviz.lab.api import NOT_FORKING, Answer, LabError, Past, RecordingError
-from raftviz.lab.paced import PacedLab
-from raftviz.lab.recording import (
-    Chapter,
-    Recorder,
-    chapter_of,
-    marks_of,
-    open_recording,
+from raftviz.lab.api import (
+    MAX_SERVERS,
+    NOT_FORKING,
+    Answer,
+    Lab,
+    LabClient,
+    LabError,
+    Past,
+    RecordingError,
 )
-from raftviz.lab.retelling import OTHER_PROGRAMS, Retelling
+from raftviz.lab.paced import PacedLab
+from raftviz.lab.recording import Chapter, chapter_of, marks_of, open_recording
+from raftviz.lab.retelling import OTHER_PROGRAMS, Retelling, Sequel, as_it_was
 from raftviz.model.events import Event
 
 ONLY_SHOWN = "this is a recording: to change something, begin again from one of its moments (f)"
 
 
+async def _start(sequel: Sequel, progress: Callable[[float], object]) -> Lab:
+    """Start the laboratory that goes on from a recording. Raises LabError."""
+    options = sequel.past.options
+    if options.in_process:
+        return await PacedLab().go_on(sequel, progress)
+    return await LabClient.spawn(options, sequel=pickle.dumps(sequel), progress=progress)
+
+
 class RecordedLab:
     """The ``Lab`` of a recording. It stands at its end; all else is the past."""
 
-    name = ""
-
-    def __init__(self, chapters: list[Chapter], last: tuple[Event, ...]) -> None:
+    def __init__(
+        self, chapters: list[Chapter], last: tuple[Event, ...], *, in_process: bool = True
+    ) -> None:
+        """Show it; ``in_process``: servers that go on from it get no processes of their own."""
+        self._in_process = in_process
         self._chapters = chapters
         self._last = list(last)
         self._end = last[-1] if last else None
-        self._live: PacedLab | None = None
+        self._live: Lab | None = None
         """What goes on from one of its moments."""
         self._making: asyncio.Task[Answer] | None = None
+        self._done = NOT_FORKING
         self._changed = asyncio.Event()
         """It is closed, or goes on."""
 
     @classmethod
-    async def open(cls, path: Path) -> RecordedLab:
+    async def open(cls, path: Path, *, in_process: bool = True) -> RecordedLab:
         """Open a recording. Raises LabError."""
         try:
-            return cls.of(open_recording(path))
+            return cls.of(open_recording(path), in_process=in_process)
         except RecordingError as error:
             raise LabError(f"{path}: {error}") from None
 
     @classmethod
-    def of(cls, chapters: list[Chapter]) -> RecordedLab:
+    def of(cls, chapters: list[Chapter], *, in_process: bool = True) -> RecordedLab:
         """Return the laboratory of what was read from a recording. Raises RecordingError."""
-        return cls(chapters, tuple(chapters[-1].events()))
+        return cls(chapters, tuple(chapters[-1].events()), in_process=in_process)
+
+    @property
+    def name(self) -> str:
+        """By which ``raftviz do --lab`` finds what goes on from here."""
+        return "" if self._live is None else self._live.name
 
     @property
     def watching(self) -> bool:
         """Whether nothing can be changed: it is, and not being made, the past."""
-        return self._live is None
+        return self._live is None and self._making is None
 
     @property
     def recorded(self) -> bool:
@@ -66,11 +88,11 @@ class RecordedLab:
     @property
     def forking(self) -> float:
         """How much is done of the cluster that goes on from one of its moments."""
-        return NOT_FORKING if self._live is None else self._live.forking
+        return self._done if self._live is None else self._live.forking
 
     async def command(self, text: str) -> Answer:
         """Carry out a command on what goes on from here. Before, there is only ``fork``."""
-        if self._live is not None and self._making is None:
+        if self._live is not None:
             return await self._live.command(text)
         try:
             command = parse(text)
@@ -88,9 +110,7 @@ class RecordedLab:
                 return Answer(False, "it was stopped")
             return self._making.result()
         finally:
-            self._making = None
-            if self._live is not None:  # only now: its events go by its own clock
-                self._changed.set()
+            self._making, self._done = None, NOT_FORKING
 
     async def _go_on(self, fork: Fork) -> Answer:
         """Make the cluster of a moment, with all that is recorded before it."""
@@ -99,16 +119,22 @@ class RecordedLab:
             past = self._past(fork)
         except (ValueError, RecordingError) as error:
             return Answer(False, str(error))
-        self._live = live = PacedLab()
+        sequel = Sequel(past, self._chapters, self._end.sequence)
+        self._note(0.0)
         try:
-            answer = await live.go_on(past, Recorder(chapters=self._chapters), self._end.sequence)
-        except BaseException as error:
-            self._live = None
-            await live.close()
-            if isinstance(error, LabError):
-                return Answer(False, str(error))
-            raise
-        return answer
+            self._live = live = await _start(sequel, self._note)
+        except LabError as error:
+            return Answer(False, str(error))
+        try:
+            self._last += (state := await live.next_events())
+        finally:
+            self._changed.set()
+        if not state:
+            return Answer(False, "the laboratory ended")
+        return Answer(True, as_it_was(state[0].virtual_time), state[0].sequence)
+
+    def _note(self, done: float) -> None:
+        self._done = done
 
     def _past(self, fork: Fork) -> Retelling:
         """Return what led to the moment that is meant. Raises ValueError and RecordingError."""
@@ -117,11 +143,12 @@ class RecordedLab:
         past = Retelling.recorded(self._chapters, fork)
         if past.options.programs:
             raise ValueError(OTHER_PROGRAMS)
-        return past
+        in_process = self._in_process or past.options.servers > MAX_SERVERS
+        return replace(past, options=replace(past.options, in_process=in_process))
 
     async def recall(self, event: int) -> Past:
         """Return the chapter that tells of an event. Raises LabError."""
-        if self._live is not None and self._making is None:
+        if self._live is not None:
             return await self._live.recall(event)
         chapter = chapter_of(self._chapters, event)
         assert chapter is not None
@@ -136,13 +163,14 @@ class RecordedLab:
         """Return how it ended, once; then what happens if it goes on."""
         if not self._last:
             await self._changed.wait()
+        if not self._last:
             return [] if self._live is None else await self._live.next_events()
         events, self._last = self._last, []
         return events
 
     def now(self) -> float:
         """Return the machine's time of the last event: nothing moves, unless it goes on."""
-        if self._live is not None and self._making is None:
+        if self._live is not None:
             return self._live.now()
         return 0.0 if self._end is None else self._end.monotonic_time
 

@@ -139,6 +139,22 @@ class Retelling:
         raise ValueError(f"no such command was given up to there; the last ones: {given or 'none'}")
 
 
+@dataclass(frozen=True, slots=True)
+class Sequel:
+    """What a laboratory needs to go on from a moment of a recording."""
+
+    past: Retelling
+    chapters: list[Chapter]
+    """All that is recorded: the new laboratory remembers it."""
+    after: int
+    """The number of the last event of that."""
+
+
+def as_it_was(time: float) -> str:
+    """Say that a fork has reached its moment, in seconds of the cluster's time."""
+    return f"as it was at {clock_text(time)}; time stands still"
+
+
 def options_of(began: ev.LabStarted) -> LabOptions:
     """Return what a laboratory was started with. Raises RecordingError if no run repeats it."""
     if began.real_time:

@@ -18,11 +18,11 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
 from raft.testing.machine import at_rest
-from raftviz.lab.api import NOT_FORKING, Answer, LabOptions
+from raftviz.lab.api import NOT_FORKING, Answer, LabError, LabOptions
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.laboratory import Desk, Laboratory
 from raftviz.lab.recording import Recorder
-from raftviz.lab.retelling import Retelling
+from raftviz.lab.retelling import Retelling, Sequel
 from raftviz.lab.standby import Standbys
 from raftviz.lab.supervisor import ServerStartError, first_of
 
@@ -63,18 +63,18 @@ class Succession:
         self._entered(there)
         self.standbys.follow(there)
 
-    async def go_on(self, past: Retelling, recorder: Recorder, after: int) -> Answer:
-        """Start the first one at a moment of the past; events are numbered from ``after`` on.
+    async def go_on(self, sequel: Sequel, progress: Callable[[float], object]) -> None:
+        """Start the first one at a moment of a recording; ``progress`` hears how much is done.
 
-        Raises ServerStartError.
+        Raises ServerStartError, and LabError if it does not get there. Then ``close`` is due.
         """
+        past, recorder = sequel.past, Recorder(chapters=sequel.chapters)
         self._options = past.options
-        self.current = there = await self._start(recorder, past, after)
-        there.laboratory.progress = self.forked
-        answer = await there.repeat(past)
-        self.forked(NOT_FORKING)
+        self.current = there = await self._start(recorder, past, sequel.after)
+        there.laboratory.progress = progress
+        if not (answer := await there.repeat(past)).ok:
+            raise LabError(answer.text)
         self._enter(there)
-        return answer
 
     async def _start(
         self, recorder: Recorder, past: Retelling | None = None, after: int = 0

@@ -242,7 +242,7 @@ class Explorer(App[None]):
         if self.actions.lab is not None:
             lab = self.actions.lab
             self.state.forking, self.state.watching = lab.forking, lab.watching
-            self.state.recorded = lab.recorded
+            self.state.recorded, self.state.lab = lab.recorded, lab.name
         if pace.tick(covered=len(self.screen_stack) > 1) or self._still > AWAKE:
             self.draw()
         else:

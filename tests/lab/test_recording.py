@@ -7,11 +7,12 @@ import zlib
 from itertools import pairwise
 from pathlib import Path
 
+import psutil
 import pytest
 
 from raft import read_secret
 from raftviz.lab import local
-from raftviz.lab.api import LabError, LabOptions, RecordingError, events_of
+from raftviz.lab.api import NOT_FORKING, LabError, LabOptions, RecordingError, events_of
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import (
     BEGINS,
@@ -228,23 +229,45 @@ def test_a_laboratory_outlives_its_full_disk_and_says_where_the_recording_ends(m
     assert warned == ["the recording ends here: No space left on device"]
 
 
-async def test_one_can_begin_again_from_a_recording(recorded):
-    lab = await RecordedLab.open(recorded[0])
+@pytest.mark.parametrize("in_process", [True, False])
+async def test_one_can_begin_again_from_a_recording(recorded, in_process):
+    lab = await RecordedLab.open(recorded[0], in_process=in_process)
     try:
         assert lab.watching
         end = (await lab.next_events())[-1]
         assert "not in it" in (await lab.command("fork event 999999")).text
-        assert "time stands still" in (await lab.command("fork 1s without load 200/s")).text
+        refused = await lab.command("fork 1s plus 0.1s restart 1")
+        assert (refused.ok, lab.watching, lab.forking) == (False, True, NOT_FORKING)
+        assert "S1 is not dead" in refused.text
+        answer = await lab.command("fork 1s without load 200/s")
+        assert answer.text == "as it was at 00:01.000; time stands still"
         assert not lab.watching
         view = ClusterView()
         for event in await lab.next_events():
             view.apply(event)
         assert (view.sequence > end.sequence, round(view.time, 3)) == (True, 1)
         assert all(server.alive for server in view.servers.values())
+        ours = {child.pid for child in psutil.Process().children(recursive=True)}
+        assert {server.pid in ours for server in view.servers.values()} == {not in_process}
         assert (await lab.recall(1)).events[0].sequence == 1
         assert len(await clusters_of(lab)) == 2
     finally:
         await lab.close()
+
+
+@pytest.mark.parametrize("in_process", [True, False])
+async def test_who_stops_a_fork_sees_the_recording_again(recorded, in_process):
+    before = set(psutil.Process().children(recursive=True))
+    lab = await RecordedLab.open(recorded[0], in_process=in_process)
+    under_way = asyncio.Event()
+    lab._note = lambda done: done > 0 and under_way.set()
+    forking = asyncio.create_task(lab.command("fork now"))
+    await under_way.wait()
+    assert (await lab.command("fork off")).ok
+    assert (await forking).text == "it was stopped"
+    assert lab.watching
+    assert set(psutil.Process().children(recursive=True)) <= before
+    await lab.close()
 
 
 def test_a_recorder_can_go_on_in_the_file_of_another(recorded, tmp_path):
