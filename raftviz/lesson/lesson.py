@@ -53,7 +53,7 @@ class Step:
     settings: str = ""
     """What the step's cluster begins with, in the words of the command ``begin``."""
     leader: ServerId | None = None
-    """Who leads that cluster before the scene; None: anybody."""
+    """Who leads that cluster before the scene; None: anybody. 0: nobody yet, it is time 0."""
     scene: tuple[str, ...] = ()
     """Commands that set the stage."""
     question: Question | None = None

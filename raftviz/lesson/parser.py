@@ -36,6 +36,7 @@ FRONT = "+++"
 HEADING = "## "
 FENCE = "```"
 RULE = "---"
+ANYBODY = -1
 SHARED = "scene "
 """Begins the name of a shared scene where a command could stand."""
 
@@ -152,6 +153,7 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> 
         raise source.error(section.line, "a step without a title", "write it after the ##")
     if not narrative:
         raise source.error(section.line, "a step without text", "tell what there is to see")
+    leader = table.number("leader", ANYBODY, 0, servers)
     step = Step(
         title=section.title,
         narrative=narrative,
@@ -165,7 +167,7 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> 
         notes=table.text("notes") or "",
         question=_question(table.table("question")),
         solution=_commands(table, "solution", known),
-        leader=ServerId(table.number("leader", 0, 1, servers)) or None,
+        leader=None if leader == ANYBODY else ServerId(leader),
         task=table.text("task"),
         line=section.line,
     )

@@ -245,6 +245,8 @@ class LessonRun:
         """Yield commands after which one leads, all logs are equal, and nothing is in flight."""
         step = self.step
         self._usual = usual = self._usual or self._view.began
+        if step.leader == 0:
+            return
         begin = language.parse(f"begin {step.settings}")
         assert isinstance(begin, language.Begin)
         whole = "settled"

@@ -1,8 +1,4 @@
-"""A moment of a recording as a lesson of one step, which opens there. Its text is left to write.
-
-Before a lesson gives any command, it waits until one server leads. If commands were given earlier
-than that in the recording, the lesson may tell another story.
-"""
+"""A moment of a recording as a lesson of one step, which opens there. Its text is left to write."""
 
 from __future__ import annotations
 
@@ -42,7 +38,7 @@ def lesson(events: Iterable[Event]) -> Iterator[str]:
         yield f'rate = "{format_rate(options.rate)}"'
     if settings := _settings(options):
         yield f'settings = "{settings}"'
-    yield from ("+++", "", f"## At {time}", "", "```toml", "scene = [")
+    yield from ("+++", "", f"## At {time}", "", "```toml", "leader = 0", "scene = [")
     yield from (f"    {_quoted(command)}," for command in [*commands, "freeze"])
     yield from ("]", "```", "")
     yield "Write here what there is to see. `raftviz lesson check FILE` tries the scene."

@@ -183,7 +183,7 @@ BROKEN = {
     ),
     "unknown server to ask": (with_step('scene = ["put x 1 @9"]'), 7, "server 9", "S4 and S5"),
     "unknown server on a link": (with_step('scene = ["cut 1 9"]'), 7, "server 9", "S4 and S5"),
-    "leader out of range": (with_step("leader = 6"), 7, "leader: 6", "1 to 5"),
+    "leader out of range": (with_step("leader = 6"), 7, "leader: 6", "0 to 5"),
     "bad goal": (with_step('hints = []\ngoal = "leader =="'), 8, "goal", "lessons/README.md"),
     "unknown name in a goal": (with_step('goal = "leder == 1"'), 7, "leder", "lessons/README.md"),
     "unknown server in a goal": (with_step('goal = "s7.alive"'), 7, "there is no s7", "s1"),
@@ -264,7 +264,7 @@ BROKEN = {
         with_step(f"leader = 0x{'f' * 5000}"),
         7,
         "leader: a number of thousands of digits is out of range",
-        "from 1 to 5",
+        "from 0 to 5",
     ),
     "a list of them": (
         with_step(f"scene = [0x{'f' * 5000}]"),

@@ -14,7 +14,11 @@ from raft.core.events import CommitAdvanced, EntriesAppended
 from raft.core.messages import Index
 from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
+from raftviz.lab.recording import happened, last_cluster, open_recording
+from raftviz.lesson import load
+from raftviz.lesson.run import LessonRun
 from raftviz.model.summary import Summary
+from raftviz.model.view import ClusterView
 from tests.fake_lab import Stream, cluster
 from tests.raftviz.test_cli import raftviz
 from tests.tui.scenes import put
@@ -248,6 +252,36 @@ def test_a_moment_can_be_the_scene_of_a_lesson(recording, tmp_path):
     assert '"kill leader",' in file.read_text()
     checked = raftviz("lesson", "check", str(file))
     assert (checked.exit_code, checked.stdout) == (0, "✓ line 8: At 00:00.600\n")
+
+
+@pytest.mark.parametrize("at", ["5ms", "600ms"])
+def test_a_lesson_opens_as_it_was_also_in_the_first_election(tmp_path, at):
+    async def opened(lab):
+        run = LessonRun(lesson, lab, view)
+        setting = asyncio.create_task(run.go(0))
+        while not setting.done():
+            hearing = asyncio.create_task(lab.next_events())
+            await asyncio.wait({setting, hearing}, return_when=asyncio.FIRST_COMPLETED)
+            for event in hearing.result() if hearing.done() else ():
+                view.apply(event)
+            hearing.cancel()
+            run.view_changed()
+        await setting
+
+    file, view = tmp_path / "mine.md", ClusterView()
+    recording = record(tmp_path / "run.raftviz", "begin\ntimeout 1 2 3\nwait 1s")
+    export(recording, "lesson", "--at", at, "--output", str(file))
+    lesson = load(str(file))
+    asyncio.run(run_here(LabOptions(servers=lesson.servers, in_process=True), opened))
+    was = ClusterView()
+    for event in happened(last_cluster(open_recording(recording))):
+        if event.virtual_time <= view.time:
+            was.apply(event)
+    assert view.time <= int(at.removesuffix("ms")) / 1000
+    assert [(one.role, one.term, one.voted_for) for one in view.servers.values()] == [
+        (one.role, one.term, one.voted_for) for one in was.servers.values()
+    ]
+    assert view.servers[1].term > 0
 
 
 def test_a_moment_can_be_a_picture_in_pixels(recording, tmp_path, monkeypatch):
