@@ -85,6 +85,11 @@ class Page:
         self.loop.call_soon_threadsafe(self._watched.came.set)
         return keeps_up
 
+    def lost(self) -> None:
+        """Note that nothing comes from that cluster any more."""
+        assert self._watched is not None
+        self._watched.lose()
+
     async def _live(self, address: str) -> None:
         """Show a laboratory until it is left, or why there is none."""
         asked, shown = None, asyncio.Event()

@@ -7,6 +7,7 @@ each when it is due: else messages would jump.
 from __future__ import annotations
 
 import asyncio
+import math
 import time
 from collections import deque
 from contextlib import suppress
@@ -47,6 +48,8 @@ class WatchedLab:
         self._recorder = Recorder()
         self._at, self._since = 0.0, time.monotonic()
         """What the machine's clock showed at a moment of ours."""
+        self._end = math.inf
+        """Where it stands while nothing can come."""
 
     def hear(self, packed: bytes) -> bool:
         """Take in a portion of events; False: there are too many. Raises LabError."""
@@ -60,15 +63,20 @@ class WatchedLab:
             self._waiting.clear()
             return False
         self._waiting += events
+        self._end = math.inf
         now, speed = time.monotonic(), self._view.clock.speed
         newest = events[-1].monotonic_time
         if not 0 <= newest - self.now() <= MOST * speed:
             self._at, self._since = newest - LATER * speed, now
         return True
 
+    def lose(self) -> None:
+        """Note that the line is gone: time stands still once all that came is shown."""
+        self._end = max(self.now(), self._waiting[-1].monotonic_time if self._waiting else 0.0)
+
     def now(self) -> float:
         """Return what the machine's clock shows that is seen."""
-        return self._at + (time.monotonic() - self._since) * self._view.clock.speed
+        return min(self._at + (time.monotonic() - self._since) * self._view.clock.speed, self._end)
 
     async def next_events(self) -> list[Event]:
         """Return those that are due since the last call, at least one."""

@@ -8,6 +8,7 @@ import zlib
 from collections.abc import AsyncIterator
 from contextlib import suppress
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 from textual.pilot import Pilot
@@ -16,6 +17,7 @@ from websockets.exceptions import InvalidStatus
 from raft.core.events import Role, RoleChanged, RoleReason
 from raft.core.messages import Term
 from raft.transport import parse_address
+from raftviz.lab.api import encode_event
 from raftviz.model.events import StepTaught
 from raftviz.model.view import ClusterView
 from raftviz.share import files
@@ -23,8 +25,9 @@ from raftviz.share.files import NEEDED, Files
 from raftviz.share.place import Place, ShareError, listen
 from raftviz.share.room import ALONE, Room
 from raftviz.tui import sharing
+from raftviz.web import watched
 from raftviz.web.watched import WatchedLab
-from tests.fake_lab import FakeLab, cluster
+from tests.fake_lab import FakeLab, Stream, cluster
 from tests.share.guest import line_to
 from tests.tui.harness import explorer, show
 
@@ -88,6 +91,20 @@ async def test_a_guest_looks_around_alone_in_the_same_cluster(
             assert again.servers == pilot.app.state.view.servers
         assert not (await heard.command("kill 1")).ok
         assert ALONE in await link_in(await pilot.app.sharing.begin("127.0.0.1"))
+
+
+def test_time_stands_still_when_the_teacher_has_gone(monkeypatch: pytest.MonkeyPatch) -> None:
+    real = SimpleNamespace(monotonic=lambda: 0.0)
+    monkeypatch.setattr(watched, "time", real)
+    heard, told = WatchedLab(), Stream().events(*cluster(3))
+    packed = zlib.compress(b"".join(map(encode_event, told)))
+    heard.hear(packed)
+    heard.lose()
+    real.monotonic = lambda: 60.0
+    assert heard.now() == told[-1].monotonic_time
+    heard.hear(packed)  # the line is back
+    real.monotonic = lambda: 120.0
+    assert heard.now() > told[-1].monotonic_time
 
 
 async def link_in(room: Room) -> str:

@@ -230,6 +230,13 @@ def test_a_window_that_changes_while_the_page_loads_is_filled(address: str, tmp_
         assert ("raftviz" in first, "k kill" in last) == (True, True)
 
 
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_static_host_has_no_class_to_watch(address: str, tmp_path: Path) -> None:
+    with browser(tmp_path) as page:
+        page.open(f"{address}?watch")
+        page.until("document.getElementById('stage').textContent.includes('Nobody shows')")
+
+
 def test_a_first_visit_loads_little(folder: Path) -> None:
     loaded = [path for path in folder.iterdir() if path.name not in LATER]
     assert sum(len(gzip.compress(path.read_bytes())) for path in loaded) < MOST_BYTES

@@ -22,6 +22,7 @@ function fail(error) {
 turns.port1.onmessage = () => {
   asked = false;
   clearTimeout(timer);
+  if (!page) return;
   let wait;
   try {
     wait = page.turn();
@@ -49,10 +50,13 @@ function fetchNow(name) {
 }
 
 // The cluster of a teacher, who has sent this page; and what the class is asked.
-function watch() {
+function watch(wasThere = false) {
   const line = new WebSocket(here.replace("http", "ws"));
   line.binaryType = "arraybuffer";
-  line.onopen = () => postMessage({ about: "This is the teacher's cluster. Look around: nobody else notices." });
+  line.onopen = () => {
+    wasThere = true;
+    postMessage({ about: "This is the teacher's cluster. Look around: nobody else notices." });
+  };
   line.onmessage = ({ data }) => {
     if (typeof data === "string") {
       postMessage({ asked: JSON.parse(data).ask });
@@ -67,8 +71,14 @@ function watch() {
     }
   };
   line.onclose = () => {
+    if (!wasThere) {
+      postMessage({ over: "Nobody shows a cluster here. Ask for the link of the class, or load the page again." });
+      page = undefined;
+      return;
+    }
+    page.lost();
     postMessage({ about: "Nothing comes from the teacher's cluster. Trying again …" });
-    setTimeout(watch, 1000 + 2000 * Math.random()); // not all at the same moment
+    setTimeout(watch, 1000 + 2000 * Math.random(), true); // not all at the same moment
   };
 }
 
