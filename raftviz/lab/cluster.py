@@ -143,16 +143,23 @@ class Cluster:
     ) -> None:
         """Start servers side by side, and let all who can do so connect to each other.
 
-        Raises ServerStartError once it is clear how all went. That some ``may_fail`` is only told.
+        Raises ServerStartError once it is clear how all went. That some ``may_fail`` is only told,
+        unless no server at all is left.
         """
-        await _all(self._try(one) if one in may_fail else self._start(one) for one in servers)
+        failures: list[ServerStartError] = []
+        await _all(
+            self._try(one, failures) if one in may_fail else self._start(one) for one in servers
+        )
+        if failures and not self._running:
+            raise min(failures, key=lambda failure: failure.server)
         if not await _within(LINK_SECONDS, self._fabric.all_linked(self._members_awake())):
             self._stream.tell(Warned("not all servers are connected to each other yet"))
 
-    async def _try(self, server: ServerId) -> None:
+    async def _try(self, server: ServerId, failures: list[ServerStartError]) -> None:
         try:
             await self._start(server)
         except ServerStartError as error:
+            failures.append(error)
             self._stream.tell(ServerExited(server, 0, error.how, expected=False))
 
     def _members_awake(self) -> list[ServerId]:

@@ -190,6 +190,10 @@ class Laboratory:
         """Say what viewers should know of this laboratory."""
         if self._options.real_time:
             self._stream.tell(Warned(UNREPEATABLE))
+        first = len(self._stream.view.servers)
+        for late in (one.server for one in self._options.programs if one.server > first):
+            text = f"there is no S{late} among these {first}: its program starts with `add {late}`"
+            self.warn(text)
 
     def _note_end(self, life: asyncio.Task[None]) -> None:
         if not life.cancelled() and not self._broken.done():

@@ -70,9 +70,7 @@ class Observer:
         except TimeoutError:
             raise TimeoutError(f"no word of its state in {STATE_SECONDS:g} s") from None
         if self.closed.is_set():
-            raise ConnectionError(
-                f"S{self._server} closed its observer's connection: {self.reason}"
-            )
+            raise ConnectionError(f"its observer's connection is over: {self.reason}")
 
     def send(self, control: Control) -> None:
         """Ask the server for something; in vain if the connection is over.
@@ -85,6 +83,9 @@ class Observer:
     def _take(self, frame: Frame) -> None:
         assert isinstance(frame, Observation)
         what = frame.event
+        if isinstance(what, ServerState) and what.server != self._server:
+            self._refuse(f"its serverState is that of S{what.server}, not of S{self._server}")
+            return
         self.heard = self._stream.clock.machine_time()
         if self._is_held:
             told = min(frame.monotonic_time, self.heard)
@@ -112,7 +113,12 @@ class Observer:
         elif seconds < LATE_SECONDS / 2:
             self._is_late = False
 
+    def _refuse(self, reason: str) -> None:
+        self._lost(reason)
+        if self._connection is not None:
+            self._connection.close(reason)
+
     def _lost(self, reason: str) -> None:
-        self.reason = printable(reason, 300)
+        self.reason = self.reason or printable(reason, 300)
         self.closed.set()
         self._attached.set()

@@ -22,7 +22,7 @@ class ServerStartError(Exception):
 
     def __init__(self, server: ServerId, how: object) -> None:
         super().__init__(f"S{server} did not start: {how}")
-        self.how = str(how)
+        self.server, self.how = server, str(how)
 
 
 def first_of(error: BaseException) -> BaseException:

@@ -14,6 +14,15 @@ from raftviz.model.events import Program
 
 SERVE = f"{sys.executable} -m raft serve"
 OWN_SERVER = f"{sys.executable} {Path(__file__).parent / 'own_server.py'}"
+MISTAKEN = """
+import sys
+sys.path.insert(0, sys.argv.pop(1))
+import own_server
+
+state = own_server.Server.state
+own_server.Server.state = lambda self: state(self) | {"server": 7}
+own_server.Server(own_server.options()).run()
+"""
 HASTY = """
 import sys
 sys.path.insert(0, sys.argv.pop(1))
@@ -91,6 +100,26 @@ def test_a_program_that_lets_no_time_pass_is_given_up(tmp_path, monkeypatch):
     hasty = f"{sys.executable} {tmp_path / 'hasty.py'} {Path(__file__).parent}"
     played = play("wait 1s", "--servers", "3", **{"3": hasty})
     assert "S3 died by itself: it lets no time pass: 50 turns at" in played.output
+
+
+def test_no_run_passes_without_any_server():
+    played = play("wait 1s", all="./none")
+    assert played.exit_code != 0
+    assert "S1 did not start: it ended in its first turn: exit status 127" in played.output
+    assert "passed" not in played.output
+
+
+def test_a_program_for_a_server_that_is_not_there_is_mentioned():
+    played = play("wait 10ms", "--servers", "1", **{"9": "./none"})
+    assert "there is no S9 among these 1: its program starts with `add 9`" in played.output
+
+
+def test_a_program_that_tells_the_state_of_another_server_is_given_up(tmp_path):
+    (tmp_path / "other.py").write_text(MISTAKEN)
+    other = f"{sys.executable} {tmp_path / 'other.py'} {Path(__file__).parent}"
+    played = play("wait 1s", "--servers", "3", **{"3": other})
+    assert "S3 died by itself: " in played.output
+    assert "its serverState is that of S7, not of S3" in played.output
 
 
 def test_a_silent_program_is_given_up_with_all_that_it_started(monkeypatch):
