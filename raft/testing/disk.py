@@ -19,6 +19,7 @@ from __future__ import annotations
 
 import enum
 import errno
+import functools
 import itertools
 import os
 from collections import Counter
@@ -116,7 +117,7 @@ class SimulatedDisk:
     def make_directory(self, path: Path) -> None:
         """Create a directory, and those above it, durably."""
         self._begin("make_directory")
-        self._directories.update((path, *path.parents))
+        self._directories |= _with_those_above(path)
 
     def lock(self, directory: Path) -> int:
         """Take the directory for one process."""
@@ -321,7 +322,7 @@ class SimulatedDisk:
 
     def _put_files(self, files: Mapping[Path, bytes]) -> None:
         for path, content in files.items():
-            self._directories.update(path.parents)
+            self._directories |= _with_those_above(path.parent)
             self._durable_names[path] = _File(bytearray(content), bytearray(content))
         self._names.update(self._durable_names)
 
@@ -405,6 +406,12 @@ class SimulatedDisk:
                 return self._random.randbytes(len(data))
             case Fate.ZEROED:
                 return bytes(len(data))
+
+
+@functools.lru_cache
+def _with_those_above(directory: Path) -> frozenset[Path]:
+    """Remembered, since a search for crash states makes thousands of disks, and paths are slow."""
+    return frozenset((directory, *directory.parents))
 
 
 def _write(content: bytearray, offset: int, data: bytes) -> None:

@@ -236,7 +236,7 @@ async def test_one_can_begin_again_from_a_recording(recorded, in_process):
         assert lab.watching
         end = (await lab.next_events())[-1]
         assert "not in it" in (await lab.command("fork event 999999")).text
-        refused = await lab.command("fork 1s plus 0.1s restart 1")
+        refused = await lab.command("fork 20ms plus 10ms restart 1")
         assert (refused.ok, lab.watching, lab.forking) == (False, True, NOT_FORKING)
         assert "S1 is not dead" in refused.text
         answer = await lab.command("fork 1s without load 200/s")

@@ -20,8 +20,9 @@ def check(order: Order, first: int, count: int) -> None:
         raise AssertionError(f"{outcome.failure.text}\n{command(outcome, None)}")
 
 
-@pytest.mark.parametrize("first", range(0, 100, BLOCK))
-def test_a_hundred_seeds(first: int) -> None:
+@pytest.mark.parametrize("first", range(60, 110, BLOCK))
+def test_fifty_seeds(first: int) -> None:
+    """The first sixty run where their faults are counted (``test_simulator.py``)."""
     check(Order(), first, BLOCK)
 
 

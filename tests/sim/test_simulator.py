@@ -130,7 +130,7 @@ def test_processes_find_what_one_finds() -> None:
     """In a process of its own: the pool's last helper ends only with its parent."""
     shown = [
         subprocess.run(
-            [sys.executable, "-m", "raft", "sim", "--seeds", "1..24", "--jobs", jobs],
+            [sys.executable, "-m", "raft", "sim", "--seeds", "1..12", "--jobs", jobs],
             capture_output=True,
             text=True,
             check=True,

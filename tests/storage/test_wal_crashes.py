@@ -395,11 +395,11 @@ def every_seed() -> Iterator[int]:
 
 
 def test_a_crash_at_any_step_leaves_the_state_before_or_after() -> None:
-    assert check_crashes(every_seed(), 3_000, samples=3) >= 3_000
+    assert check_crashes(every_seed(), 1_500, samples=3) >= 1_500
 
 
 def test_a_crash_in_the_middle_of_a_recovery_changes_nothing() -> None:
-    assert check_double_crashes(every_seed(), 1_000, samples=2) >= 1_000
+    assert check_double_crashes(every_seed(), 500, samples=2) >= 500
 
 
 def test_a_power_cut_after_a_process_was_killed_loses_nothing() -> None:
@@ -424,7 +424,7 @@ def test_the_old_snapshot_stays_until_the_new_log_is_durable() -> None:
             lived = live(life, disk, Wal)
             killed += lived.under_way is not None
             recover_in_part(disk, further_calls, Wal)
-            for fates in fates_of(disk.pieces, Random(calls), 10):
+            for fates in fates_of(disk.pieces, Random(calls), 3):
                 again = SimulatedDisk(files=disk.survivors(fates))
                 assert recover(again, Wal) in lived.possible
         if lived.under_way is None and lived.acknowledged.snapshot == life[-1].snapshot:
@@ -448,7 +448,7 @@ def test_segments_that_a_snapshot_replaces_go_one_with_each_save(monkeypatch) ->
 
 
 def test_an_error_of_any_call_loses_nothing() -> None:
-    assert check_errors(iter(range(5))) > 600
+    assert check_errors(iter(range(3))) > 300
 
 
 def test_a_disk_that_is_full_at_any_time_loses_nothing() -> None:

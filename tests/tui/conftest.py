@@ -6,8 +6,11 @@ import asyncio
 
 import pytest
 from textual import app, pilot, screen
+from textual._compositor import Compositor
 from textual._context import active_app
 from textual.css.stylesheet import Stylesheet
+
+from raftviz.tui.explorer import Explorer
 
 MOST_TURNS = 1000
 """Of the loop, in one wait: beside a laboratory at full speed there is always something to do."""
@@ -19,6 +22,7 @@ _in_threads: set[asyncio.Future[object]] = set()
 _parsed: dict[object, object] = {}
 _run_in_executor = asyncio.BaseEventLoop.run_in_executor
 _parse_rules = Stylesheet._parse_rules
+_render_update = Compositor.render_update
 _press = pilot.Pilot.press
 
 
@@ -73,8 +77,22 @@ def _parsed_once(sheet, *source, **how):
     return _parsed[key]
 
 
+def _only_if_seen(compositor, full=False, *more, **how):
+    """Make no picture for a terminal that is not there: that took a third of the time.
+
+    A test that looks at the screen asks for all of it.
+    """
+    shown = active_app.get()
+    is_shared = isinstance(shown, Explorer) and shown.sharing.room is not None
+    if full or is_shared or not shown.is_headless or len(shown.screen_stack) > 1:
+        return _render_update(compositor, full, *more, **how)
+    compositor._dirty_regions.clear()
+    return None
+
+
 @pytest.fixture(autouse=True)
 def _quick_toolkit(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Compositor, "render_update", _only_if_seen)
     monkeypatch.setattr(app, "wait_for_idle", _worked_off)
     monkeypatch.setattr(pilot, "wait_for_idle", _drawn)
     monkeypatch.setattr(pilot.Pilot, "press", _pressed_and_drawn)

@@ -44,6 +44,8 @@ async def explorer(
     async with app.run_test(size=size) as pilot:
         await show(pilot)
         yield pilot
+        if app.is_running:
+            text_of(pilot)  # whatever a test has done, it can be drawn
 
 
 async def show(pilot: Pilot[None]) -> None:
