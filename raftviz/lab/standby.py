@@ -18,6 +18,7 @@ import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
+from raftviz.lab.api import LabOptions
 from raftviz.lab.generation import Generation
 from raftviz.lab.retelling import Retelling
 from raftviz.lab.supervisor import ServerStartError
@@ -25,6 +26,10 @@ from raftviz.lab.supervisor import ServerStartError
 DISTANCE = 20
 """Milestones between two states: 10,000 events, which five idle servers have in 24 seconds."""
 MAX_STANDBYS = 2
+"""Of a cluster of processes: each standby has as many processes again."""
+MAX_IN_PROCESS, STRIDE = 6, 4
+"""Without processes there are more, and they are quicker: so many distances lie between two. They
+reach back over ten minutes of five idle servers."""
 MAX_SERVERS = 9
 """Larger clusters have none: they would take too many processes."""
 SHARE = 0.1
@@ -116,8 +121,10 @@ class Standbys:
                 self._all.remove(one)
                 await one.generation.end()
                 return True
-        for place in range(MAX_STANDBYS):
-            if past is None or (wanted := len(milestones) - (place + 1) * DISTANCE) <= 0:
+        if past is None:
+            return False
+        for place, distance in enumerate(_distances(past.options)):
+            if (wanted := len(milestones) - distance) <= 0:
                 break
             if place == len(self._all):
                 await self._add(past, milestones)
@@ -145,6 +152,12 @@ class Standbys:
             one.events = there.desk.stream.sequence
         else:
             self._hopeless = milestones
+
+
+def _distances(options: LabOptions) -> list[int]:
+    """Return how many milestones each standby stays behind the present."""
+    count, stride = (MAX_IN_PROCESS, STRIDE) if options.in_process else (MAX_STANDBYS, 1)
+    return [(1 + place * stride) * DISTANCE for place in range(count)]
 
 
 def _can_be_followed(past: Retelling) -> bool:

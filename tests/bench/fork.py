@@ -1,30 +1,22 @@
-"""How long it takes to begin again from moments of a session, with standbys and without.
+"""How long it takes to begin again from moments of a session.
 
-Run it with `python -m tests.bench.fork [SECONDS]`, of the cluster's time: 60 are ten minutes at the
-rate with which the explorer opens. The session is played at full speed, and then the standbys get
-the time that they would have had meanwhile.
+Run it with `python -m tests.bench.fork [SECONDS]`: real ones, ten minutes if none are given. Four
+sessions run side by side: on both backends, at the rate with which the explorer opens and at ×1.
+The floor to compare with is a fork with another seed, for which no state is kept.
 """
 
 from __future__ import annotations
 
 import asyncio
 import time
-
-import psutil
+from contextlib import AsyncExitStack
 
 from raftviz.lab.api import Lab, LabClient, LabOptions
 from raftviz.lab.paced import PacedLab
-from tests.bench.idle import seconds_used
 from tests.bench.machine import asked, describe
 
-
-async def rested() -> None:
-    """Wait until nobody works any more."""
-    # This process, and the laboratory's: servers come and go.
-    processes, before = [psutil.Process(), *psutil.Process().children()], -1.0
-    while (used := seconds_used(processes)) > before + 0.03:
-        before = used
-        await asyncio.sleep(5)
+MOMENTS = 1.0, 0.9, 0.75, 0.55, 0.35, 0.15
+"""Shares of the session, the latest first: a fork ends all that came after its moment."""
 
 
 async def forked(lab: Lab, moment: str) -> float:
@@ -34,28 +26,35 @@ async def forked(lab: Lab, moment: str) -> float:
     return time.monotonic() - begun
 
 
-async def measure(seconds: float, *, in_process: bool) -> str:
-    options = LabOptions(seed=7, in_process=in_process)
-    lab: Lab = await (PacedLab().start if in_process else LabClient.spawn)(options)
-    try:
-        await lab.command(
-            f"wait settled\nput x 1\nkill leader\nrestart all\nwait until {seconds}s\nfreeze"
-        )
-        # No standby has another seed.
-        told = [f"the end, without: {await forked(lab, 'now with seed 8'):.1f} s"]
-        for share in (1.0, 0.55, 0.2):
-            await rested()
-            told.append(f"{share:.0%}: {await forked(lab, f'{share * seconds:.3f}s'):.1f} s")
-        return ", ".join(told)
-    finally:
-        await lab.close()
+async def live(lab: Lab, seconds: float) -> None:
+    """Let a session go on at its own rate, up to this moment of the cluster's time."""
+    assert (await lab.command("wait settled\nput x 1\nkill leader\nrestart all")).ok
+    while not any(event.virtual_time >= seconds for event in await lab.next_events()):
+        pass
+    assert (await lab.command("freeze")).ok
+
+
+async def measure(real: float) -> None:
+    async with AsyncExitStack() as stack:
+        sessions = {}
+        for name, in_process in (("processes", False), ("in one process", True)):
+            for rate in (0.1, 1.0):
+                options = LabOptions(seed=7, rate=rate, in_process=in_process)
+                lab = await (PacedLab().start if in_process else LabClient.spawn)(options)
+                stack.push_async_callback(lab.close)
+                sessions[f"{name}, ×{rate:g}"] = lab, real * rate
+        await asyncio.gather(*(live(*session) for session in sessions.values()))
+        for name, (lab, seconds) in sessions.items():
+            took = [await forked(lab, f"{share * seconds:.3f}s") for share in MOMENTS]
+            told = [f"{share:.0%}: {one:.1f} s" for share, one in zip(MOMENTS, took, strict=True)]
+            without = await forked(lab, "now with seed 8")
+            print(f"{name:22}{', '.join(told)} (without a state: {without:.1f} s)", flush=True)
 
 
 def main() -> None:
-    seconds = asked(__doc__, "SECONDS", float, 60.0)
+    seconds = asked(__doc__, "SECONDS", float, 600.0)
     print(describe())
-    for name, in_process in (("processes", False), ("in one process", True)):
-        print(f"{name:16}{asyncio.run(measure(seconds, in_process=in_process))}", flush=True)
+    asyncio.run(measure(seconds))
 
 
 if __name__ == "__main__":

@@ -50,9 +50,9 @@ def on_processes(monkeypatch):
 
 
 @asynccontextmanager
-async def after(*scripts, servers=3, seed=5):
+async def after(*scripts, servers=3, seed=5, **options):
     """Yield a laboratory that has been through these, and the states that it has kept."""
-    lab = await paced.PacedLab().start(LabOptions(servers=servers, seed=seed, rate=0.0))
+    lab = await paced.PacedLab().start(LabOptions(servers=servers, seed=seed, rate=0.0, **options))
     try:
         for script in scripts:
             assert (await lab.command(f"thaw\n{script}")).ok
@@ -64,6 +64,15 @@ async def after(*scripts, servers=3, seed=5):
 async def kept(lab):
     await lab._laboratories.standbys.rested.wait()
     return [one.generation for one in lab._laboratories.standbys._all]
+
+
+async def test_in_one_process_states_reach_far_back():
+    async with after("wait 10s\nfreeze", in_process=True) as (lab, states):
+        assert len(states) == standby.MAX_IN_PROCESS
+        oldest = states[-1].desk.stream.now
+        assert oldest < 0.3 * 10
+        assert (await lab.command(f"fork {oldest + 0.1:.3f}s")).ok
+        assert lab._there is states[-1]
 
 
 async def test_a_fork_takes_the_nearest_state_and_tells_the_whole_story():
