@@ -113,11 +113,11 @@ def _switch(reader: Reader) -> bool:
 
 _SETTINGS: dict[str, tuple[str, Callable[[Reader], object]]] = {
     "servers": ("servers", lambda reader: reader.count(101)),
-    "seed": ("seed", lambda reader: reader.count(MAX_SEED)),
+    "seed": ("seed", lambda reader: reader.count(MAX_SEED, least=0)),
     "delay": ("delay", lambda reader: reader.duration()),
     "timeouts": ("election_timeout", lambda reader: reader.timeouts()),
     "heartbeat": ("heartbeat", lambda reader: reader.duration()),
-    "snapshots": ("snapshot_entries", lambda reader: reader.count(MAX_ENTRIES)),
+    "snapshots": ("snapshot_entries", lambda reader: reader.count(MAX_ENTRIES, least=0)),
     "pre-vote": ("pre_vote", _switch),
     "check-quorum": ("check_quorum", _switch),
     "one-entry": ("one_entry", _switch),

@@ -128,7 +128,7 @@ _SHARE = re.compile(rf"({_NUMBER})%")
 _BANDWIDTH = re.compile(rf"({_NUMBER})(B|kB|MB)/s", re.IGNORECASE)
 _BYTES = {"b": 0, "kb": 3, "mb": 6}
 _MESSAGE = re.compile(r"#([0-9]{1,15})")
-_COUNT = re.compile(r"[0-9]{1,9}")
+_COUNT = re.compile(r"[0-9]{1,18}")
 _DECIMAL = re.compile(_NUMBER)
 _FRACTION = re.compile(r"([0-9]{1,6})/([0-9]{1,6})")
 _PLAIN = re.compile(r"[^\s'\"\\@#][^\s'\"\\]*")
@@ -386,10 +386,10 @@ class Reader:
         """Take how fast time runs."""
         return self._number(RATE, read_rate)
 
-    def count(self, most: int) -> int:
-        """Take a whole number from 1 to ``most``."""
-        read = partial(read_count, most=most)
-        return int(self._number(f"a whole number from 1 to {most}", read))
+    def count(self, most: int, least: int = 1) -> int:
+        """Take a whole number from ``least`` to ``most``."""
+        read = partial(read_count, most=most, least=least)
+        return int(self._number(f"a whole number from {least} to {most}", read))
 
     def _number(self, expected: str, read: Callable[[str], float | None]) -> float:
         match = _BARE.match(self._text, self._place)
@@ -427,9 +427,9 @@ def read_timeouts(text: str) -> tuple[float, float] | None:
     return None if shortest is None or longest is None else (shortest, longest)
 
 
-def read_count(text: str, most: int) -> int | None:
-    """Return the number of ``5``, None if the text is not a whole number from 1 to ``most``."""
-    return int(text) if _COUNT.fullmatch(text) and 1 <= int(text) <= most else None
+def read_count(text: str, most: int, least: int = 1) -> int | None:
+    """Return the number of ``5``, None if the text is not a whole number in that range."""
+    return int(text) if _COUNT.fullmatch(text) and least <= int(text) <= most else None
 
 
 def read_share(text: str) -> float | None:

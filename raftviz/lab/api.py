@@ -53,6 +53,7 @@ STOP_SECONDS = 4.0
 MAX_CHAPTER = 256 * 1024 * 1024
 """Bytes of frames that one chapter of the past may have."""
 NOT_FORKING = -1.0
+NOT_STARTED = "the laboratory did not start: "
 
 
 def most_servers(*, in_process: bool) -> int:
@@ -426,7 +427,7 @@ class _LabProcess:
             reason = f"it said nothing for {START_SECONDS:g} s"
         except (ValueError, KeyError, TypeError):
             reason = await self.last_words.reason() or await self.last_words.ended()
-        raise LabError(f"the laboratory did not start: {reason}")
+        raise LabError(f"{NOT_STARTED}{reason}")
 
     async def epitaph(self) -> str:
         """Say why it ended without being asked to, once it has."""
@@ -571,7 +572,7 @@ class LabClient:
             )
         except OSError as error:
             reason = error.strerror or error
-            raise LabError(f"the laboratory did not start: {reason}") from error
+            raise LabError(f"{NOT_STARTED}{reason}") from error
         lab = _LabProcess(process, LastWords(process))
         assert process.stdin is not None
         if forked is None:

@@ -17,12 +17,12 @@ from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, F
 from raftviz.lab.api import Answer, LabOptions, RecordingError
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.recording import Recorder
-from raftviz.lab.retelling import OTHER_PROGRAMS, Order, Retelling, as_it_was
+from raftviz.lab.retelling import OTHER_PROGRAMS, Order, Retelling, as_it_was, too_late
 from raftviz.lab.run import Run
 from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
 from raftviz.model.events import Warned
-from raftviz.model.words import clock_text
+from raftviz.model.words import unused_programs
 
 REPLACED = "another cluster has taken the place of this one"
 UNREPEATABLE = "not all servers can be held: time is real, and this run cannot be repeated"
@@ -190,9 +190,7 @@ class Laboratory:
         """Say what viewers should know of this laboratory."""
         if self._options.real_time:
             self._stream.tell(Warned(UNREPEATABLE))
-        first = len(self._stream.view.servers)
-        for late in (one.server for one in self._options.programs if one.server > first):
-            text = f"there is no S{late} among these {first}: its program starts with `add {late}`"
+        for text in unused_programs(self._stream.view):
             self.warn(text)
 
     def _note_end(self, life: asyncio.Task[None]) -> None:
@@ -280,7 +278,7 @@ class Laboratory:
         if past.options.programs != ours.programs:  # no recording starts programs
             raise ValueError(OTHER_PROGRAMS)
         options = replace(past.options, in_process=ours.in_process, record=ours.record)
-        return replace(past, options=options)
+        return replace(past, options=options).changed(fork)
 
     def _known(self, run: Run) -> Retelling:
         return Retelling(run.options, tuple(self._orders), tuple(self._lines), run.time.clock.now())
@@ -362,9 +360,8 @@ class Laboratory:
             self._stream.watchers.discard(look)
             reached.cancel()
             added.cancel()
-        now = clock_text(time.clock.now())
         if past.added is not None and not time.clock.has_reached(past.added[0]):
-            return Answer(False, f"{clock_text(past.added[0])} is behind the end: {now}")
+            return Answer(False, too_late(past.added[0], time.clock.now()))
         if added.done() and not added.cancelled() and (refused := added.result()):
             return Answer(False, refused)
         return Answer(True, as_it_was(time.clock.now()))

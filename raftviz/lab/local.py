@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
-from raftviz.lab.api import Lab, LabError, LabOptions
+from raftviz.lab.api import NOT_STARTED, Lab, LabError, LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.in_process import InProcess
 from raftviz.lab.paced import LocalLab
@@ -48,7 +48,7 @@ async def run_here(
         try:
             run = RunDirectory(options.directory)
         except OSError as error:
-            raise LabError(f"the laboratory did not start: {error}") from error
+            raise LabError(f"{NOT_STARTED}{error}") from error
         try:
             processes = ServerProcesses(options, run, pacer, forks)
             try:
@@ -64,7 +64,7 @@ async def run_here(
     finally:
         pacer.close()
         pacer.machine.close()
-    raise LabError(f"the laboratory did not start: {failures[0]}")
+    raise LabError(f"{NOT_STARTED}{failures[0]}")
 
 
 async def _ended(life: Life[_Result]) -> _Result:

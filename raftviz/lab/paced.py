@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from raft.clock import machine_time
 from raft.testing.machine import MachineLoop
-from raftviz.lab.api import NOT_FORKING, Answer, LabError, LabOptions, Past, past_of
+from raftviz.lab.api import NOT_FORKING, NOT_STARTED, Answer, LabError, LabOptions, Past, past_of
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk, Laboratory
@@ -155,7 +155,7 @@ class PacedLab:
         try:
             await self._laboratories.start(options, recorder_for(options))
         except ServerStartError as error:
-            raise LabError(f"the laboratory did not start: {error}") from error
+            raise LabError(f"{NOT_STARTED}{error}") from error
         self._ending = asyncio.create_task(self._wait_for_end())
         return self
 
@@ -166,7 +166,7 @@ class PacedLab:
         except BaseException as error:
             await self.close()
             if isinstance(error, ServerStartError):
-                raise LabError(f"the laboratory did not start: {error}") from error
+                raise LabError(f"{NOT_STARTED}{error}") from error
             raise
         self._ending = asyncio.create_task(self._wait_for_end())
         return self

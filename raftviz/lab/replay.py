@@ -13,9 +13,11 @@ from pathlib import Path
 
 from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandError, parse
+from raftviz.commands.members import Add
 from raftviz.lab.api import (
     MAX_SERVERS,
     NOT_FORKING,
+    NOT_STARTED,
     Answer,
     Lab,
     LabClient,
@@ -83,7 +85,7 @@ class RecordedLab:
     @property
     def recorded(self) -> bool:
         """Whether it is still the recording."""
-        return self.watching
+        return self._live is None
 
     @property
     def forking(self) -> float:
@@ -99,18 +101,22 @@ class RecordedLab:
         except CommandError as error:
             return Answer(False, str(error))
         if isinstance(command, ForkOff) and self._making is not None:
-            self._making.cancel()
+            self._give_up()
             return Answer(True, "the recording is shown again")
         if not isinstance(command, Fork) or self._making is not None:
             return Answer(False, ONLY_SHOWN)
-        self._making = asyncio.create_task(self._go_on(command))
-        try:
-            await asyncio.wait({self._making})
-            if self._making.cancelled():
-                return Answer(False, "it was stopped")
-            return self._making.result()
-        finally:
-            self._making, self._done = None, NOT_FORKING
+        # It goes on if nobody waits for it any more, as every command does.
+        self._making = making = asyncio.create_task(self._go_on(command))
+        making.add_done_callback(self._made)
+        await asyncio.wait({making})
+        return Answer(False, "it was stopped") if making.cancelled() else making.result()
+
+    def _made(self, making: asyncio.Task[Answer]) -> None:
+        self._making, self._done = None, NOT_FORKING
+
+    def _give_up(self) -> None:
+        if self._making is not None and not self._making.cancelling():
+            self._making.cancel()  # a second time would disturb the cleaning up
 
     async def _go_on(self, fork: Fork) -> Answer:
         """Make the cluster of a moment, with all that is recorded before it."""
@@ -124,7 +130,7 @@ class RecordedLab:
         try:
             self._live = live = await _start(sequel, self._note)
         except LabError as error:
-            return Answer(False, str(error))
+            return Answer(False, str(error).removeprefix(NOT_STARTED))
         try:
             self._last += (state := await live.next_events())
         finally:
@@ -143,8 +149,11 @@ class RecordedLab:
         past = Retelling.recorded(self._chapters, fork)
         if past.options.programs:
             raise ValueError(OTHER_PROGRAMS)
-        in_process = self._in_process or past.options.servers > MAX_SERVERS
-        return replace(past, options=replace(past.options, in_process=in_process))
+        past = replace(past, options=replace(past.options, in_process=True)).changed(fork)
+        added = sum(isinstance(parse(order.text), Add) for order in past.orders)
+        if self._in_process or past.options.servers + added > MAX_SERVERS:
+            return past
+        return replace(past, options=replace(past.options, in_process=False))
 
     async def recall(self, event: int) -> Past:
         """Return the chapter that tells of an event. Raises LabError."""
@@ -177,7 +186,7 @@ class RecordedLab:
     async def close(self) -> None:
         """Let go of it."""
         if self._making is not None:
-            self._making.cancel()
+            self._give_up()
             await asyncio.wait({self._making})
         if self._live is not None:
             await self._live.close()

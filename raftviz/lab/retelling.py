@@ -24,7 +24,7 @@ from raftviz.model.words import clock_text
 
 MAX_LISTED = 8
 """Commands that are named if the one that is meant is not among them."""
-OTHER_PROGRAMS = "servers of somebody's own ran there, which are not here"
+OTHER_PROGRAMS = "it ran with --program, and no recording starts programs: export a scenario"
 
 
 class Order(NamedTuple):
@@ -88,7 +88,7 @@ class Retelling:
     def recorded(cls, chapters: Iterable[Chapter], fork: Fork) -> Retelling:
         """Return what led to the moment of a fork, in whichever recorded cluster that is.
 
-        Raises RecordingError and ValueError.
+        Nothing is ``changed`` yet. Raises RecordingError and ValueError.
         """
         end = fork.event or math.inf
         cluster = last_cluster([chapter for chapter in chapters if chapter.first < end])
@@ -96,7 +96,7 @@ class Retelling:
             raise ValueError("the beginning of that cluster is no longer remembered")
         # By its time, not by counting events: what scripts waited for is not given again.
         known = cls.of(takewhile(lambda event: event.sequence <= end, happened(cluster)))
-        return known.up_to(fork.time).changed(fork)
+        return known.up_to(fork.time)
 
     def share(self, events: int, now: float) -> float:
         """Return how much of it is done after these events, at this time of the cluster."""
@@ -153,6 +153,11 @@ class Sequel:
 def as_it_was(time: float) -> str:
     """Say that a fork has reached its moment, in seconds of the cluster's time."""
     return f"as it was at {clock_text(time)}; time stands still"
+
+
+def too_late(moment: float, end: float) -> str:
+    """Say that a command cannot be added at a moment, since the fork ends before."""
+    return f"{clock_text(moment)} is after the moment of the fork, {clock_text(end)}"
 
 
 def options_of(began: ev.LabStarted) -> LabOptions:
@@ -234,4 +239,4 @@ def _check(moment: float, text: str, end: float) -> None:
     if not isinstance(command, LabCommand) or isinstance(command, BeginCommand):
         raise ValueError(f"{text.split()[0]} does nothing to the cluster")
     if moment > end:
-        raise ValueError(f"{clock_text(moment)} is behind the end: {clock_text(end)}")
+        raise ValueError(too_late(moment, end))

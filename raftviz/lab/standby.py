@@ -28,8 +28,8 @@ DISTANCE = 20
 MAX_STANDBYS = 2
 """Of a cluster of processes: each standby has as many processes again."""
 MAX_IN_PROCESS, STRIDE = 6, 4
-"""Without processes there are more, and they are quicker: so many distances lie between two. They
-reach back over ten minutes of five idle servers."""
+"""Without processes there are more, and they are quicker: so many distances lie between two. With
+the beginning, one is near each moment of ten minutes of five idle servers."""
 MAX_SERVERS = 9
 """Larger clusters have none: they would take too many processes."""
 SHARE = 0.1

@@ -72,7 +72,7 @@ def parse(name: str, text: str, file: str) -> Lesson:
     topic = front.text("topic") or ""
     minutes = front.number("minutes", 0, 1, MAX_MINUTES)
     place = front.number("place", 0, 1, MAX_PLACE)
-    seed = front.number("seed", 1, 1, MAX_SEED)
+    seed = front.number("seed", 1, 0, MAX_SEED)
     scenes = _scenes(front.table("scenes"), servers)
     front.finish()
     sections = _sections(source, end)

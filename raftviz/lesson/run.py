@@ -234,8 +234,7 @@ class LessonRun:
         breaking = [f"break {self._without}"] if self._without else []
         # First, so that time goes on at this rate also after a scene that freezes it.
         rate = f"rate {format_rate(self.lesson.rate)}"
-        seed = f"seed {self.lesson.seed}" if self.lesson.seed else ""
-        begin = " ".join(f"begin {seed} {step.settings}".split())
+        begin = " ".join(f"begin seed {self.lesson.seed} {step.settings}".split())
         opening = begin, rate, *breaking, *self._opening()
         await self._play(*opening, *step.scene)
         self._start = variables(self._view)

@@ -27,8 +27,8 @@ class Summary:
     """How many puts and deletes of clients ended how."""
     lost: set[int] = field(default_factory=set)
     """The indexes of commands that were committed, and then replaced by others."""
-    refused: int = 0
-    """How many commands were: what was possible in one run may not be in another."""
+    refused: list[str] = field(default_factory=list)
+    """The commands that were: what was possible in one run may not be in another."""
     _committed: dict[int, Entry] = field(default_factory=dict)
     _looked_at: dict[ServerId, int] = field(default_factory=dict)
 
@@ -42,8 +42,8 @@ class Summary:
         match event.what:
             case RoleChanged(role=Role.LEADER, term=term):
                 self.leaders.append((event.source, term))
-            case CommandGiven(ok=False, number=number) if number:  # else it was chaos
-                self.refused += 1
+            case CommandGiven(text, ok=False, number=number) if number:  # else it was chaos
+                self.refused.append(text)
             case OperationReturned(number, outcome):
                 known = self.view.operation(number)
                 if known is not None and known.kind is not OperationKind.GET:
@@ -77,6 +77,6 @@ class Summary:
             "writes of unknown outcome": str(self.writes[Outcome.UNKNOWN]),
             "committed writes lost": str(len(self.lost)),
             "promises violated": violated[0] + others if violated else "none",
-            "commands that failed": str(self.refused),
+            "commands that failed": str(len(self.refused)),
             "ends at": clock_text(self.view.time),
         }

@@ -203,6 +203,22 @@ _DETAILS = (
 )
 
 
+def unused_programs(view: ClusterView) -> list[str]:
+    """Return a sentence for each program of somebody's own whose server is not there."""
+    return [
+        f"there is no S{one.server}: its program starts with `add {one.server}`"
+        for one in view.began.programs
+        if one.server and one.server not in view.servers
+    ]
+
+
+def program_troubles(view: ClusterView) -> list[str]:
+    """Return what went wrong with such programs before any viewer could hear of it."""
+    dead = (one for one in view.servers.values() if one.ended_by_itself and not one.pid)
+    failed = [f"S{one.id} did not start: {printable(one.exit or '', LONG)}" for one in dead]
+    return failed + unused_programs(view)
+
+
 def clock_text(seconds: float) -> str:
     """Return a moment of the cluster's time as ``00:12.340`` (minutes, seconds)."""
     milliseconds = round(seconds * 1000)

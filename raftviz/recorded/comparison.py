@@ -9,6 +9,7 @@ from dataclasses import fields
 from itertools import chain, islice
 from typing import Any
 
+from raft.printable import printable
 from raftviz.commands.reader import format_duration
 from raftviz.model import events as ev
 from raftviz.model.as_json import OF_THE_MACHINE, event_json
@@ -91,7 +92,14 @@ def compare(one: Run, other: Run) -> tuple[bool, Iterator[str]]:
     said = list(_parting(one, other, count))
     one.finish()
     other.finish()
-    return not parted, iter([*_settings(one, other), *said, "", *_table(one, other)])
+    table = *_table(one, other), *_failures(one, other), *_failures(other, one)
+    return not parted, iter([*_settings(one, other), *said, "", *table])
+
+
+def _failures(run: Run, other: Run) -> Iterator[str]:
+    """Yield the first commands that failed in this run, and not in the other."""
+    for text in islice((one for one in run.summary.refused if one not in other.summary.refused), 3):
+        yield f"{run.name}: `{printable(text, 40)}` failed"
 
 
 def _parting(one: Run, other: Run, count: int) -> Iterator[str]:
@@ -99,9 +107,8 @@ def _parting(one: Run, other: Run, count: int) -> Iterator[str]:
         yield f"both tell the same: {count:,} events"
         return
     if one.event is None or other.event is None:
-        shorter, longer = (one, other) if one.event is None else (other, one)
-        yield f"both tell the same for {count:,} events; then {shorter.name} ends, and:"
-        yield longer.newest()
+        yield f"both tell the same for {count:,} events; then only one goes on:"
+        yield (other if one.event is None else one).newest()
         return
     yield f"the first {count:,} events are the same, and then:" if count else "they differ at once:"
     yield one.newest()
@@ -119,7 +126,7 @@ def _settings(one: Run, other: Run) -> Iterator[str]:
         values = getattr(here, field.name), getattr(there, field.name)
         if field.name not in _NOT_CHOSEN and values[0] != values[1]:
             name = field.name.replace("_", " ")
-            yield f"{name}: {_shown(values[0])} in {one.name}, {_shown(values[1])} in {other.name}"
+            yield f"{name}: {_shown(values[0])} ({one.name}), {_shown(values[1])} ({other.name})"
 
 
 def _shown(value: object) -> str:

@@ -25,6 +25,10 @@ def lesson(events: Iterable[Event]) -> Iterator[str]:
     began = next(event.what for event in known if isinstance(event.what, LabStarted))
     options = options_of(began)
     commands = [line for line in scenario(known) if line and not line.startswith("#")]
+    if options.rate == 0:  # in a lesson time runs at first
+        commands.insert(0, "freeze")
+    if options.programs:
+        raise RecordingError("it ran with --program, and no lesson starts other programs")
     if options.servers > MAX_SERVERS:
         raise RecordingError(f"a lesson has at most {MAX_SERVERS} servers, not {options.servers}")
     if len(commands) >= MAX_COMMANDS:

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from raft.printable import printable
 from raftviz.commands.language import CommandError, FreezeAt, ScriptCommand, TimeCommand, parse
 from raftviz.commands.reader import format_duration
+from raftviz.commands.time import Advance, Run, Step, StepUntil
 from raftviz.lab.retelling import options_of
 from raftviz.model import events as ev
 from raftviz.script import first_line
@@ -53,6 +54,8 @@ class _Steps:
         """The number of each command, when it began (0: time did not run), and its text."""
         self._under_way: set[int] = set()
         """Commands on time: they stop it, and let it run."""
+        self._long: dict[int, str] = {}
+        """Those of them that take many steps, and what lets time go on in their place."""
         self._runs = True
 
     def command(self, number: int, text: str, now: float) -> None:
@@ -63,6 +66,10 @@ class _Steps:
             return
         if isinstance(command, TimeCommand):
             self._under_way.add(number)
+        if isinstance(command, StepUntil | Advance | Run) or (
+            isinstance(command, Step) and command.count > 1
+        ):
+            self._long[number] = "" if self._runs else "thaw"
         if not isinstance(command, ScriptCommand | FreezeAt):  # when that came is known now
             self._add(number, now, text.strip())
 
@@ -72,6 +79,7 @@ class _Steps:
     def done(self, number: int) -> None:
         """Take note of the end of a command."""
         self._under_way.discard(number)
+        self._long.pop(number, None)
 
     def clock(self, now: float, *, runs: bool) -> None:
         """Take note that time runs, or stands still: perhaps without a command, as after a fork."""
@@ -80,11 +88,14 @@ class _Steps:
         self._runs = runs
 
     def lines(self, refused: set[int], end: float) -> Iterator[str]:
-        """Yield all of it as lines of a script that goes on to the end."""
+        """Yield all of it as lines of a script that goes on to the end.
+
+        A command that is still taking its steps there would go beyond: time runs in its place.
+        """
         reached = 0.0
-        last = (0, end if self._runs else 0.0, "")
-        for number, now, text in [*self._steps, last]:
-            now = round(now, NANOSECOND)
+        last = (0, end if self._runs or self._long else 0.0, "")
+        for number, at, given in [*self._steps, last]:
+            now, text = round(at, NANOSECOND), self._long.get(number, given)
             if now > reached and number not in refused:
                 yield f"wait until {format_duration(now)}"
                 reached = now

@@ -13,6 +13,7 @@ from raftviz.model.causes import Causes
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.reasons import Decisions
 from raftviz.model.view import ClusterView, ServerView
+from raftviz.model.words import program_troubles
 from raftviz.tui.history import Caption, History
 from raftviz.tui.message_looks import MessageLooks
 from raftviz.tui.picture import Committed, Picture
@@ -109,6 +110,7 @@ class ScreenState:
         self.warning = self.live.fold(events, None if is_past else now) or self.warning
         if events and self.usual is None:
             self.usual = self.live.view.began
+            self.remark = self.remark or " · ".join(program_troubles(self.live.view))
 
     # --- What is shown -----------------------------------------------------------------------
 

@@ -326,7 +326,7 @@ async def test_a_fork_made_aside_goes_on_as_the_original_did(long_lab):
         ("without put x 1", "put x"),
         ("without 2", "without put x 1, the first"),
         ("plus 500ms kill 1", "S1 is dead"),
-        ("with broken vote-twice", "none in before, vote-twice in now"),
+        ("with broken vote-twice", "none (before), vote-twice (now)"),
     ],
 )
 def test_a_run_can_happen_once_more_with_one_thing_changed(tmp_path, change, parted):
@@ -376,9 +376,9 @@ def is_won(what):
 async def test_what_cannot_be_changed_is_said(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("put x 1")
-    assert "behind the end" in await lab.refused("fork event 20 plus 200ms kill 2")
+    assert "after the moment of the fork" in await lab.refused("fork event 20 plus 200ms kill 2")
     assert "kill 9: there is no S9" in await lab.refused("fork now plus 1ms kill 9")
     assert "1 put x 1" in await lab.refused("fork now without kill 2")
-    assert "behind the end" in await lab.refused("fork now plus 60s kill 2")
+    assert "after the moment of the fork" in await lab.refused("fork now plus 60s kill 2")
     assert "expected" in await lab.refused("fork now plus 1ms kil 2")
     assert "does nothing" in await lab.refused("fork now plus 1ms quit")

@@ -111,7 +111,7 @@ def test_no_run_passes_without_any_server():
 
 def test_a_program_for_a_server_that_is_not_there_is_mentioned():
     played = play("wait 10ms", "--servers", "1", **{"9": "./none"})
-    assert "there is no S9 among these 1: its program starts with `add 9`" in played.output
+    assert "there is no S9: its program starts with `add 9`" in played.output
 
 
 def test_a_program_that_tells_the_state_of_another_server_is_given_up(tmp_path):

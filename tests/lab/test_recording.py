@@ -11,7 +11,7 @@ import psutil
 import pytest
 
 from raft import read_secret
-from raftviz.lab import local
+from raftviz.lab import local, replay
 from raftviz.lab.api import NOT_FORKING, LabError, LabOptions, RecordingError, events_of
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import (
@@ -238,7 +238,7 @@ async def test_one_can_begin_again_from_a_recording(recorded, in_process):
         assert "not in it" in (await lab.command("fork event 999999")).text
         refused = await lab.command("fork 20ms plus 10ms restart 1")
         assert (refused.ok, lab.watching, lab.forking) == (False, True, NOT_FORKING)
-        assert "S1 is not dead" in refused.text
+        assert refused.text == "restart 1: S1 is not dead"
         answer = await lab.command("fork 1s without load 200/s")
         assert answer.text == "as it was at 00:01.000; time stands still"
         assert not lab.watching
@@ -256,18 +256,43 @@ async def test_one_can_begin_again_from_a_recording(recorded, in_process):
 
 
 @pytest.mark.parametrize("in_process", [True, False])
-async def test_who_stops_a_fork_sees_the_recording_again(recorded, in_process):
+@pytest.mark.parametrize("leaves", [True, False])
+async def test_a_fork_that_is_given_up_leaves_nothing(recorded, in_process, leaves):
     before = set(psutil.Process().children(recursive=True))
     lab = await RecordedLab.open(recorded[0], in_process=in_process)
     under_way = asyncio.Event()
     lab._note = lambda done: done > 0 and under_way.set()
     forking = asyncio.create_task(lab.command("fork now"))
     await under_way.wait()
-    assert (await lab.command("fork off")).ok
-    assert (await forking).text == "it was stopped"
+    assert lab.recorded
+    if leaves:
+        forking.cancel()
+        await asyncio.wait({forking})
+        await lab.close()
+    else:
+        while not forking.done():  # Esc, Esc, Esc
+            await lab.command("fork off")
+            await asyncio.wait({forking}, timeout=0.001)
+        assert forking.result().text == "it was stopped"
     assert lab.watching
     assert set(psutil.Process().children(recursive=True)) <= before
     await lab.close()
+
+
+def test_a_cluster_that_is_too_large_for_processes_goes_on_without(tmp_path, monkeypatch):
+    async def fork():
+        lab = await RecordedLab.open(path, in_process=False)
+        await lab.next_events()
+        assert (await lab.command("fork now")).ok
+        view = folded(await lab.next_events())
+        await lab.close()
+        return view.began.in_process, len(view.servers)
+
+    monkeypatch.setattr(replay, "MAX_SERVERS", 3)
+    path = tmp_path / "grown.raftviz"
+    options = LabOptions(servers=3, seed=1, in_process=True, record=path)
+    asyncio.run(run_here(options, lambda lab: lab.command("wait settled\nadd 4")))
+    assert asyncio.run(fork()) == (True, 4)
 
 
 def test_a_recorder_can_go_on_in_the_file_of_another(recorded, tmp_path):

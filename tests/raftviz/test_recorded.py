@@ -12,13 +12,16 @@ import pytest
 
 from raft.core.events import CommitAdvanced, EntriesAppended
 from raft.core.messages import Index
-from raftviz.lab.api import LabOptions
+from raftviz.lab.api import LabOptions, RecordingError
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import happened, last_cluster, open_recording
+from raftviz.lab.run import beginning
 from raftviz.lesson import load
 from raftviz.lesson.run import LessonRun
+from raftviz.model.events import Program
 from raftviz.model.summary import Summary
 from raftviz.model.view import ClusterView
+from raftviz.recorded.lesson import lesson as as_lesson
 from tests.fake_lab import Stream, cluster
 from tests.raftviz.test_cli import raftviz
 from tests.tui.scenes import put
@@ -182,7 +185,7 @@ def test_the_first_difference_is_named_and_both_runs_are_summed_up(recording, tm
     other = record(tmp_path / "other.raftviz", f"begin servers 4 pre-vote\n{STORY}")
     status, said = compare(recording, other)
     assert status == 1
-    assert "pre vote: off in run.raftviz, on in other.raftviz" in said
+    assert "pre vote: off (run.raftviz), on (other.raftviz)" in said
     assert re.search(r"run.raftviz: 00:00.\d+  S\d enters term 1\n", said)
     assert re.search(r"other.raftviz: 00:00.\d+  S\d asks whether it could win", said)
     assert re.search(r"leaders .* +S\d \(\d\), S\d \(\d\) +S\d \(\d\), S\d", said)
@@ -200,7 +203,7 @@ def test_a_run_is_the_same_as_its_json_and_whoever_goes_on_longer_is_named(recor
     assert compare(recording, whole)[1].startswith("both tell the same: ")
     status, said = compare(half, whole)
     assert status == 0
-    assert "half.json ends, and:\n  whole.json: 00:0" in said
+    assert "only one goes on:\n  whole.json: 00:0" in said
     whole.write_text("{}\n")
     assert compare(whole, half) == (2, f"{whole}, line 1: it is not an event as JSON\n")
 
@@ -254,8 +257,17 @@ def test_a_moment_can_be_the_scene_of_a_lesson(recording, tmp_path):
     assert (checked.exit_code, checked.stdout) == (0, "✓ line 8: At 00:00.600\n")
 
 
-@pytest.mark.parametrize("at", ["5ms", "600ms"])
-def test_a_lesson_opens_as_it_was_also_in_the_first_election(tmp_path, at):
+@pytest.mark.parametrize(
+    ("script", "at", "options"),
+    [
+        ("timeout 1 2 3\nwait 1s", 0.005, {"seed": 0}),
+        ("timeout 1 2 3\nwait 1s", 0.6, {"seed": 2**31 - 1, "snapshot_entries": 0}),
+        ("timeout 2\nstep 3\nthaw\nwait 300ms", 0.2, {"rate": 0.0}),
+        ("wait 1s\nfreeze\nkill leader\nstep 60", 1.1, {}),
+        ("wait 1s\nfreeze\nkill leader\nrun until term > 1 && leader != 0", 1.16, {}),
+    ],
+)
+def test_a_lesson_opens_exactly_as_it_was(tmp_path, script, at, options):
     async def opened(lab):
         run = LessonRun(lesson, lab, view)
         setting = asyncio.create_task(run.go(0))
@@ -268,20 +280,36 @@ def test_a_lesson_opens_as_it_was_also_in_the_first_election(tmp_path, at):
             run.view_changed()
         await setting
 
-    file, view = tmp_path / "mine.md", ClusterView()
-    recording = record(tmp_path / "run.raftviz", "begin\ntimeout 1 2 3\nwait 1s")
-    export(recording, "lesson", "--at", at, "--output", str(file))
+    def state(view):
+        servers = [(one.alive, one.role, one.term, one.voted_for) for one in view.servers.values()]
+        return round(view.time, 9), servers, [one.message for one in view.flights.values()]
+
+    file, view, was = tmp_path / "mine.md", ClusterView(), ClusterView()
+    recording = record(tmp_path / "run.raftviz", f"begin\n{script}", **options)
+    export(recording, "lesson", "--at", f"{at}s", "--output", str(file))
     lesson = load(str(file))
     asyncio.run(run_here(LabOptions(servers=lesson.servers, in_process=True), opened))
-    was = ClusterView()
     for event in happened(last_cluster(open_recording(recording))):
-        if event.virtual_time <= view.time:
+        if event.virtual_time <= at:
             was.apply(event)
-    assert view.time <= int(at.removesuffix("ms")) / 1000
-    assert [(one.role, one.term, one.voted_for) for one in view.servers.values()] == [
-        (one.role, one.term, one.voted_for) for one in was.servers.values()
-    ]
-    assert view.servers[1].term > 0
+    assert state(view) == state(was)
+
+
+def test_no_lesson_pretends_to_be_a_run_with_other_programs():
+    began = beginning(LabOptions(seed=1, programs=(Program(3, "./mine"),)))
+    with pytest.raises(RecordingError, match="--program"):
+        list(as_lesson(Stream().events(began)))
+
+
+def test_a_command_that_fails_in_one_run_only_is_named(tmp_path):
+    async def main(lab):
+        for text in ("kill 2",) * kills + ("restart 2",):
+            await lab.command(text)
+
+    files = [tmp_path / "kept", tmp_path / "killed"]
+    for kills, file in enumerate(files):  # noqa: B007 - main reads it
+        asyncio.run(run_here(LabOptions(servers=3, seed=1, in_process=True, record=file), main))
+    assert raftviz("compare", *map(str, files)).stdout.endswith("kept: `restart 2` failed\n")
 
 
 def test_a_moment_can_be_a_picture_in_pixels(recording, tmp_path, monkeypatch):

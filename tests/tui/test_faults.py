@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from raft.core.events import PromisesForgotten
@@ -11,11 +13,14 @@ from raftviz.model.events import (
     DiskChanged,
     LoadChanged,
     LoadMeasured,
+    Program,
     RuleBroken,
     RuleMended,
     ServerAdded,
     ServerClockChanged,
+    ServerExited,
 )
+from tests.fake_lab import FakeLab, cluster
 from tests.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.tui.scenes import AT, replication
 
@@ -78,3 +83,11 @@ async def test_a_server_that_is_added_has_its_place() -> None:
         lab.feed(ServerAdded(ServerId(6)), at=AT)
         await show(pilot)
         assert "S6" in text_of(pilot)
+
+
+async def test_what_went_wrong_with_programs_before_the_screen_was_there_is_said() -> None:
+    began, *_ = cluster(3)
+    programs = Program(ServerId(3), "./none"), Program(ServerId(9), "./late")
+    failed = ServerExited(ServerId(3), 0, "cannot run ./none", expected=False)
+    async with explorer(FakeLab(replace(began, programs=programs), failed)) as pilot:
+        assert "S3 did not start: cannot run ./none · there is no S9" in text_of(pilot)

@@ -2,6 +2,7 @@
 import { explorer } from "./python.mjs";
 
 const MOST_UNDRAWN = 2; // pictures that the page has not drawn yet: then Python waits
+const FIRST_TRIES = 8; // to reach a teacher's cluster: a whole class comes at the same moment
 const here = new URL("./", import.meta.url).href;
 const turns = new MessageChannel(); // setTimeout would wait for 4 ms each time
 let page, size, timer, drawing = "", undrawn = 0, asked = false;
@@ -50,11 +51,12 @@ function fetchNow(name) {
 }
 
 // The cluster of a teacher, who has sent this page; and what the class is asked.
-function watch(wasThere = false) {
+// Once it was there, it is tried for ever: a teacher may begin anew.
+function watch(tries = FIRST_TRIES) {
   const line = new WebSocket(here.replace("http", "ws"));
   line.binaryType = "arraybuffer";
   line.onopen = () => {
-    wasThere = true;
+    tries = Infinity;
     postMessage({ about: "This is the teacher's cluster. Look around: nobody else notices." });
   };
   line.onmessage = ({ data }) => {
@@ -71,14 +73,14 @@ function watch(wasThere = false) {
     }
   };
   line.onclose = () => {
-    if (!wasThere) {
-      postMessage({ over: "Nobody shows a cluster here. Ask for the link of the class, or load the page again." });
+    if (tries <= 1) {
+      postMessage({ over: "Nobody shows a cluster here, or the room is full. Ask for the link of the class, or load the page again." });
       page = undefined;
       return;
     }
     page.lost();
     postMessage({ about: "Nothing comes from the teacher's cluster. Trying again …" });
-    setTimeout(watch, 1000 + 2000 * Math.random(), true); // not all at the same moment
+    setTimeout(watch, 1000 + 2000 * Math.random(), tries - 1); // not all at the same moment
   };
 }
 
