@@ -234,7 +234,7 @@ def test_a_window_that_changes_while_the_page_loads_is_filled(address: str, tmp_
 def test_a_static_host_has_no_class_to_watch(address: str, tmp_path: Path) -> None:
     with browser(tmp_path) as page:
         page.open(f"{address}?watch")
-        page.until("document.getElementById('stage').textContent.includes('Nobody shows')")
+        page.until("document.getElementById('stage')?.textContent.includes('Nobody shows')")
 
 
 def test_a_first_visit_loads_little(folder: Path) -> None:
