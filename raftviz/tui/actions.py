@@ -314,7 +314,7 @@ class Actions:
 
     def _press_fork(self) -> None:
         """Begin again from the moment that is shown."""
-        if self._state.past is None:
+        if self._state.past is None and not self._state.recorded:
             self._state.remark = "go to a moment of the past first, with , or <"
             return
         event = self._app.travel.here

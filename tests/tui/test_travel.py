@@ -20,7 +20,7 @@ from raftviz.tui.picture import Picture
 from raftviz.tui.state import ScreenState
 from raftviz.tui.travel import Travel
 from raftviz.tui.widgets.timeline import Timeline
-from tests.fake_lab import Stream, cluster
+from tests.fake_lab import FakeLab, Stream, cluster
 from tests.tui import scenes
 from tests.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 
@@ -328,6 +328,14 @@ def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_p
     asyncio.run(run_here(LabOptions(servers=3, seed=1, in_process=True, record=path), record))
     end = asyncio.run(watch())
     assert all(end.view.time - one.flight.due < LOOK for one in end.traffic.ended)
+
+
+async def test_the_end_of_a_recording_is_a_moment_to_begin_from():
+    lab = FakeLab(*cluster(3, leader=1, term=2))
+    lab.watching = lab.recorded = True
+    async with explorer(lab) as pilot:
+        await pilot.press("f")
+        assert lab.commands == [f"fork event {lab.told[-1].sequence}"]
 
 
 def test_the_caption_of_a_past_moment_tells_of_that_moment():
