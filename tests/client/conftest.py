@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import socket
 from collections.abc import Iterator
 
@@ -14,6 +15,20 @@ from raft.client import routing
 def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let a client give up a server quickly."""
     monkeypatch.setattr(routing, "PATIENCE", 0.05)
+
+
+@pytest.fixture
+def ends_in_a_pause(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let a client ask twice at once, and then not before 0.4 s are over.
+
+    Its own pauses are random. If its time ends just while it asks, the outcome is unknown, rightly.
+    """
+
+    def rounds() -> Iterator[tuple[float, float]]:
+        yield routing.PATIENCE, 0.0
+        yield from itertools.repeat((routing.PATIENCE, 0.4))
+
+    monkeypatch.setattr(routing, "_rounds", rounds)
 
 
 @pytest.fixture

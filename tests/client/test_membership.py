@@ -89,6 +89,7 @@ async def test_what_passes_is_waited_for(reason: Refusal) -> None:
     assert one.bodies == [Propose(b"c")] * 4
 
 
+@pytest.mark.usefixtures("ends_in_a_pause")
 async def test_what_does_not_pass_in_time_is_told_with_its_reason_and_advice() -> None:
     one = Scripted(ONE, says(Declined(Refusal.BUSY, "9 bytes wait to be committed")))
     async with cluster(one) as raft:
@@ -102,6 +103,7 @@ async def test_what_does_not_pass_in_time_is_told_with_its_reason_and_advice() -
         assert len(one.requests) == asked + 1
 
 
+@pytest.mark.usefixtures("ends_in_a_pause")
 async def test_a_refusal_that_has_passed_is_not_the_reason() -> None:
     one = Scripted(ONE, declines(Refusal.BUSY, 1, NotLeader(None)))
     async with cluster(one) as raft:

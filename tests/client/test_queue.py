@@ -365,6 +365,7 @@ async def test_the_impatient_are_told_what_is_certain_and_the_others_wait_on() -
 
 
 @pytest.mark.parametrize("sessions", [True, False])
+@pytest.mark.usefixtures("ends_in_a_pause")
 async def test_what_was_given_up_before_it_was_sent_never_is(sessions: bool) -> None:
     """Its caller was told that nothing was done, and may have done it in another way."""
     machine = Machine()

@@ -151,12 +151,13 @@ async def test_between_two_pauses_a_server_is_asked_once(
     assert len(two.requests) == isinstance(answer, NotLeader), "who declines leads"
 
 
+@pytest.mark.usefixtures("ends_in_a_pause")
 async def test_without_a_leader_it_says_what_each_server_said() -> None:
     one, two = Scripted(ONE, says(NotLeader(None))), Scripted(TWO, says(NotLeader(ONE)))
     async with cluster(one, two) as raft:
         with pytest.raises(NoLeaderError) as caught:
-            await raft.propose(b"c", timeout=1.5)
-    assert "within 1.5 s" in str(caught.value)
+            await raft.propose(b"c", timeout=0.3)
+    assert "within 0.3 s" in str(caught.value)
     assert "server 1 does not lead; it knows of no leader" in str(caught.value)
     assert "server 2 does not lead; it says that server 1 leads" in str(caught.value)
 

@@ -233,6 +233,7 @@ async def test_a_session_that_expired_with_the_answer_leaves_the_outcome_unknown
     assert machine.journal == [b"a", b"b", b"c"]
 
 
+@pytest.mark.usefixtures("ends_in_a_pause")
 async def test_out_of_time_it_is_unknown_only_if_it_was_sent() -> None:
     machine = Machine()
     one = Scripted(ONE, machine.answers)

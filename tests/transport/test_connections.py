@@ -272,7 +272,7 @@ class TestHandshake:
         async with asyncio.timeout(10):
             while not end.closed:
                 end.say(b"\xff")
-                await asyncio.sleep(0)
+                await asyncio.sleep(0.001)  # or a quick machine has sent the whole frame in time
         assert "no handshake within" in caplog.text
 
     async def test_whoever_was_accepted_as_the_server_stopped_is_not_heard(self, monkeypatch):

@@ -333,9 +333,10 @@ def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_p
 async def test_the_end_of_a_recording_is_a_moment_to_begin_from():
     lab = FakeLab(*cluster(3, leader=1, term=2))
     lab.watching = lab.recorded = True
+    end = lab.told[-1].sequence
     async with explorer(lab) as pilot:
         await pilot.press("f")
-        assert lab.commands == [f"fork event {lab.told[-1].sequence}"]
+        assert lab.commands == [f"fork event {end}"]
 
 
 def test_the_caption_of_a_past_moment_tells_of_that_moment():
