@@ -24,7 +24,8 @@ def main(options: bytes | None) -> int:
     gc.disable()  # what is loaded is no garbage: to look for some takes a tenth of the time
     size = 0
     if options is None:
-        options, size = sys.stdin.buffer.readline(), sum(map(int, sys.argv[1:]))
+        options = sys.stdin.buffer.readline()
+        size = int(sys.argv[1]) if sys.argv[1:] else 0
     from raftviz.lab.fork_server import ForkServer
 
     forks = ForkServer.start()  # before there is a thread: those do not go well with a fork

@@ -132,7 +132,8 @@ class RecordedLab:
         except LabError as error:
             return Answer(False, str(error).removeprefix(NOT_STARTED))
         try:
-            self._last += (state := await live.next_events())
+            state = await live.next_events()
+            self._last += state
         finally:
             self._changed.set()
         if not state:
@@ -149,11 +150,11 @@ class RecordedLab:
         past = Retelling.recorded(self._chapters, fork)
         if past.options.programs:
             raise ValueError(OTHER_PROGRAMS)
+        # With the wider limits at first: the fork may ask for more servers.
         past = replace(past, options=replace(past.options, in_process=True)).changed(fork)
         added = sum(isinstance(parse(order.text), Add) for order in past.orders)
-        if self._in_process or past.options.servers + added > MAX_SERVERS:
-            return past
-        return replace(past, options=replace(past.options, in_process=False))
+        in_process = self._in_process or past.options.servers + added > MAX_SERVERS
+        return replace(past, options=replace(past.options, in_process=in_process))
 
     async def recall(self, event: int) -> Past:
         """Return the chapter that tells of an event. Raises LabError."""

@@ -235,6 +235,7 @@ def test_a_static_host_has_no_class_to_watch(address: str, tmp_path: Path) -> No
     with browser(tmp_path) as page:
         page.open(f"{address}?watch")
         page.until("document.getElementById('stage')?.textContent.includes('Nobody shows')")
+        assert page.evaluate("document.getElementById('loading').checkVisibility()")
 
 
 def test_a_first_visit_loads_little(folder: Path) -> None:
