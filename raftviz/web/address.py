@@ -23,6 +23,9 @@ if TYPE_CHECKING:
 SLOW_MOTION = 1 / 10
 """How fast time runs if nobody chooses."""
 MAX_SHOWN = 200
+MAX_ADDRESS = 2 * 1024 * 1024
+"""Characters of a link. Chromium opens none that is longer."""
+MAX_PARAMETERS = 200
 FILE = re.compile(r"\w[\w.-]*")
 STEP = re.compile(r"[0-9]{1,9}")
 NOT_IN_A_PAGE = ("record", "programs", "real_time")
@@ -51,7 +54,7 @@ class Opened:
 
 def opened(address: str) -> Opened:
     """Read the part of an address from the question mark on. Raises AddressError."""
-    asked = dict(parse_qsl(address.removeprefix("?"), keep_blank_values=True))
+    asked = _parameters(address)
     step = asked.pop("step", "0")
     if not STEP.fullmatch(step):
         raise AddressError(f"{printable(step, 40)!r} is not a step; expected a whole number")
@@ -67,11 +70,22 @@ def opened(address: str) -> Opened:
 
 def at_step(address: str, step: int, lesson: str = "") -> str:
     """Return what leads to a step of what an address has opened, or of another ``lesson``."""
-    asked = dict(parse_qsl(address.removeprefix("?"), keep_blank_values=True))
+    asked = _parameters(address)
     if lesson and asked.get("lesson") != lesson:
         asked = {"lesson": lesson}
     kept = {name: asked[name] for name in asked if name == "replay" or _is_known(name)}
     return "?" + urlencode({**kept, "step": step} if step else kept, quote_via=quote)
+
+
+def _parameters(address: str) -> dict[str, str]:
+    """Return the parameters of a link by name. Raises AddressError beyond the limits."""
+    if len(address) > MAX_ADDRESS:
+        raise AddressError(
+            f"the link has {len(address):,} characters; the limit is {MAX_ADDRESS:,}"
+        )
+    if (count := address.count("&") + 1) > MAX_PARAMETERS:
+        raise AddressError(f"the link has {count:,} parameters; the limit is {MAX_PARAMETERS}")
+    return dict(parse_qsl(address.removeprefix("?"), keep_blank_values=True))
 
 
 def _is_known(name: str) -> bool:

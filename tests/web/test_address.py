@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import pytest
 
+from raftviz.commands.reader import MAX_SCRIPT
 from raftviz.lab.api import LabOptions
 from raftviz.lesson import Lesson
 from raftviz.model.events import CommandBegun, ServerExited
@@ -101,3 +102,14 @@ async def test_an_address_leads_to_the_past_that_is_shown() -> None:
     asked = opened(lab.address(killed.sequence))
     await lab.close()
     assert asked.commands == "wait until 400ms\nkill leader\nfreeze"
+
+
+def test_a_link_beyond_the_limits_is_refused() -> None:
+    with pytest.raises(AddressError, match="24,000,004 characters; the limit is 2,097,152"):
+        opened("?do=" + "%41" * 8_000_000)
+    with pytest.raises(AddressError, match="201 parameters; the limit is 200"):
+        opened("?" + "&".join(f"p{number}" for number in range(201)))
+
+
+def test_the_longest_script_fits_into_a_link() -> None:
+    assert len(opened("?do=" + "%0A" * MAX_SCRIPT).commands) == MAX_SCRIPT
