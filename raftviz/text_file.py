@@ -1,23 +1,99 @@
-"""The text of a file that somebody else wrote: a lesson, or a script."""
+"""Reads a text file as editors, shells and spreadsheets save it."""
 
 from __future__ import annotations
 
+import codecs
+from importlib.resources.abc import Traversable
 
-class EncodingError(Exception):
-    """A file is not text in UTF-8; ``line`` (from 1) is the first that is not."""
+KIB = 1024
+MIB = 1024 * KIB
 
-    def __init__(self, line: int) -> None:
-        super().__init__(line)
+_BYTE_ORDER_MARKS = (
+    (codecs.BOM_UTF32_LE, "UTF-32-LE"),  # it begins with the mark of UTF-16-LE
+    (codecs.BOM_UTF32_BE, "UTF-32-BE"),
+    (codecs.BOM_UTF16_LE, "UTF-16-LE"),
+    (codecs.BOM_UTF16_BE, "UTF-16-BE"),
+    (codecs.BOM_UTF8, "UTF-8"),
+)
+_WINDOWS_CODE_PAGES = ("cp1250", "cp1251", "cp1252", "cp1253", "cp1254", "cp1257")
+
+
+class TextError(Exception):
+    """A file cannot be read as text. The message names the cause; ``line`` counts from 1."""
+
+    def __init__(self, line: int, reason: str, remedy: str) -> None:
+        super().__init__(line, reason, remedy)
         self.line = line
+        self.reason = reason
+        self.remedy = remedy
+
+    def __str__(self) -> str:
+        return f"{self.reason}; {self.remedy}"
 
 
-def text_of(raw: bytes) -> str:
-    """Return what a file says, whichever editor wrote it. Raises EncodingError.
+class EncodingError(TextError):
+    """The encoding of a file is unknown, or the file violates it."""
 
-    Every line ends in a newline alone, and the byte-order mark before the first one is left out.
+
+class TooLargeError(TextError):
+    """A file exceeds the size limit of its kind."""
+
+
+def read_text(path: Traversable, limit: int) -> str:
+    """Return the text of a file of at most ``limit`` bytes. Raises OSError and TextError."""
+    with path.open("rb") as stream:
+        return text_of(stream.read(limit + 1), limit)
+
+
+def text_of(raw: bytes, limit: int | None = None) -> str:
+    r"""Decode a file, drop its byte-order mark and end its lines in ``\n``.
+
+    The encoding is UTF-8 unless a byte-order mark says UTF-16 or UTF-32. A file in a Windows code
+    page does not say which one, so it is accepted only if they all read it alike: they agree on
+    quotation marks, dashes and the no-break space, but not on letters.
+
+    Raises EncodingError, and TooLargeError for more than ``limit`` bytes.
     """
+    if limit is not None and len(raw) > limit:
+        raise TooLargeError(1, f"the file is larger than {_format_size(limit)}", "split it")
+    return _with_newlines(_decode(raw).lstrip("\ufeff"))
+
+
+def _decode(raw: bytes) -> str:
+    declared = next((name for mark, name in _BYTE_ORDER_MARKS if raw.startswith(mark)), None)
+    if declared is None and b"\0" in raw[:2]:
+        reason = "not UTF-8: the file is binary, or UTF-16 without a byte-order mark"
+        raise EncodingError(1, reason, "save it as UTF-8")
+    encoding = declared or "UTF-8"
     try:
-        text = raw.decode("utf-8-sig")
+        return raw.decode(encoding)
     except UnicodeDecodeError as error:
-        raise EncodingError(raw.count(b"\n", 0, error.start) + 1) from None
-    return text.replace("\r\n", "\n")
+        if declared is None and (text := _in_any_code_page(raw)) is not None:
+            return text
+        line = _with_newlines(raw[: error.start].decode(encoding)).count("\n") + 1
+        cause = "the file is damaged" if declared else 'a legacy encoding such as Windows "ANSI"?'
+        reason = f"not {encoding}: byte 0x{raw[error.start]:02X} ({cause})"
+        raise EncodingError(line, reason, "save the file as UTF-8") from None
+
+
+def _in_any_code_page(raw: bytes) -> str | None:
+    """Return the text on which the Windows code pages agree, or None if they differ."""
+    used = bytes(set(raw))
+    try:
+        readings = {used.decode(code_page) for code_page in _WINDOWS_CODE_PAGES}
+    except UnicodeDecodeError:
+        return None
+    return raw.decode("cp1252") if len(readings) == 1 else None
+
+
+def _with_newlines(text: str) -> str:
+    """Convert CRLF, and CR where it is the usual line ending: elsewhere a CR may be data."""
+    text = text.replace("\r\r\n", "\n").replace("\r\n", "\n")
+    return text.replace("\r", "\n") if text.count("\r") > text.count("\n") else text
+
+
+def _format_size(size: int) -> str:
+    for unit, name in ((MIB, "MiB"), (KIB, "KiB")):
+        if size % unit == 0:
+            return f"{size // unit} {name}"
+    return f"{size} bytes"

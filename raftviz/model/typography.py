@@ -1,0 +1,83 @@
+"""Undoes what word processors, slides and input methods do to a line of code."""
+
+from __future__ import annotations
+
+import re
+
+INVISIBLE = (
+    "\u00ad\u061c\u200b\u200e\u200f\u202a\u202b\u202c\u202d\u202e\u2060\u2066\u2067\u2068\u2069"
+    "\ufeff"
+)
+"""Layout hints that come along with copied text: soft hyphen, zero-width space, bidi marks."""
+JOINERS = "\u200c\u200d"
+"""Zero-width too, but part of the spelling of emoji and of Persian and Indic words."""
+SPACES = "\u00a0\u1680\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
+DASHES = "\u2010\u2011\u2012\u2013\u2014\u2015\u2212"
+
+CLOSING_QUOTES = {
+    "\u201c": "\u201d\u201c",  # English
+    "\u201d": "\u201d",  # Swedish
+    "\u201e": "\u201c\u201d",  # German, Polish
+    "\u00ab": "\u00bb",  # French, Russian
+    "\u00bb": "\u00ab\u00bb",  # Danish
+    "\uff02": "\uff02",  # full width
+    "\u2018": "\u2019\u2018",
+    "\u2019": "\u2019",
+    "\u201a": "\u2018\u2019",
+}
+"""The typographic marks that open a string, each with the marks that can close it."""
+_HALF_CURLED = {"\u201c": '"', '"': "\u201d", "\u2018": "'", "'": "\u2019"}
+"""Autocorrection may curl only one of the two marks."""
+
+STRING = re.compile(
+    "|".join(
+        [
+            *(rf"(?<!\\){mark}(?:[^{mark}\\]|\\.)*+{mark}" for mark in "'\""),
+            *(
+                rf"(?<![\w\\]){opening}(?:[^{opening}\\]|\\.)*?[{closing}](?!\w)"
+                for opening, closing in (*CLOSING_QUOTES.items(), *_HALF_CURLED.items())
+            ),
+        ]
+    ),
+    re.DOTALL,
+)
+"""A string with its quotation marks, straight or typographic."""
+
+# Quotation marks count only in pairs, and a value may begin with a full-width # or @.
+_FULL_WIDTH = {ord(c) + 0xFEE0: c for c in map(chr, range(0x21, 0x7F)) if c not in "\"'#@"}
+_ZERO_WIDTH = dict.fromkeys(map(ord, INVISIBLE + JOINERS))
+_ASCII = {
+    **_FULL_WIDTH,
+    **dict.fromkeys(map(ord, SPACES + INVISIBLE + JOINERS), " "),
+    **dict.fromkeys(map(ord, DASHES), "-"),
+}
+_WORD = re.compile(rf"(?![{INVISIBLE}{JOINERS}])\S+")
+_ESCAPE = re.compile(r"\\.", re.DOTALL)
+
+
+def normalize(line: str) -> str:
+    """Return ``line`` with ASCII spaces, dashes, quotation marks and full-width characters.
+
+    The content of a quoted string is never changed. The result is as long as ``line`` and each
+    word starts in the same column: a zero-width character leaves a space behind its word.
+    """
+    if line.isascii():
+        return line
+    parts, end = [], 0
+    for string in STRING.finditer(line):
+        parts += [_unquoted(line[end : string.start()]), _straightened(string[0])]
+        end = string.end()
+    return "".join([*parts, _unquoted(line[end:])])
+
+
+def _unquoted(text: str) -> str:
+    text = _WORD.sub(lambda word: word[0].translate(_ZERO_WIDTH).ljust(len(word[0])), text)
+    return text.translate(_ASCII)
+
+
+def _straightened(string: str) -> str:
+    """Put a string between straight marks that it does not contain; keep it if it has both."""
+    content = string[1:-1]
+    unescaped = _ESCAPE.sub("", content)
+    marks = "'\"" if string[0] in "'\u2018\u2019\u201a" else "\"'"
+    return next((mark + content + mark for mark in marks if mark not in unescaped), string)
