@@ -1,0 +1,149 @@
+"""The trace of a run: the roles, terms and logs of its servers, and the times at which they change.
+
+Two runs are the same if their traces are. A trace contains no wording, no sequence numbers, no
+version and no other kinds of event, so a release may change all of those. The golden traces in
+``tests/compatibility`` store this format: one change a line, such as ``0.187254 S2 leader term 1``.
+"""
+
+from __future__ import annotations
+
+import zlib
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from raft.core import events as core
+from raft.core.messages import Entry
+from raft.wire.frames import ServerState
+from raftviz.model.events import Event, Happening
+
+RESOLUTION = 1e-6
+"""Times that differ by no more than this many seconds are equal."""
+
+
+class Change(NamedTuple):
+    """One change to the role, term or log of a server. ``time`` is in simulated seconds."""
+
+    time: float
+    server: int
+    what: str
+
+    def matches(self, other: Change) -> bool:
+        """Return whether both are the same change at the same time."""
+        same = self.server == other.server and self.what == other.what
+        return same and abs(self.time - other.time) <= RESOLUTION
+
+    def __str__(self) -> str:
+        return f"{self.time:.6f} S{self.server} {self.what}"
+
+    @classmethod
+    def parse(cls, line: str) -> Change:
+        """Read what ``str`` wrote. Raises ValueError."""
+        time, server, what = line.split(" ", 2)
+        return cls(float(time), int(server.removeprefix("S")), what)
+
+
+def change_of(event: Event) -> Change | None:
+    """Return what an event adds to the trace, if anything."""
+    what = _format(event.what) if type(event.what) in _TRACED else ""
+    return Change(event.virtual_time, event.source, what) if what else None
+
+
+def trace_of(events: Iterable[Event]) -> Iterator[Change]:
+    """Yield the trace of a cluster's events."""
+    return filter(None, map(change_of, events))
+
+
+_TRACED = frozenset(
+    {
+        core.RoleChanged,
+        core.TermChanged,
+        core.EntriesAppended,
+        core.EntriesTruncated,
+        core.CommitAdvanced,
+        core.LogCompacted,
+        core.SnapshotInstalled,
+        ServerState,
+    }
+)
+"""Most events are of other kinds, and a set rejects those faster than ``_format`` does."""
+
+
+def _format(what: Happening) -> str:
+    match what:
+        case core.RoleChanged(role=role, term=term):
+            return f"{role.name.lower().replace('_', '-')} term {term}"
+        case core.TermChanged(term=term):
+            return f"term {term}"
+        case core.EntriesAppended(first_index=first, entries=entries) if entries:
+            last = first + len(entries) - 1
+            indexes = f"{first}..{last}" if last > first else first
+            return f"append {indexes} term {entries[-1].term} crc {_checksum(entries):08x}"
+        case core.EntriesTruncated(from_index=index):
+            return f"truncate from {index}"
+        case core.CommitAdvanced(index=index):
+            return f"commit {index}"
+        case core.LogCompacted(index=index, term=term, first_index=first):
+            return f"snapshot {index} term {term} log from {first}"
+        case core.SnapshotInstalled(index=index, term=term):
+            return f"install snapshot {index} term {term}"
+        case ServerState(term=term, first_index=first, entries=entries) if term:
+            return f"restart term {term} log to {first + len(entries) - 1}"
+    return ""
+
+
+def _checksum(entries: Iterable[Entry]) -> int:
+    checksum = 0
+    for entry in entries:
+        head = b"%d %d %d " % (entry.term, entry.kind, len(entry.data))
+        checksum = zlib.crc32(head + entry.data, checksum)
+    return checksum
+
+
+class Divergence(NamedTuple):
+    """The first changes that differ between two traces. None: that trace has no more changes."""
+
+    recorded: Change | None
+    replayed: Change | None
+
+    def __str__(self) -> str:
+        first = min(change for change in self if change is not None)
+        recorded, replayed = (_describe(change, first) for change in self)
+        return f"at {first.time:.6f} s on S{first.server}: recorded {recorded}, replayed {replayed}"
+
+
+def _describe(change: Change | None, first: Change) -> str:
+    """Describe one side of a divergence, with its server and time where those differ."""
+    if change is None:
+        return "nothing"
+    server = "" if change.server == first.server else f" on S{change.server}"
+    time = "" if change.time - first.time <= RESOLUTION else f" at {change.time:.6f} s"
+    return f"`{change.what}`{server}{time}"
+
+
+class TraceCheck:
+    """Compares the changes of a replay, as they occur, with a recorded trace.
+
+    The recorded trace is complete only before the time ``end``: a recording can stop between two
+    events of one instant, and a replay finishes that instant.
+    """
+
+    def __init__(self, recorded: Sequence[Change], end: float) -> None:
+        self.divergence: Divergence | None = None
+        self._recorded = iter(recorded)
+        self._end = end
+
+    def add(self, replayed: Change) -> None:
+        """Compare the next change of the replay."""
+        if self.divergence is not None:
+            return
+        recorded = next(self._recorded, None)
+        if recorded is None and replayed.time >= self._end - RESOLUTION:
+            return
+        if recorded is None or not recorded.matches(replayed):
+            self.divergence = Divergence(recorded, replayed)
+
+    def finish(self) -> Divergence | None:
+        """Return the first difference, now that the replay has ended."""
+        if self.divergence is None and (missing := next(self._recorded, None)):
+            self.divergence = Divergence(missing, None)
+        return self.divergence
