@@ -7,7 +7,9 @@ import math
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from raftviz.lab.api import Answer
+from raft.testing.machine import MachineLoop
+from raftviz.lab.api import Answer, LabOptions
+from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk, Laboratory
 from raftviz.lab.pacer import Life, Pacer
 from raftviz.lab.retelling import Retelling
@@ -22,6 +24,13 @@ class Place:
     processes: Processes
     clear: Callable[[], None] = lambda: None
     """Removes what the servers left behind, once they have ended."""
+
+    @classmethod
+    def in_process(cls, options: LabOptions, secret: bytes) -> Place:
+        """Return an environment for the in-process backend. ``options`` have a seed."""
+        assert options.seed is not None
+        pacer = Pacer(MachineLoop(options.seed))
+        return cls(pacer, InProcess(options, secret, pacer), pacer.machine.close)
 
     async def vacate(self, life: Life[None]) -> None:
         """End the laboratory that is here and leave nothing behind, also if this is cancelled."""

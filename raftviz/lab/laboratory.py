@@ -21,6 +21,7 @@ from raftviz.lab.retelling import OTHER_PROGRAMS, Order, Retelling, as_it_was, t
 from raftviz.lab.run import Run
 from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
+from raftviz.lab.verification import Verifier
 from raftviz.model.events import Warned
 from raftviz.model.words import unused_programs
 
@@ -90,6 +91,7 @@ class Laboratory:
         """Called now and then while what was happens once more, with how much of it is done."""
         processes.warn = self.warn
         self._run: Run | None = None
+        self._verifier = Verifier()
         self._life: asyncio.Task[None] | None = None
         self._commands: set[asyncio.Task[Answer]] = set()
         """Those that are being carried out on the cluster that is there."""
@@ -171,6 +173,8 @@ class Laboratory:
         self._orders, self._lines, self._before = [], [], self._stream.sequence
         self.milestones, self._uncounted = [], []
         self._stream.witnesses.clear()
+        self._verifier = Verifier()
+        self._stream.witnesses.add(self._verifier.on_event)
         run = Run(options, self._secret, self._processes, self._stream, self._pace, self._note)
         self._life = life = asyncio.get_running_loop().create_task(run.live())
         started: set[asyncio.Future[Any]] = {life, run.dispatcher}
@@ -307,6 +311,7 @@ class Laboratory:
             and all(order.machine >= clock.machine_time() for order in past.orders[given:])
             and (clock.now() <= past.time if past.event is None else events < past.event)
             and (past.added is None or clock.now() < past.added[0])
+            and (past.trace is None or self._verifier.is_prefix_of(past.trace))
         )
 
     def renumber(self, by: int) -> None:
@@ -332,9 +337,23 @@ class Laboratory:
                 self._give(order.text)
 
     async def repeat(self, past: Retelling) -> Answer:
-        """Lead a cluster that is before a moment of the past there, and let time stand still."""
+        """Lead a cluster that is before a moment of the past there, and let time stand still.
+
+        A replay of a recording fails as soon as it diverges from the recorded trace.
+        """
         assert self._run is not None
-        return await _answer(self._do(self._repeat(self._run, past)))
+        replay = self._do(self._repeat(self._run, past))
+        if past.trace is None:
+            return await _answer(replay)
+        diverged: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        with self._verifier.checking(past.trace, diverged) as check:
+            await asyncio.wait((replay, diverged), return_when=asyncio.FIRST_COMPLETED)
+        if diverged.done():
+            replay.cancel()
+        answer = await _answer(replay)
+        if (answer.ok or diverged.done()) and (divergence := check.finish()):
+            return Answer(False, past.trace.explain(divergence))
+        return answer
 
     async def _repeat(self, run: Run, past: Retelling) -> Answer:
         loop, time = asyncio.get_running_loop(), run.time

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
+from dataclasses import replace
+from pathlib import Path
 from typing import Any, TypeVar
 
 from raftviz.lab.api import NOT_STARTED, Lab, LabError, LabOptions
@@ -65,6 +67,16 @@ async def run_here(
         pacer.close()
         pacer.machine.close()
     raise LabError(f"{NOT_STARTED}{failures[0]}")
+
+
+async def verify(
+    past: Retelling,
+    progress: Callable[[float], object] = lambda share: None,
+    record: Path | None = None,
+) -> None:
+    """Replay a recorded run in this process. Raises LabError if it diverges from the recording."""
+    options = replace(past.options, in_process=True, record=record)
+    await run_here(options, lambda lab: asyncio.sleep(0), past=past, progress=progress)
 
 
 async def _ended(life: Life[_Result]) -> _Result:

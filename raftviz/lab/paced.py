@@ -11,12 +11,9 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 
 from raft.clock import machine_time
-from raft.testing.machine import MachineLoop
 from raftviz.lab.api import NOT_FORKING, NOT_STARTED, Answer, LabError, LabOptions, Past, past_of
 from raftviz.lab.generation import Generation, Place
-from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk, Laboratory
-from raftviz.lab.pacer import Pacer
 from raftviz.lab.recording import Recorder, recorder_for
 from raftviz.lab.retelling import Retelling, Sequel
 from raftviz.lab.stream import Stream
@@ -217,6 +214,4 @@ class PacedLab:
 
 
 def _place(options: LabOptions) -> Place:
-    assert options.seed is not None
-    pacer = Pacer(MachineLoop(options.seed))
-    return Place(pacer, InProcess(options, SECRET, pacer), pacer.machine.close)
+    return Place.in_process(options, SECRET)

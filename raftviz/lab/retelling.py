@@ -13,13 +13,13 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from raft.core.events import Role, RoleChanged
-from raft.printable import printable
-from raftviz import __version__
 from raftviz.commands.begin import NOW, Fork
 from raftviz.commands.language import BeginCommand, CommandError, LabCommand, ScriptCommand, parse
 from raftviz.lab.api import LabOptions, RecordingError
 from raftviz.lab.recording import Chapter, happened, last_cluster
+from raftviz.lab.verification import RecordedTrace
 from raftviz.model import events as ev
+from raftviz.model.trace import Change, change_of
 from raftviz.model.words import clock_text
 
 MAX_LISTED = 8
@@ -65,16 +65,24 @@ class Retelling:
     """... or right after this many events."""
     added: tuple[float, str] | None = None
     """A command that was not given then, and when it is, by the cluster's clock."""
+    trace: RecordedTrace | None = None
+    """What the replay must reproduce, if the plan comes unchanged from a recording."""
+    baseline: Retelling | None = None
+    """The unchanged plan, if this one changes a recorded run. Unless the baseline reproduces its
+    trace, a difference from the recording cannot be attributed to the change."""
 
     @classmethod
     def of(cls, events: Iterable[ev.Event]) -> Retelling:
         """Return what led to the end of a recorded cluster. Raises RecordingError."""
         orders: list[Order] = []
-        options, now, leader = LabOptions(), 0.0, 0
+        changes: list[Change] = []
+        options, now, leader, release = LabOptions(), 0.0, 0, ""
         for count, event in enumerate(events):
             now = event.virtual_time
+            if (change := change_of(event)) is not None:
+                changes.append(change)
             if isinstance(event.what, ev.LabStarted):
-                _check_version(event.what.version)
+                release = event.what.version
                 options = options_of(event.what)
             elif isinstance(event.what, RoleChanged) and event.what.role is Role.LEADER:
                 leader = event.source
@@ -82,7 +90,8 @@ class Retelling:
                 number, text = event.what.number, event.what.text
                 if not isinstance(parse(text), ScriptCommand):
                     orders.append(Order(event.monotonic_time, now, count, number, text, leader))
-        return cls(options, tuple(orders), tuple(orders), now)
+        trace = RecordedTrace(tuple(changes), now, release)
+        return cls(options, tuple(orders), tuple(orders), now, trace=trace)
 
     @classmethod
     def recorded(cls, chapters: Iterable[Chapter], fork: Fork) -> Retelling:
@@ -111,7 +120,8 @@ class Retelling:
             return self
         if round(time - self.time, 3) > 0:  # people are shown milliseconds
             raise ValueError(f"it is only {clock_text(self.time)}")
-        return replace(self._given(lambda one: one.time <= time), time=min(time, self.time))
+        time, earlier = min(time, self.time), self._given(lambda one: one.time <= time)
+        return replace(earlier, time=time, trace=self.trace and self.trace.before(time))
 
     def _given(self, is_early: Callable[[Order], bool]) -> Retelling:
         orders, lines = [*filter(is_early, self.orders)], tuple(filter(is_early, self.lines))
@@ -128,7 +138,10 @@ class Retelling:
             orders = _without(self._line(fork.without), self.lines, orders)
         if fork.added is not None:
             _check(*fork.added, self.time)
-        return replace(self, options=options, orders=orders, added=fork.added)
+        changed = replace(self, options=options, orders=orders, added=fork.added)
+        if self.trace is None or changed == self:
+            return changed
+        return replace(changed, trace=None, baseline=self)
 
     def _line(self, wanted: str) -> Order:
         """Return the last command with this number, or that says this. Raises ValueError."""
@@ -186,14 +199,6 @@ def _options(began: ev.LabStarted) -> LabOptions:
         programs=began.programs,
         broken=tuple(began.broken.split()),
     )
-
-
-def _check_version(version: str) -> None:
-    """Raise RecordingError for a run of another version. The first recordings name none."""
-    if version not in ("", __version__):
-        raise RecordingError(
-            f"raftviz {printable(version, 20)} recorded it; {__version__} may tell another story"
-        )
 
 
 def _cut(script: Order, given: tuple[Order, ...], late: Order) -> Order:

@@ -70,17 +70,50 @@ class Succession:
         """
         past, recorder = sequel.past, Recorder(chapters=sequel.chapters)
         self._options = past.options
+        progress = await self._verify_baseline(past, progress)
         self.current = there = await self._start(recorder, past, sequel.after)
         there.laboratory.progress = progress
         if not (answer := await there.repeat(past)).ok:
             raise LabError(answer.text)
         self._enter(there)
 
+    async def _verify_baseline(
+        self, past: Retelling, progress: Callable[[float], object]
+    ) -> Callable[[float], object]:
+        """Replay the recorded run that a what-if changes, in a lab that is then discarded.
+
+        Return the callback for the remaining progress. Raises ServerStartError, and LabError if the
+        replay diverges from the recording.
+        """
+        if (baseline := past.baseline) is None:
+            return progress
+        lab = await self.standbys.take(baseline) or await self._start_baseline(baseline)
+        try:
+            lab.laboratory.progress = lambda share: progress(share / 2)
+            answer = await lab.repeat(baseline)
+        finally:
+            await lab.end()
+        if not answer.ok:
+            raise LabError(answer.text)
+        return lambda share: progress((1 + share) / 2)
+
+    async def _start_baseline(self, baseline: Retelling) -> Generation:
+        """Start a lab without a recorder, on the faster backend if the servers can run there."""
+        if baseline.options.programs:
+            return await self._start(None, baseline)
+        return await self._start(
+            None, baseline, place=Place.in_process(baseline.options, self._secret)
+        )
+
     async def _start(
-        self, recorder: Recorder, past: Retelling | None = None, after: int = 0
+        self,
+        recorder: Recorder | None,
+        past: Retelling | None = None,
+        after: int = 0,
+        place: Place | None = None,
     ) -> Generation:
         """Start a laboratory, or leave nothing behind. Raises ServerStartError."""
-        place = self._find_place(self._options if past is None else past.options)
+        place = place or self._find_place(self._options if past is None else past.options)
         pacer, loop = place.pacer, asyncio.get_running_loop()
         ready: asyncio.Future[Desk] = loop.create_future()
 
@@ -154,11 +187,12 @@ class Succession:
     async def _make(self, before: Generation, past: Retelling) -> Answer:
         after = before.desk.stream.sequence
         try:
+            progress = await self._verify_baseline(past, self.forked)
             made = await self._nearest(past, after)
-        except (ServerStartError, OSError) as error:
+        except (ServerStartError, LabError, OSError) as error:
             return Answer(False, str(error))
         try:
-            made.laboratory.progress = self.forked
+            made.laboratory.progress = progress
             answer = await made.repeat(past)
         except BaseException:
             await made.end()

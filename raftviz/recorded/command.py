@@ -7,6 +7,7 @@ import shutil
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
+from itertools import chain
 from pathlib import Path
 from tempfile import TemporaryDirectory, TemporaryFile
 
@@ -58,7 +59,28 @@ def _perfetto(file: Path) -> Iterator[str]:
 def _scenario(file: Path) -> Iterator[str]:
     from raftviz.recorded.scenario import scenario
 
-    return scenario(_last(file))
+    yield from scenario(_last(file))
+    try:
+        _verify(_last(file))
+    except LabError as error:  # the commands are still worth having
+        click.echo(f"warning: the scenario gives another run: {printable(str(error))}", err=True)
+
+
+def _verify(events: Iterable[Event]) -> None:
+    """Replay a cluster that an export will run again. Raises LabError if the replay diverges."""
+    import asyncio
+
+    from raftviz.lab.local import verify
+    from raftviz.lab.retelling import Retelling
+    from raftviz.model.events import LabStarted
+
+    events = iter(events)
+    first = next(events, None)
+    if first is None or not isinstance(first.what, LabStarted) or first.what.programs:
+        return  # a recording never starts a program
+    past = Retelling.of(chain([first], events))
+    with progress_bar("checking the replay") as show:
+        asyncio.run(verify(past, show))
 
 
 FORMS: dict[str, Callable[[Path], Iterator[str]]] = {
@@ -150,7 +172,10 @@ def _lesson(file: Path, at: float | None) -> Iterator[str]:
     end = events[-1].virtual_time
     if at is not None and at > end:
         raise RecordingError(f"it ends at {clock_text(end)}")
-    return lesson(event for event in events if at is None or event.virtual_time <= at)
+    scene = [event for event in events if at is None or event.virtual_time <= at]
+    lines = list(lesson(scene))
+    _verify(scene)
+    return iter(lines)
 
 
 def _picture(file: Path, at: float | None) -> str:
@@ -185,7 +210,8 @@ def compare(
     """Say where two runs part, and what came of each.
 
     A and B are recordings, or what `raftviz run --comparable` has printed. The exit status is 0
-    if both tell the same as far as they go, 1 if not, 2 if one of them cannot be read.
+    if both tell the same as far as they go, 1 if not, 2 if one of them cannot be read,
+    or if --if cannot reproduce A.
     """
     if (other is None) == (change is None):
         raise click.UsageError("compare A with another run B, or with itself: --if CHANGE")
@@ -193,26 +219,29 @@ def compare(
         raise click.UsageError("--record is for what --if leads to, in a file of its own")
     interruptible()  # or Ctrl-C would leave the folder behind
     with TemporaryDirectory(prefix="raftviz-compare-") as scratch:
+        name = one.name
         if change is not None:
+            # Both sides are replays by this release, so that they differ only by the change.
+            recording, one = one, Path(scratch) / "unchanged"
             other = record or Path(scratch) / "changed"
             try:
-                _change(one, change, other)
+                _change(recording, change, other, unchanged=one)
             except (LabError, RecordingError, ValueError) as error:
                 click.echo(printable(str(error)), err=True)
                 context.exit(UNUSABLE)
         assert other is not None
-        _compare(context, one, other, change)
+        _compare(context, one, other, (name, other.name if change is None else change))
 
 
-def _change(file: Path, change: str, result: Path) -> None:
-    """Let a recorded run happen once more, with one thing changed, and record that.
+def _change(file: Path, change: str, result: Path, *, unchanged: Path) -> None:
+    """Replay a recorded run into ``unchanged``, and then with a change into ``result``.
 
-    Raises LabError, RecordingError and ValueError.
+    Raises LabError (also if the first replay diverges), RecordingError and ValueError.
     """
     import asyncio
 
     from raftviz.commands.language import CommandError, Fork, parse
-    from raftviz.lab.local import run_here
+    from raftviz.lab.local import run_here, verify
     from raftviz.lab.retelling import Retelling
 
     try:
@@ -223,6 +252,8 @@ def _change(file: Path, change: str, result: Path) -> None:
         raise ValueError("--if: say what is otherwise, as in 'without kill leader'")
     past = Retelling.of(_events(file)).changed(fork)
     options = replace(past.options, in_process=not past.options.programs, record=result)
+    with progress_bar("the unchanged run") as show:
+        asyncio.run(verify(past.baseline or past, show, unchanged))
     with progress_bar("the changed run") as show:
         asyncio.run(run_here(options, _nothing, past=past, progress=show))
 
@@ -231,11 +262,10 @@ async def _nothing(lab: object) -> None:
     """Do nothing more with it."""
 
 
-def _compare(context: click.Context, one: Path, other: Path, change: str | None) -> None:
+def _compare(context: click.Context, one: Path, other: Path, names: tuple[str, str]) -> None:
     from raftviz.recorded.comparison import Run
     from raftviz.recorded.comparison import compare as compared
 
-    names = (one.name, other.name if change is None else change)
     names = ("A", "B") if names[0] == names[1] else names
     try:
         runs = [

@@ -9,21 +9,25 @@ from dataclasses import fields
 from itertools import chain, islice
 from typing import Any
 
+from raft.core.events import MessageIgnored, RuleApplied
 from raft.printable import printable
 from raftviz.commands.reader import format_duration
 from raftviz.model import events as ev
 from raftviz.model.as_json import OF_THE_MACHINE, event_json
 from raftviz.model.summary import Summary
+from raftviz.model.trace import change_of
 from raftviz.model.words import clock_text, describe
 
 SAME = 5e-9
 """Seconds by which two times may differ that are the same."""
 
 _ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured | ev.Verdict) | (
-    ev.CommandBegun | ev.CommandGiven | ev.StepTaught | ev.RuleBroken
+    ev.CommandBegun | ev.CommandGiven | ev.StepTaught | ev.RuleBroken | RuleApplied
 )
-"""What is not of the cluster: how a run began, who gave commands, and how fast people saw it."""
-_NOT_CHOSEN = {"cluster", "rate", "in_process", *OF_THE_MACHINE}
+"""Events that describe or explain a run, but are not actions of the cluster."""
+_WORDING = {ev.ServerExited: "how", ev.OperationReturned: "detail", MessageIgnored: "reason"}
+"""The field of an event that holds prose."""
+_NOT_CHOSEN = {"cluster", "rate", "in_process", "version", *OF_THE_MACHINE}
 """Settings that change nothing of what happens."""
 
 
@@ -44,6 +48,11 @@ class Run:
         """The number of the last event that tells only how things stood at first."""
         self.is_retold = len({event.sequence for event in opening}) < len(opening)
         """It was not heard from its very beginning."""
+        starts = (event.what for event in opening if isinstance(event.what, ev.LabStarted))
+        self.release = next((start.version for start in starts), "")
+        """The version of raftviz that recorded the run."""
+        self.trace_only = False
+        """Whether only the events of the trace are compared."""
         self._events = chain(opening, events)
 
     def next(self) -> ev.Event | None:
@@ -54,11 +63,16 @@ class Run:
                 self.commands.append(describe(event))
             elif isinstance(event.what, ev.LabStarted):
                 self.began = event.what
-            if event.sequence > self.opened and not isinstance(event.what, _ASIDE):
+            if event.sequence > self.opened and self._is_compared(event):
                 self.event = event
                 return event
             self.summary.apply(event)
         return None
+
+    def _is_compared(self, event: ev.Event) -> bool:
+        if self.trace_only:
+            return change_of(event) is not None
+        return not isinstance(event.what, _ASIDE)
 
     def newest(self) -> str:
         """Say in words what happens next."""
@@ -79,13 +93,18 @@ class Run:
 
 
 def compare(one: Run, other: Run) -> tuple[bool, Iterator[str]]:
-    """Return whether both tell the same, as far as both go, and that in words."""
+    """Return whether both tell the same, as far as both go, and that in words.
+
+    Releases may differ in the events that they emit, so only the traces of their runs are compared.
+    """
+    one.trace_only = other.trace_only = one.release != other.release
+    same = _same_change if one.trace_only else _same
     if one.is_retold or other.is_retold:
         one.opened = other.opened = max(one.opened, other.opened)
     count = 0
     while True:
         here, there = one.next(), other.next()
-        if here is None or there is None or not _same(here, there):
+        if here is None or there is None or not same(here, there):
             break
         count += 1
     parted = here is not None and there is not None
@@ -93,7 +112,16 @@ def compare(one: Run, other: Run) -> tuple[bool, Iterator[str]]:
     one.finish()
     other.finish()
     table = *_table(one, other), *_failures(one, other), *_failures(other, one)
-    return not parted, iter([*_settings(one, other), *said, "", *table])
+    return not parted, iter([*_releases(one, other), *_settings(one, other), *said, "", *table])
+
+
+def _releases(one: Run, other: Run) -> Iterator[str]:
+    if one.trace_only:
+        here, there = (printable(run.release, 20) or "unknown" for run in (one, other))
+        yield (
+            f"recorded by raftviz {here} ({one.name}) and {there} ({other.name}): "
+            "comparing only roles, terms and logs"
+        )
 
 
 def _failures(run: Run, other: Run) -> Iterator[str]:
@@ -145,14 +173,21 @@ def _table(one: Run, other: Run) -> Iterator[str]:
         yield f"{name:<27}{value:<{wide}}  {there[name]}"
 
 
+def _same_change(one: ev.Event, other: ev.Event) -> bool:
+    here, there = change_of(one), change_of(other)
+    return here is not None and there is not None and here.matches(there)
+
+
 def _same(one: ev.Event, other: ev.Event) -> bool:
     near = abs(one.virtual_time - other.virtual_time) < SAME and one.source == other.source
     return near and (one.what == other.what or _alike(_story(one), _story(other)))
 
 
 def _story(event: ev.Event) -> Any:
-    """Return what happened, without what is of the machine."""
-    return json.loads(event_json(event, comparable=True))["event"]
+    """Return what happened, without wording and without what depends on the host."""
+    what = json.loads(event_json(event, comparable=True))["event"]
+    what.pop(_WORDING.get(type(event.what)), None)
+    return what
 
 
 def _alike(one: Any, other: Any) -> bool:

@@ -1,0 +1,84 @@
+"""Checks a replay against the trace of the recording that it replays."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+
+from raft.printable import printable
+from raftviz import __version__
+from raftviz.model.events import Event
+from raftviz.model.trace import RESOLUTION, Change, Divergence, TraceCheck, change_of
+
+
+@dataclass(frozen=True, slots=True)
+class RecordedTrace:
+    """The trace that a replay must reproduce."""
+
+    changes: tuple[Change, ...]
+    end: float
+    """The changes are complete before this time."""
+    release: str
+    """The version of raftviz that recorded them. The earliest recordings state none."""
+
+    def before(self, time: float) -> RecordedTrace:
+        """Return the part that precedes an instant. A fork may omit commands of that instant."""
+        end = time - RESOLUTION
+        return replace(self, changes=tuple(one for one in self.changes if one.time < end), end=end)
+
+    def explain(self, divergence: Divergence) -> str:
+        """Return the error message for a replay that diverged from this trace."""
+        release = f"raftviz {printable(self.release, 20)}" if self.release else "an early raftviz"
+        return (
+            f"the replay diverges from the recording {divergence} "
+            f"(recorded by {release}, replayed by {__version__})"
+        )
+
+
+class Verifier:
+    """Follows the trace of one cluster from its start.
+
+    A checkpoint cluster runs before a fork says which trace to expect. The verifier therefore keeps
+    a digest of the trace so far, which takes constant memory.
+    """
+
+    def __init__(self) -> None:
+        self._count = self._digest = 0
+        self._checking: tuple[TraceCheck, asyncio.Future[None]] | None = None
+
+    def on_event(self, event: Event) -> None:
+        """Take the next event of the cluster."""
+        if (change := change_of(event)) is None:
+            return
+        self._count += 1
+        self._digest = _extend(self._digest, change)
+        if self._checking is not None:
+            check, diverged = self._checking
+            check.add(change)
+            if check.divergence is not None and not diverged.done():
+                diverged.set_result(None)
+
+    def is_prefix_of(self, recorded: RecordedTrace) -> bool:
+        """Return whether the recorded trace starts with the cluster's trace so far."""
+        digest = 0
+        for change in recorded.changes[: self._count]:
+            digest = _extend(digest, change)
+        return digest == self._digest
+
+    @contextmanager
+    def checking(
+        self, recorded: RecordedTrace, diverged: asyncio.Future[None]
+    ) -> Iterator[TraceCheck]:
+        """Check the rest of a trace, and resolve ``diverged`` at the first difference."""
+        check = TraceCheck(recorded.changes[self._count :], recorded.end)
+        self._checking = check, diverged
+        try:
+            yield check
+        finally:
+            self._checking = None
+
+
+def _extend(digest: int, change: Change) -> int:
+    return hash((digest, round(change.time / RESOLUTION), change.server, change.what))
