@@ -1,3 +1,3 @@
 """The explorer: see Raft and break it, on real server processes."""
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"

@@ -11,8 +11,7 @@ import shlex
 import signal
 import sys
 from collections.abc import Iterator
-from contextlib import ExitStack, closing, contextmanager
-from dataclasses import replace
+from contextlib import ExitStack, closing, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -32,28 +31,27 @@ from raftviz.lab.api import (
     LabError,
     LabOptions,
 )
-from raftviz.options import chosen, lab_options, page_option
+from raftviz.options import chosen, lab_options, on_command_line, page_option
 from raftviz.recorded.command import compare, export
 from raftviz.running import attach, do, watch
+from raftviz.simulation import SIMULATION_VERSION
+from raftviz.trust import Trusted
 
 if TYPE_CHECKING:
-    from importlib.resources.abc import Traversable
-
     from raftviz.headless import Transcript
     from raftviz.lab.fork_server import ForkServer
+    from raftviz.lesson import Lesson
     from raftviz.script import Line
+    from raftviz.script_loader import Script
     from raftviz.story import Story
 
 ENDED_BY_SIGNAL = 128
 """Added to a signal's number it is the exit status of what that signal ended, as shells count."""
-SLOW_MOTION = 1 / 10
-"""How fast time runs on a screen if nobody chooses: in real time, an election is over before
-anybody has seen it."""
 
 
 def _show_version(context: click.Context, parameter: click.Parameter, wanted: bool) -> None:
     if wanted:
-        click.echo(f"raftviz {__version__}")
+        click.echo(f"raftviz {__version__} (simulation {SIMULATION_VERSION})")
         context.exit()
 
 
@@ -98,9 +96,7 @@ def main(context: click.Context, /, **given: Any) -> None:
     All durations are in the cluster's time, which --rate can slow down.
     """
     if context.invoked_subcommand is None:
-        if given["rate"] is None and not given["real_time"]:
-            given["rate"] = SLOW_MOTION
-        context.exit(_explore(chosen(context, given)))
+        context.exit(_explore(chosen(on_command_line(context, given), on_screen=True)))
 
 
 def _complete_lesson(
@@ -144,18 +140,26 @@ def lesson(
     writes one to begin with, and `check mine.md` plays a lesson without you, and says what is wrong
     with it.
     """
-    from raftviz.lesson import command
+    from raftviz.lesson import LessonError, command
+    from raftviz.lesson.options import with_lesson
 
     if len(words) == 2 and words[0] in command.ON_FILES:
         context.exit(command.ON_FILES[words[0]](words[1]))
     if len(words) > 1:
         raise click.UsageError("one lesson at a time; or new, or check, and a file")
     for name in words:
-        options = chosen(context, given)
+        settings = on_command_line(context, given)
+        options = chosen(settings)
+        _protect(name, options)
         if options.real_time:
             raise click.UsageError("a lesson lets time stand still, and --real-time does not")
-        first = "" if address is None else _share(address, page)
-        context.exit(_explore(options, name, in_class=in_class, first=first))
+        first = None if address is None else _share(address, page)
+        try:
+            options, found = with_lesson(options, name, settings.get("rate"))
+        except LessonError as error:
+            complain(str(error))
+            context.exit(UNUSABLE)
+        context.exit(_explore(options, found, in_class=in_class, first=first))
     if address is not None:
         raise click.UsageError("--share wants an address, and then the name of a lesson")
     command.print_path()
@@ -276,15 +280,10 @@ def play(context: click.Context, /, file: str | None, **given: Any) -> None:
     if file is None:
         _list_scenarios()
         return
-    read = _read_script(context, given, file)
-    if read is None:
-        context.exit(UNUSABLE)
+    script = _load_script(context, given, file, on_screen=True)
     from raftviz.story import tell
 
-    options, lines, raw = read
-    if options.rate == LabOptions().rate:
-        options = replace(options, rate=SLOW_MOTION)
-    context.exit(_explore(options, tell(raw.decode("utf-8-sig"), lines)))
+    context.exit(_explore(script.options, tell(script.text, script.lines)))
 
 
 @main.command()
@@ -405,16 +404,15 @@ def share(context: click.Context, /, address: str, page: str | None, **given: An
     lesson asks something. ADDRESS is where others find this machine, for example 192.168.1.20, and
     a port if you like: 192.168.1.20:8000. Without it, only this machine can open the link.
     """
-    if given["rate"] is None and not given["real_time"]:
-        given["rate"] = SLOW_MOTION
-    context.exit(_explore(chosen(context, given), first=_share(address, page)))
+    options = chosen(on_command_line(context, given), on_screen=True)
+    context.exit(_explore(options, first=_share(address, page)))
 
 
-def _share(address: str, page: str | None) -> str:
+def _share(address: str, page: str | None) -> Trusted[str]:
     """Return the command that shows the screen to a room."""
     from raftviz.commands.language import Share
 
-    return str(Share(address, os.fsencode(page or "")))
+    return Trusted(str(Share(address, os.fsencode(page or ""))))
 
 
 @main.command()
@@ -449,10 +447,10 @@ def _list_scenarios() -> None:
 
 def _explore(
     options: LabOptions,
-    lesson: str | Story | None = None,
+    lesson: Lesson | Story | None = None,
     *,
     in_class: bool = False,
-    first: str = "",
+    first: Trusted[str] | None = None,
 ) -> int:
     if not can_draw():
         complain("raftviz draws on a terminal, and there is none; without it: raftviz run FILE")
@@ -480,12 +478,9 @@ def _remove_what_is_left() -> None:
 
 
 def _run(context: click.Context, given: dict[str, Any], file: str, transcript: Transcript) -> int:
-    read = _read_script(context, given, file)
-    if read is None:
-        return UNUSABLE
-    options, lines, _ = read
+    script = _load_script(context, given, file)
     try:
-        return _play(options, lines, transcript)
+        return _play(script.options, script.lines, transcript)
     except LabError as error:
         complain(str(error))
         return FAILED
@@ -493,64 +488,30 @@ def _run(context: click.Context, given: dict[str, Any], file: str, transcript: T
         _remove_what_is_left()
 
 
-def _read_script(
-    context: click.Context, given: dict[str, Any], file: str
-) -> tuple[LabOptions, list[Line], bytes] | None:
-    """Return a script's options, its lines and all of it; if it is unusable, say why: None."""
+def _load_script(
+    context: click.Context, given: dict[str, Any], file: str, *, on_screen: bool = False
+) -> Script:
+    """Load a script, or report why it cannot be used and exit."""
     from raftviz.script import ScriptError
+    from raftviz.script_loader import load_script
 
     try:
-        return read_script_file(context, given, file)
+        script = load_script(file, on_command_line(context, given), on_screen=on_screen)
     except OSError as error:
         complain(f"{printable(file, MAX_ECHO)}: {error.strerror}")
+        context.exit(UNUSABLE)
     except ScriptError as error:
         click.echo(error.shown("standard input" if file == "-" else file), err=True)
-    return None
+        context.exit(UNUSABLE)
+    _protect(file, script.options)
+    return script
 
 
-def read_script_file(
-    context: click.Context, given: dict[str, Any], file: str
-) -> tuple[LabOptions, list[Line], bytes]:
-    """Return a script's options, its lines and all of it. Raises OSError and ScriptError."""
-    from raftviz.script import MAX_BYTES, read_script
-
-    raw = _read(file, MAX_BYTES + 1)
-    options = chosen(context, given, _asked_for_by(raw))
-    return options, read_script(raw, options.servers), raw
-
-
-def _asked_for_by(raw: bytes) -> dict[str, Any]:
-    """Return the options that a script itself asks for. Raises ScriptError."""
-    from raftviz.script import Problem, ScriptError
-    from raftviz.script import options as words_of
-
-    words = words_of(raw)
-    try:
-        with run.make_context("run", words, help_option_names=[]) as context:
-            asked = dict(context.params)
-    except click.UsageError as error:
-        raise ScriptError([Problem(1, 1, error.format_message())]) from None
-    if asked["programs"] is not None or asked["real_time"]:
-        reason = "--program can only stand on the command line: no file starts other programs"
-        raise ScriptError([Problem(1, 1, reason)])
-    if asked.pop("file") is not None or asked.pop("as_json") or asked.pop("comparable"):
-        raise ScriptError([Problem(1, 1, "here only options of the laboratory can stand")])
-    return asked
-
-
-def _read(file: str, most: int) -> bytes:
-    if file != "-":
-        with _file(file).open("rb") as stream:
-            return stream.read(most)
-    return sys.stdin.buffer.read(most) if sys.stdin else b""  # it may be closed
-
-
-def _file(name: str) -> Traversable:
-    """Return the file of this name, or else the scenario."""
-    from raftviz import scenarios
-
-    is_scenario = name in scenarios.names() and not os.path.exists(name)
-    return scenarios.path(name) if is_scenario else Path(name)
+def _protect(file: str, options: LabOptions) -> None:
+    """Refuse to record into the script or lesson that is about to be played."""
+    with suppress(OSError):
+        if options.record is not None and options.record.value.samefile(file):
+            raise click.UsageError(f"--record would overwrite {file}; name another file")
 
 
 def _play(options: LabOptions, lines: list[Line], transcript: Transcript) -> int:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -21,8 +21,10 @@ from raftviz.commands.reader import (
     read_timeouts,
 )
 from raftviz.commands.rules import rule_names
-from raftviz.lab.api import MAX_SERVERS_IN_PROCESS, LabOptions
+from raftviz.lab.api import MAX_SERVERS_IN_PROCESS, SLOW_MOTION, LabOptions
 from raftviz.model.events import Program
+from raftviz.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
+from raftviz.trust import Trusted
 
 MAX_SERVER_NUMBER = 9999
 
@@ -47,7 +49,7 @@ def in_words(expected: str, read: Callable[[str], object]) -> _Callback:
 
 def _read_programs(
     context: click.Context, parameter: click.Parameter, given: tuple[str, ...]
-) -> tuple[Program, ...] | None:
+) -> Trusted[tuple[Program, ...]] | None:
     """Read which programs run as which servers. The last one for a server counts."""
     programs: dict[str, Program] = {}
     for text in given:
@@ -63,7 +65,7 @@ def _read_programs(
             reason = f"expected 3=COMMAND or all=COMMAND, found {printable(text, 40)!r}"
             raise click.BadParameter(reason, context, parameter)
         programs[who] = Program(ServerId(server), command)
-    return tuple(programs.values()) or None
+    return Trusted(tuple(programs.values())) if programs else None
 
 
 def _read_rules(
@@ -79,29 +81,43 @@ def _read_rules(
     return given or None
 
 
-_LAB_OPTIONS = (
-    click.option(
+def trusted(
+    context: click.Context, parameter: click.Parameter, given: Path | None
+) -> Trusted[Path] | None:
+    """Mark a path as named on the command line: the callback of options that write to one."""
+    return None if given is None else Trusted(given)
+
+
+program_option = click.option(
+    "--program",
+    "programs",
+    multiple=True,
+    callback=_read_programs,
+    metavar="SERVER=COMMAND",
+    help="Run a program of your own as this server (or all=COMMAND); schemas/README.md tells "
+    "what it must do.",
+)
+
+_EFFECTS = {
+    "--real-time": click.option(
         "--real-time",
         is_flag=True,
         default=None,
         help="The laboratory cannot hold these programs: let time pass as it does for them. Such a "
         "run cannot be repeated.",
     ),
-    click.option(
-        "--program",
-        "programs",
-        multiple=True,
-        callback=_read_programs,
-        metavar="SERVER=COMMAND",
-        help="Run a program of your own as this server (or all=COMMAND); schemas/README.md tells "
-        "what it must do.",
-    ),
-    click.option(
+    "--program": program_option,
+    "--record": click.option(
         "--record",
         type=click.Path(dir_okay=False, writable=True, path_type=Path),
+        callback=trusted,
         metavar="FILE",
         help="Write all that happens into a file, for `raftviz replay`.",
     ),
+}
+"""The options that start a program or write a file. Only the command line has them."""
+
+_SETTINGS = (
     click.option(
         "--in-process",
         is_flag=True,
@@ -154,6 +170,12 @@ _LAB_OPTIONS = (
         help="How long a server waits for a leader (150ms..300ms).",
     ),
     click.option(
+        "--simulation",
+        type=click.IntRange(1, MAX_SIMULATION_VERSION),
+        metavar="VERSION",
+        help="The simulation version for which the seed was chosen; warn if raftviz has another.",
+    ),
+    click.option(
         "--seed",
         type=click.IntRange(0, 2**31 - 1),
         metavar="NUMBER",
@@ -178,29 +200,75 @@ _LAB_OPTIONS = (
         help="How many servers (5).",
     ),
 )
-"""What a laboratory can start with, the last one first; what is not given is left out."""
+"""The options that scripts and links can set too, in the reverse of their order in the help."""
 
 
 def lab_options(command: _Command) -> _Command:
-    """Add the options of a laboratory."""
-    for option in _LAB_OPTIONS:
+    """Add all options of a lab to a command."""
+    for option in (*_EFFECTS.values(), *_SETTINGS):
         command = option(command)
     return command
 
 
-def chosen(
-    context: click.Context, given: dict[str, Any], asked: dict[str, Any] | None = None
-) -> LabOptions:
-    """Return the laboratory's options.
+class SettingsError(Exception):
+    """The options in a script or a link cannot be used; the message says why."""
 
-    Those given to a command go before those of ``raftviz``, and both before those that a
-    script ``asked`` for.
+
+class EffectError(SettingsError):
+    """A script or a link has an option that only the command line can have."""
+
+    def __init__(self, flag: str) -> None:
+        effect = "chooses a path to write" if flag == "--record" else "starts other programs"
+        super().__init__(f"{flag} is only allowed on the command line: no file {effect}")
+        self.flag = flag
+
+
+def _settings_parser() -> click.Command:
+    parser = click.Command("run", add_help_option=False)
+    for option in _SETTINGS:
+        option(parser)
+    return parser
+
+
+def is_lab_option(flag: str) -> bool:
+    """Return whether ``flag``, such as ``--seed``, is an option of a lab."""
+    return flag in _EFFECTS or any(flag in option.opts for option in _settings_parser().params)
+
+
+def read_settings(words: Sequence[str]) -> dict[str, Any]:
+    """Parse the options of a script or a link. Raises SettingsError.
+
+    This parser lacks the options that have effects, so its result holds no ``Trusted`` value.
     """
-    chosen: dict[str, Any] = {}
-    for options in (asked or {}, context.parent.params if context.parent else {}, given):
-        chosen.update((name, value) for name, value in options.items() if value is not None)
     try:
-        return LabOptions(**chosen)
+        with _settings_parser().make_context("run", list(words)) as context:
+            settings = _set_in(context.params)
+    except click.UsageError as error:
+        if isinstance(error, click.NoSuchOption) and error.option_name in _EFFECTS:
+            raise EffectError(error.option_name) from None
+        reason = error.format_message()
+        if not isinstance(error, click.BadParameter):
+            reason = f"{reason.rstrip('.')}; only the settings of a lab are allowed here"
+        raise SettingsError(reason) from None
+    if "seed" in settings:
+        settings.setdefault("simulation", UNSTATED_VERSION)
+    return settings
+
+
+def _set_in(options: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in options.items() if value is not None}
+
+
+def on_command_line(context: click.Context, given: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the lab options that were typed. A subcommand's override those before its name."""
+    return _set_in(context.parent.params if context.parent else {}) | _set_in(given)
+
+
+def chosen(settings: Mapping[str, Any], *, on_screen: bool = False) -> LabOptions:
+    """Return the options of a lab with these settings. Raises UsageError if they conflict."""
+    defaults = {"rate": SLOW_MOTION} if on_screen and not settings.get("real_time") else {}
+    try:
+        return LabOptions(**{**defaults, **settings})
     except ValueError as error:
         raise click.UsageError(str(error)) from None
 

@@ -111,6 +111,7 @@ def first_line(chosen: LabOptions) -> str:
     plain = LabOptions()
     low, high = chosen.election_timeout
     words = [f"--servers {chosen.servers}", f"--seed {chosen.seed}"]
+    words.append(f"--simulation {chosen.simulation}")
     others = {
         "delay": format_duration(chosen.delay),
         "rate": format_rate(chosen.rate),

@@ -13,6 +13,7 @@ The golden traces in ``tests/compatibility`` fail when that happens.
 """
 UNSTATED_VERSION = 1
 """The simulation version of a file that has a seed but states no version."""
+MAX_SIMULATION_VERSION = 9999
 
 
 def version_notice(version: int, what: str) -> str:

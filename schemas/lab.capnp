@@ -225,6 +225,7 @@ struct LabStarted {
   realTime @14 :Bool;  # they cannot be held, so that no run can be repeated
   broken @15 :Text;  # rules of Raft that no server kept from the start on, with spaces between them
   version @16 :Text;  # of raftviz
+  simulation @17 :UInt32;  # changes when a seed produces another run; 0 in raftviz 0.1, which had version 1
 }
 
 struct Program {

@@ -7,7 +7,7 @@ import sysconfig
 import zipfile
 from pathlib import Path
 
-from raftviz import lesson
+from raftviz import __version__, lesson
 
 ROOT = Path(__file__).parent.parent
 
@@ -49,7 +49,11 @@ def test_the_wheel_runs_a_scenario_in_an_empty_environment(tmp_path: Path) -> No
     packed = set(zipfile.ZipFile(wheel).namelist())
     assert {f"raft/schemas/{p.name}" for p in ROOT.glob("schemas/*.capnp")} <= packed
     assert {f"raftviz/lessons/{p.name}" for p in ROOT.glob("lessons/*.md")} <= packed
-    assert {name.split("/")[0] for name in packed} == {"raft", "raftviz", "raftviz-0.1.0.dist-info"}
+    assert {name.split("/")[0] for name in packed} == {
+        "raft",
+        "raftviz",
+        f"raftviz-{__version__}.dist-info",
+    }
 
     programs = empty_environment(tmp_path / "environment")
     elsewhere = tmp_path / "elsewhere"
@@ -66,5 +70,5 @@ def test_the_wheel_runs_a_scenario_in_an_empty_environment(tmp_path: Path) -> No
     )
     assert where.count(str(tmp_path)) == 2
     assert f"{lesson.names()} Elections" in where
-    assert "0.1.0" in run(programs / "raftviz", "--version", cwd=elsewhere)
+    assert __version__ in run(programs / "raftviz", "--version", cwd=elsewhere)
     run(programs / "raftviz", "run", "-", cwd=elsewhere, input=SCENARIO)

@@ -36,10 +36,14 @@ from raftviz.commands.reader import MAX_LENGTH, MAX_SCRIPT
 from raftviz.model import forms
 from raftviz.model.events import Event, Program
 from raftviz.model.timeline import Mark
+from raftviz.simulation import SIMULATION_VERSION
+from raftviz.trust import Trusted
 
 MAX_SERVERS = 25
 MAX_SERVERS_IN_PROCESS = 101
 MAX_RATE = 10.0
+SLOW_MOTION = 1 / 10
+"""The default rate on a screen: in real time an election is over before it can be seen."""
 CATCH_UP = 0.1
 """Real seconds that a laboratory may be late and still make up for; what is more, is lost."""
 PICTURE_SECONDS = 0.030
@@ -65,6 +69,11 @@ class LabError(Exception):
     """The laboratory could not be started or reached; the message says why, for a person."""
 
 
+_PATHS = ("directory", "record")
+_EFFECTS = (*_PATHS, "programs")
+"""The options that write to a path or start a program."""
+
+
 @value
 class LabOptions:
     """What a laboratory starts with. Durations are in seconds of the cluster's time.
@@ -81,7 +90,7 @@ class LabOptions:
     election_timeout: tuple[float, float] = (0.150, 0.300)
     heartbeat: float = 0.050
     seed: int | None = None
-    directory: Path | None = None
+    directory: Trusted[Path] | None = None
     pre_vote: bool = False
     """Servers ask whether they can win an election before they start one (thesis §9.6)."""
     check_quorum: bool = False
@@ -90,19 +99,24 @@ class LabOptions:
     """An AppendEntries carries one entry at most, as the paper's figures are drawn."""
     in_process: bool = False
     """All servers run in one process, on a simulated machine, and not in a process each."""
-    record: Path | None = None
+    record: Trusted[Path] | None = None
     """The file that gets all that happens; None: only the newest part is kept, in memory."""
     snapshot_entries: int = 10_000
     """A server takes a snapshot after this many entries; 0: never."""
-    programs: tuple[Program, ...] = ()
+    programs: Trusted[tuple[Program, ...]] | None = None
     """What runs as servers in place of ``raft serve`` (``schemas/README.md``)."""
     broken: tuple[str, ...] = ()
     """Rules of Raft that no server keeps, from the start on."""
     real_time: bool = False
     """These programs cannot be held: they go by the clock on the wall, and so does all else."""
+    simulation: int = SIMULATION_VERSION
+    """The simulation version for which the seed was chosen. The lab warns if it has another."""
 
     def __post_init__(self) -> None:
         """Check what a person may have chosen."""
+        for name in _EFFECTS:
+            if not isinstance(getattr(self, name), Trusted | None):
+                raise TypeError(f"{name} must be Trusted: only the command line can set it")
         low, high = self.election_timeout
         most = most_servers(in_process=self.in_process)
         if not 1 <= self.servers <= most:
@@ -134,9 +148,14 @@ class LabOptions:
                 "and the second timeout must not be shorter than the first"
             )
 
+    @property
+    def own_programs(self) -> tuple[Program, ...]:
+        """The programs that ``--program`` named."""
+        return () if self.programs is None else self.programs.value
+
     def program_of(self, server: ServerId) -> list[str]:
         """Return the words of the program that runs as this server; none: ``raft serve``."""
-        commands = {program.server: program.command for program in self.programs}
+        commands = {program.server: program.command for program in self.own_programs}
         return shlex.split(commands.get(server, commands.get(ServerId(0), "")))
 
     def with_seed(self) -> LabOptions:
@@ -144,23 +163,28 @@ class LabOptions:
         return self if self.seed is not None else replace(self, seed=secrets.randbits(31))
 
     def to_json(self) -> str:
-        """Return them as one line of text."""
+        """Serialize the options as one line, for the lab process that this viewer starts."""
         plain = asdict(self)
-        for name in ("directory", "record"):
-            plain[name] = None if plain[name] is None else str(plain[name].absolute())
+        for name in _PATHS:
+            plain[name] = plain[name] and str(plain[name]["value"].absolute())
+        plain["programs"] = [asdict(program) for program in self.own_programs]
         return json.dumps(plain)
 
     @classmethod
     def from_json(cls, line: str | bytes) -> LabOptions:
-        """Read what ``to_json`` wrote. Raises ValueError."""
+        """Parse what ``to_json`` wrote. Raises ValueError.
+
+        The line is trusted: it comes from the parent process through a pipe, never from a file.
+        """
         try:
             plain = json.loads(line)
-            low, high = plain.pop("election_timeout")
-            for name in ("directory", "record"):
-                plain[name] = None if plain[name] is None else Path(plain[name])
-            programs = tuple(Program(**program) for program in plain.pop("programs"))
-            broken = tuple(plain.pop("broken"))
-            return cls(election_timeout=(low, high), programs=programs, broken=broken, **plain)
+            for name in _PATHS:
+                plain[name] = None if plain[name] is None else Trusted(Path(plain[name]))
+            programs = tuple(Program(**program) for program in plain["programs"])
+            plain["programs"] = Trusted(programs) if programs else None
+            for name in ("election_timeout", "broken"):
+                plain[name] = tuple(plain[name])
+            return cls(**plain)
         except (KeyError, TypeError, AttributeError) as error:
             raise ValueError(f"not the options of a laboratory: {error}") from None
 

@@ -24,6 +24,7 @@ from raftviz.lab.supervisor import Processes, ServerStartError, first_of
 from raftviz.lab.verification import Verifier
 from raftviz.model.events import Warned
 from raftviz.model.words import unused_programs
+from raftviz.simulation import version_notice
 
 REPLACED = "another cluster has taken the place of this one"
 UNREPEATABLE = "not all servers can be held: time is real, and this run cannot be repeated"
@@ -194,6 +195,9 @@ class Laboratory:
         """Say what viewers should know of this laboratory."""
         if self._options.real_time:
             self._stream.tell(Warned(UNREPEATABLE))
+        assert self._run is not None
+        if notice := version_notice(self._run.options.simulation, "this scenario"):
+            self.warn(notice)
         for text in unused_programs(self._stream.view):
             self.warn(text)
 
@@ -222,7 +226,7 @@ class Laboratory:
     async def _replace(self, options: LabOptions) -> Answer:
         """Let another cluster take the place of the one that is there."""
         if self._options.directory is not None:
-            return Answer(False, f"it would lose the data in {self._options.directory}")
+            return Answer(False, f"it would lose the data in {self._options.directory.value}")
         with self._stream.silent():
             await self._end()
         try:
@@ -264,7 +268,7 @@ class Laboratory:
         if self._options.real_time:
             raise ValueError(UNREPEATABLE)
         if self._options.directory is not None:
-            raise ValueError(f"it would lose the data in {self._options.directory}")
+            raise ValueError(f"it would lose the data in {self._options.directory.value}")
         if 0 < fork.event <= self._before and (recorder := self._stream.recorder) is not None:
             return self._earlier(recorder, fork)
         event = (
@@ -279,9 +283,11 @@ class Laboratory:
     def _earlier(self, recorder: Recorder, fork: Fork) -> Retelling:
         """Return what led to a moment of a cluster before this one, for servers such as ours."""
         past, ours = Retelling.recorded(recorder.chapters, fork), self._options
-        if past.options.programs != ours.programs:  # no recording starts programs
+        if past.programs != ours.own_programs:
             raise ValueError(OTHER_PROGRAMS)
-        options = replace(past.options, in_process=ours.in_process, record=ours.record)
+        options = replace(
+            past.options, in_process=ours.in_process, record=ours.record, programs=ours.programs
+        )
         return replace(past, options=options).changed(fork)
 
     def _known(self, run: Run) -> Retelling:

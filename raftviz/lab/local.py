@@ -19,6 +19,7 @@ from raftviz.lab.retelling import Retelling
 from raftviz.lab.run_directory import RunDirectory
 from raftviz.lab.server_processes import ServerProcesses
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
+from raftviz.trust import Trusted
 
 SECRET = b"nobody else has it"
 """Of a cluster whose connections never leave this process."""
@@ -72,10 +73,10 @@ async def run_here(
 async def verify(
     past: Retelling,
     progress: Callable[[float], object] = lambda share: None,
-    record: Path | None = None,
+    record: Trusted[Path] | None = None,
 ) -> None:
-    """Replay a recorded run in this process. Raises LabError if it diverges from the recording."""
-    options = replace(past.options, in_process=True, record=record)
+    """Replay a recorded run. Raises LabError if it diverges from the recording."""
+    options = replace(past.options, in_process=past.options.programs is None, record=record)
     await run_here(options, lambda lab: asyncio.sleep(0), past=past, progress=progress)
 
 

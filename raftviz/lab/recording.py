@@ -282,9 +282,9 @@ def recorder_for(options: LabOptions) -> Recorder:
     if options.record is None:
         return Recorder()
     try:
-        return Recorder(options.record.open("wb"))
+        return Recorder(options.record.value.open("wb"))
     except OSError as error:  # not each of them knows of what file
-        raise OSError(error.errno, error.strerror, str(options.record)) from None
+        raise OSError(error.errno, error.strerror, str(options.record.value)) from None
 
 
 def chapter_of(chapters: Iterable[Chapter], event: int) -> Chapter | None:

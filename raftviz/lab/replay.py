@@ -148,7 +148,7 @@ class RecordedLab:
         if self._end is None or fork.event > self._end.sequence:
             raise ValueError(f"event {fork.event} is not in it")
         past = Retelling.recorded(self._chapters, fork)
-        if past.options.programs:
+        if past.programs:
             raise ValueError(OTHER_PROGRAMS)
         # With the wider limits at first: the fork may ask for more servers.
         past = replace(past, options=replace(past.options, in_process=True)).changed(fork)

@@ -21,6 +21,7 @@ from raftviz.lab.verification import RecordedTrace
 from raftviz.model import events as ev
 from raftviz.model.trace import Change, change_of
 from raftviz.model.words import clock_text
+from raftviz.simulation import UNSTATED_VERSION
 
 MAX_LISTED = 8
 """Commands that are named if the one that is meant is not among them."""
@@ -70,6 +71,8 @@ class Retelling:
     baseline: Retelling | None = None
     """The unchanged plan, if this one changes a recorded run. Unless the baseline reproduces its
     trace, a difference from the recording cannot be attributed to the change."""
+    programs: tuple[ev.Program, ...] = ()
+    """The programs that the recording names. They are data: only ``options`` can start one."""
 
     @classmethod
     def of(cls, events: Iterable[ev.Event]) -> Retelling:
@@ -77,12 +80,13 @@ class Retelling:
         orders: list[Order] = []
         changes: list[Change] = []
         options, now, leader, release = LabOptions(), 0.0, 0, ""
+        programs: tuple[ev.Program, ...] = ()
         for count, event in enumerate(events):
             now = event.virtual_time
             if (change := change_of(event)) is not None:
                 changes.append(change)
             if isinstance(event.what, ev.LabStarted):
-                release = event.what.version
+                release, programs = event.what.version, event.what.programs
                 options = options_of(event.what)
             elif isinstance(event.what, RoleChanged) and event.what.role is Role.LEADER:
                 leader = event.source
@@ -91,7 +95,7 @@ class Retelling:
                 if not isinstance(parse(text), ScriptCommand):
                     orders.append(Order(event.monotonic_time, now, count, number, text, leader))
         trace = RecordedTrace(tuple(changes), now, release)
-        return cls(options, tuple(orders), tuple(orders), now, trace=trace)
+        return cls(options, tuple(orders), tuple(orders), now, trace=trace, programs=programs)
 
     @classmethod
     def recorded(cls, chapters: Iterable[Chapter], fork: Fork) -> Retelling:
@@ -174,7 +178,7 @@ def too_late(moment: float, end: float) -> str:
 
 
 def options_of(began: ev.LabStarted) -> LabOptions:
-    """Return what a laboratory was started with. Raises RecordingError if no run repeats it."""
+    """Return the recorded settings, never the programs. Raises RecordingError if unrepeatable."""
     if began.real_time:
         raise RecordingError("not all servers were held: time was real, and no run repeats that")
     try:
@@ -196,8 +200,8 @@ def _options(began: ev.LabStarted) -> LabOptions:
         one_entry=began.one_entry,
         in_process=began.in_process,
         snapshot_entries=began.snapshot_entries,
-        programs=began.programs,
         broken=tuple(began.broken.split()),
+        simulation=began.simulation or UNSTATED_VERSION,
     )
 
 

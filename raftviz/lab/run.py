@@ -23,6 +23,7 @@ from raftviz.lab.stepper import Stepper
 from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import CLUSTER, Processes
 from raftviz.model.events import ClockChanged, LabStarted, LinkChanged, RuleBroken, Warned
+from raftviz.simulation import SIMULATION_VERSION
 
 
 def beginning(options: LabOptions) -> LabStarted:
@@ -43,10 +44,11 @@ def beginning(options: LabOptions) -> LabStarted:
         options.one_entry,
         options.in_process,
         options.snapshot_entries,
-        options.programs,
+        options.own_programs,
         options.real_time,
         " ".join(options.broken),
         __version__,
+        SIMULATION_VERSION,
     )
 
 

@@ -1,7 +1,8 @@
 """The private directory of one run: the secret, the viewers' socket, the servers' data.
 
 A run holds a lock on a file in it for as long as it lives. The kernel lets go of the lock
-however the run ends, so the next run can tell what was left behind, and removes it.
+however the run ends, so the next run can tell what was left behind, and removes it. The lock file
+names its directory, so a user's own directory or a copy of a run is never taken for a leftover.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from raft.security.secret import read_secret, write_secret
+from raftviz.trust import Trusted
 
 MAX_SOCKET_PATH = 103
 """Bytes of the longest path that a socket can have on every system."""
@@ -33,7 +35,7 @@ class RunDirectory:
     ``data`` is where the servers' directories go; another place than the run's own is kept.
     """
 
-    def __init__(self, data: Path | None = None) -> None:
+    def __init__(self, data: Trusted[Path] | None = None) -> None:
         """Make the directory, or nothing at all. Raises OSError, which says what to do."""
         remove_stale()
         try:
@@ -56,7 +58,7 @@ class RunDirectory:
         if len(os.fsencode(self.socket)) > MAX_SOCKET_PATH:
             self.remove()
             raise OSError(f"{self.socket}: too long for a socket; set TMPDIR to a shorter path")
-        self.data = self.path if data is None else data
+        self.data = self.path if data is None else data.value
 
     @property
     def socket(self) -> Path:
@@ -103,7 +105,7 @@ def _home() -> Path:
 def remove_stale() -> None:
     """Remove the directories of runs that were killed before they could do it themselves."""
     for path in _home().glob(_PREFIX + "*"):
-        if _is_ours(path) and _is_abandoned(path):
+        if _is_ours(path) and _is_marked(path) and _is_abandoned(path):
             _remove(path)
 
 
@@ -147,6 +149,19 @@ def _is_ours(path: Path) -> bool:
     return stat.S_ISDIR(status.st_mode) and status.st_uid == os.geteuid()
 
 
+def _marker(directory: Path) -> bytes:
+    return os.fsencode(f"raftviz run directory {directory.name}\n")
+
+
+def _is_marked(path: Path) -> bool:
+    """Return whether a lab created this directory under this name."""
+    lock, marker = path / _LOCK, _marker(path)
+    try:
+        return lock.stat().st_size == len(marker) and lock.read_bytes() == marker
+    except OSError:
+        return False
+
+
 def _is_abandoned(path: Path) -> bool:
     try:
         descriptor = os.open(path / _LOCK, os.O_RDWR)
@@ -166,5 +181,6 @@ def _lock(directory: Path) -> int:
     unfinished = directory / (_LOCK + ".new")
     descriptor = os.open(unfinished, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o600)
     fcntl.flock(descriptor, fcntl.LOCK_EX)
+    os.write(descriptor, _marker(directory))
     unfinished.rename(directory / _LOCK)
     return descriptor

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 
 from raft.core.messages import ServerId
 from raft.printable import abridged, printable
+from raftviz.simulation import SIMULATION_VERSION
 
 MAX_ACCOUNT = 300
 """Characters to which both parts of an error message are shortened: they repeat the file."""
@@ -106,3 +107,5 @@ class Lesson:
     """Its place on the way through all lessons, from 1; 0: it is not on it."""
     seed: int = 1
     """Decides all chance in it, so that everybody sees the same."""
+    simulation: int = SIMULATION_VERSION
+    """The simulation version for which the seed was chosen."""

@@ -24,6 +24,7 @@ from raftviz.model.conditions import Condition, ConditionError, variables
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.view import ClusterView
+from raftviz.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
 
 MAX_STEPS = 50
 MAX_COMMANDS = 100
@@ -73,6 +74,7 @@ def parse(name: str, text: str, file: str) -> Lesson:
     minutes = front.number("minutes", 0, 1, MAX_MINUTES)
     place = front.number("place", 0, 1, MAX_PLACE)
     seed = front.number("seed", 1, 0, MAX_SEED)
+    simulation = front.number("simulation", UNSTATED_VERSION, 1, MAX_SIMULATION_VERSION)
     scenes = _scenes(front.table("scenes"), servers)
     front.finish()
     sections = _sections(source, end)
@@ -81,7 +83,7 @@ def parse(name: str, text: str, file: str) -> Lesson:
         raise source.error(end, f"{len(sections)} steps", right)
     settings = f"servers {servers} {settings}".rstrip()
     steps = tuple(_step(source, section, settings, scenes) for section in sections)
-    return Lesson(name, title, servers, rate, steps, topic, minutes, place, seed)
+    return Lesson(name, title, servers, rate, steps, topic, minutes, place, seed, simulation)
 
 
 # --- The parts of the file -------------------------------------------------------------------

@@ -68,7 +68,9 @@ class LabStarted:
     broken: str = ""
     """Rules of Raft that no server kept from the start on, with spaces between them."""
     version: str = ""
-    """Of raftviz: with another one, the same seed may tell another story."""
+    """The release of raftviz that produced the run."""
+    simulation: int = 0
+    """The simulation version that produced the run; 0 in recordings of raftviz 0.1."""
 
     def holds(self, server: ServerId) -> bool:
         """Tell whether the laboratory controls a server's time, network and disk."""

@@ -17,10 +17,11 @@ from raft.cli.signals import interruptible
 from raft.printable import printable
 from raftviz.commands.reader import DURATION, read_duration
 from raftviz.lab.api import LabError, RecordingError
-from raftviz.model.events import Event
+from raftviz.model.events import Event, Program
 from raftviz.model.words import clock_text
 from raftviz.one_command import progress_bar
-from raftviz.options import in_words
+from raftviz.options import in_words, program_option
+from raftviz.trust import Trusted
 
 DIFFERENT, UNUSABLE = 1, 2
 
@@ -203,9 +204,15 @@ def _picture(file: Path, at: float | None) -> str:
     metavar="FILE",
     help="Keep that run, for `raftviz replay`.",
 )
+@program_option
 @click.pass_context
 def compare(
-    context: click.Context, one: Path, other: Path | None, change: str | None, record: Path | None
+    context: click.Context,
+    one: Path,
+    other: Path | None,
+    change: str | None,
+    record: Path | None,
+    programs: Trusted[tuple[Program, ...]] | None,
 ) -> None:
     """Say where two runs part, and what came of each.
 
@@ -217,6 +224,8 @@ def compare(
         raise click.UsageError("compare A with another run B, or with itself: --if CHANGE")
     if record is not None and (change is None or (record.exists() and record.samefile(one))):
         raise click.UsageError("--record is for what --if leads to, in a file of its own")
+    if programs is not None and change is None:
+        raise click.UsageError("--program is for the run that --if makes")
     interruptible()  # or Ctrl-C would leave the folder behind
     with TemporaryDirectory(prefix="raftviz-compare-") as scratch:
         name = one.name
@@ -225,7 +234,7 @@ def compare(
             recording, one = one, Path(scratch) / "unchanged"
             other = record or Path(scratch) / "changed"
             try:
-                _change(recording, change, other, unchanged=one)
+                _change(recording, change, Trusted(other), Trusted(one), programs)
             except (LabError, RecordingError, ValueError) as error:
                 click.echo(printable(str(error)), err=True)
                 context.exit(UNUSABLE)
@@ -233,7 +242,13 @@ def compare(
         _compare(context, one, other, (name, other.name if change is None else change))
 
 
-def _change(file: Path, change: str, result: Path, *, unchanged: Path) -> None:
+def _change(
+    file: Path,
+    change: str,
+    result: Trusted[Path],
+    unchanged: Trusted[Path],
+    programs: Trusted[tuple[Program, ...]] | None,
+) -> None:
     """Replay a recorded run into ``unchanged``, and then with a change into ``result``.
 
     Raises LabError (also if the first replay diverges), RecordingError and ValueError.
@@ -250,8 +265,15 @@ def _change(file: Path, change: str, result: Path, *, unchanged: Path) -> None:
         raise ValueError(f"--if: {error.reason}") from None
     if not isinstance(fork, Fork) or not fork.change:
         raise ValueError("--if: say what is otherwise, as in 'without kill leader'")
-    past = Retelling.of(_events(file)).changed(fork)
-    options = replace(past.options, in_process=not past.options.programs, record=result)
+    recorded = Retelling.of(_events(file))
+    if recorded.programs and programs is None:
+        raise RecordingError(
+            f"{file} was recorded with --program, and a file never starts a program: "
+            "name it with --program SERVER=COMMAND"
+        )
+    options = replace(recorded.options, in_process=programs is None, programs=programs)
+    past = replace(recorded, options=options).changed(fork)
+    options = replace(past.options, record=result)
     with progress_bar("the unchanged run") as show:
         asyncio.run(verify(past.baseline or past, show, unchanged))
     with progress_bar("the changed run") as show:

@@ -27,7 +27,7 @@ def lesson(events: Iterable[Event]) -> Iterator[str]:
     commands = [line for line in scenario(known) if line and not line.startswith("#")]
     if options.rate == 0:  # in a lesson time runs at first
         commands.insert(0, "freeze")
-    if options.programs:
+    if began.programs:
         raise RecordingError("it ran with --program, and no lesson starts other programs")
     if options.servers > MAX_SERVERS:
         raise RecordingError(f"a lesson has at most {MAX_SERVERS} servers, not {options.servers}")
@@ -38,6 +38,7 @@ def lesson(events: Iterable[Event]) -> Iterator[str]:
     yield f'title = "What happened at {time}"'
     yield f"servers = {options.servers}"
     yield f"seed = {options.seed}"
+    yield f"simulation = {options.simulation}"
     if 0 < options.rate < math.inf:
         yield f'rate = "{format_rate(options.rate)}"'
     if settings := _settings(options):
@@ -51,7 +52,7 @@ def lesson(events: Iterable[Event]) -> Iterator[str]:
 def _settings(options: LabOptions) -> str:
     """Return what is not as usual, in the words of the command ``begin``."""
     usual = LabOptions()
-    names = set(Begin.__dataclass_fields__) - {"servers", "seed"}
+    names = set(Begin.__dataclass_fields__) - {"servers", "seed", "simulation"}
     chosen = {name: getattr(options, name) for name in sorted(names)}
     other = {name: value for name, value in chosen.items() if value != getattr(usual, name)}
     return str(Begin(**other)).removeprefix("begin").lstrip()

@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import os
 import sys
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -37,6 +38,7 @@ from raftviz.lab.api import NOT_FORKING, Answer, Lab, LabError, RecordingError
 from raftviz.model.conditions import Condition
 from raftviz.model.view import Flight
 from raftviz.model.words import settings_text
+from raftviz.trust import Trusted
 from raftviz.tui.keys import KEYS, LESSON_KEYS, offered
 from raftviz.tui.scene.links import mark_of
 from raftviz.tui.screens.help import HelpScreen
@@ -56,6 +58,10 @@ PAST = "this is the past: f begins again from here, Esc shows the present"
 WATCHED_PAST = "this is the past: Esc shows the present"
 
 
+def _nothing() -> None:
+    pass
+
+
 class Actions:
     """What a person can do with an explorer. ``lab`` is None until there is one."""
 
@@ -70,11 +76,27 @@ class Actions:
 
     # --- Commands ----------------------------------------------------------------------------
 
-    def give(self, text: str, *more: str) -> None:
-        """Carry out a command, as typed or as a key stands for it, and ``more`` one by one.
+    def give_typed(self, line: Trusted[str], *more: Trusted[str]) -> None:
+        """Run commands that the user typed, one by one. Raises CommandError.
 
-        Raises CommandError.
+        Only these can open a port or write to a path.
         """
+        text = line.value
+        match language.parse(text):
+            case Share() as share:
+                self._app.run_worker(self._share(share, text), group="share", exclusive=True)
+            case ShareCommands(on):
+                self._say(text, self._app.sharing.hand_over(on=on))
+            case Save(file):
+                self._app.run_worker(self._save(file, text), group="save", exclusive=True)
+            case _:
+                self.give(text, then=partial(self.give_typed, *more) if more else _nothing)
+                return
+        if more:
+            self.give_typed(*more)
+
+    def give(self, text: str, then: Callable[[], object] = _nothing) -> None:
+        """Run a command, and call ``then`` unless the lab refuses it. Raises CommandError."""
         match language.parse(text):
             case Quit():
                 self._app.end()
@@ -87,12 +109,8 @@ class Actions:
                 self._press_lessons()
             case Learn(name):
                 self._learn(name, text)
-            case Share() as share:
-                self._app.run_worker(self._share(share, text), group="share", exclusive=True)
-            case ShareCommands(on):
-                self._say(text, self._app.sharing.hand_over(on=on))
-            case Save(file):
-                self._app.run_worker(self._save(file, text), group="save", exclusive=True)
+            case Share() | ShareCommands() | Save():
+                self._say(text, Answer(False, "this command must be typed on the : line"))
             case Compare():
                 self._app.run_worker(self._compare(text), group="save", exclusive=True)
             case Find(words):
@@ -105,20 +123,20 @@ class Actions:
                 self._state.remark = PAST if self._state.can_fork else WATCHED_PAST
             case Wait() | Until() | Expect():
                 self._say(text, Answer(False, "that is for scripts and lessons: raftviz run FILE"))
-            case command:
-                if isinstance(command, Fork) and command.change:
-                    more = (*more, "compare")  # that is the question behind it
-                self._app.run_worker(self._perform_all(text, more), group="commands")
+            case _:
+                self._app.run_worker(self._perform_then(text, then), group="commands")
                 return
-        if more:
-            self.give(*more)
+        then()
 
-    async def _perform_all(self, text: str, more: tuple[str, ...]) -> None:
+    async def _perform_then(self, text: str, then: Callable[[], object]) -> None:
         answer = await self.perform(text)
-        if answer.ok and isinstance(command := language.parse(text), Fork):
+        if not answer.ok:
+            return
+        if isinstance(command := language.parse(text), Fork):
             self._fork = command.event, answer.sequence
-        if more and answer.ok:
-            self.give(*more)
+            if command.change:
+                self.give("compare")  # that is the question behind it
+        then()
 
     async def perform(self, text: str) -> Answer:
         """Let the laboratory carry out a command; show that it does, and how it went."""
@@ -485,7 +503,8 @@ class Actions:
 
         with suppress(png.PictureError, OSError):  # the other one is there
             data = await asyncio.to_thread(png.png_of, svg)
-            path.with_suffix(".png").write_bytes(data)
+            with path.with_suffix(".png").open("xb") as stream:
+                stream.write(data)
             self._state.remark = f"saved as {path.name} and .png, in {path.parent}"
 
     def _press_back(self) -> None:

@@ -8,7 +8,6 @@ import os
 import signal
 import sys
 from collections.abc import Callable, Coroutine
-from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -16,6 +15,7 @@ from raft.cli.signals import end_within, ended_by
 from raft.printable import printable
 from raftviz.lab.api import Lab, LabClient, LabOptions
 from raftviz.progress import Progress
+from raftviz.trust import Trusted
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
@@ -26,38 +26,19 @@ ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 def run(
     options: LabOptions,
-    lesson: str | Story | None = None,
+    lesson: Lesson | Story | None = None,
     start: Callable[[LabOptions], Coroutine[Any, Any, Lab]] = LabClient.spawn,
     *,
     in_class: bool = False,
-    first: str = "",
+    first: Trusted[str] | None = None,
 ) -> int:
     """Show a laboratory on this terminal until the user leaves; return the exit status.
 
-    With a lesson the laboratory has the lesson's servers; ``in_class`` shows it to many. ``first``
+    ``in_class`` shows the lesson to many. ``first``
     is a command that is given at once, ``start`` starts a laboratory. All processes that were
     started are gone on return, however the explorer ended.
     """
-    found: Lesson | Story | None = None if isinstance(lesson, str) else lesson
-    if isinstance(lesson, str):
-        from raftviz.lesson import LessonError
-
-        try:
-            options, found = led(options, lesson)
-        except LessonError as error:
-            print(printable(str(error)), file=sys.stderr)
-            return 2
-    return asyncio.run(_explore(start(options), found, in_class=in_class, first=first))
-
-
-def led(options: LabOptions, name: str) -> tuple[LabOptions, Lesson]:
-    """Return a lesson, and the options of the laboratory that it needs. Raises LessonError."""
-    from raftviz.lesson import load
-
-    lesson = load(name)
-    if options.seed is not None:
-        lesson = replace(lesson, seed=options.seed)
-    return replace(options, servers=lesson.servers, seed=lesson.seed), lesson
+    return asyncio.run(_explore(start(options), lesson, in_class=in_class, first=first))
 
 
 def attach(socket: Path, *, watching: bool = False) -> int:
@@ -75,7 +56,7 @@ async def _explore(
     lesson: Lesson | Story | None,
     *,
     in_class: bool = False,
-    first: str = "",
+    first: Trusted[str] | None = None,
 ) -> int:
     for name in ("COLUMNS", "LINES"):
         # Some shells export the size that their terminal once had, and Textual would believe them.

@@ -25,6 +25,7 @@ from raft.core.messages import ServerId
 from raftviz.commands.language import CommandError
 from raftviz.lab.api import NOT_FORKING, Lab, LabError
 from raftviz.model.events import CommandGiven, Event
+from raftviz.trust import Trusted
 from raftviz.tui.actions import Actions
 from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep
 from raftviz.tui.keys import KEYS, LESSON_KEYS
@@ -109,7 +110,7 @@ class Explorer(App[None]):
         *,
         progress: Progress | None = None,
         in_class: bool = False,
-        first: str = "",
+        first: Trusted[str] | None = None,
         now: Callable[[], float] | None = None,
         pace: Pace | None = None,
         leaving: Callable[[], None] = lambda: None,
@@ -165,7 +166,7 @@ class Explorer(App[None]):
         self.watch(self.panels.line, "value", self._line_changed, init=False)
         self.run_worker(self._attend())
         if self._first:
-            self.actions.give(self._first)
+            self.actions.give_typed(self._first)
         if self._pace is not None:
             self._ticks = self.set_interval(TICK, partial(self._tick, self._pace))
             self.set_interval(DOZE, self._ticks.resume)
@@ -421,7 +422,7 @@ class Explorer(App[None]):
         elif not self.panels.line.value:
             self._close_line()
         if given:
-            self.actions.give(*given)
+            self.actions.give_typed(*map(Trusted, given))
 
     async def on_event(self, event: events.Event) -> None:
         """Take what is pasted before any later key is looked at, as with keys that are typed.

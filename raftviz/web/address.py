@@ -9,27 +9,23 @@ and a recording at its third event. Other names are passed over: sites add their
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 from urllib.parse import parse_qsl, quote, urlencode
 
 from raft.printable import printable
-from raftviz.lab.api import LabOptions
+from raftviz.lab.api import SLOW_MOTION, LabOptions
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.story import Story
 
-SLOW_MOTION = 1 / 10
-"""How fast time runs if nobody chooses."""
 MAX_SHOWN = 200
 MAX_ADDRESS = 2 * 1024 * 1024
 """Characters of a link. Chromium opens none that is longer."""
 MAX_PARAMETERS = 200
 FILE = re.compile(r"\w[\w.-]*")
 STEP = re.compile(r"[0-9]{1,9}")
-NOT_IN_A_PAGE = ("record", "programs", "real_time")
-"""These options need files, processes or sockets."""
 
 
 class AddressError(Exception):
@@ -92,9 +88,9 @@ def _is_known(name: str) -> bool:
     """Tell whether a name says what is opened, or is an option of a laboratory."""
     if name in ("lesson", "play"):
         return True
-    from raftviz.cli import run  # which takes a while to load
+    from raftviz.options import is_lab_option  # slow to import
 
-    return any(f"--{name}" in (*option.opts, *option.secondary_opts) for option in run.params)
+    return is_lab_option(f"--{name}")
 
 
 def _opened(asked: dict[str, str]) -> tuple[LabOptions, Lesson | Story | None]:
@@ -105,12 +101,12 @@ def _opened(asked: dict[str, str]) -> tuple[LabOptions, Lesson | Story | None]:
     return _with_options(asked, lesson, story)
 
 
-def _lesson(options: LabOptions, name: str) -> tuple[LabOptions, Lesson]:
+def _lesson(options: LabOptions, name: str, rate: float | None = None) -> tuple[LabOptions, Lesson]:
     from raftviz.lesson import LessonError
-    from raftviz.tui.app import led
+    from raftviz.lesson.options import with_lesson
 
     try:
-        return led(options, name)
+        return with_lesson(options, name, rate)
     except LessonError as error:
         raise AddressError(printable(str(error), MAX_SHOWN)) from None
 
@@ -118,43 +114,38 @@ def _lesson(options: LabOptions, name: str) -> tuple[LabOptions, Lesson]:
 def _with_options(
     asked: dict[str, str], lesson: str | None, story: str | None
 ) -> tuple[LabOptions, Lesson | Story | None]:
-    """Read options as the command line does; that takes a while to load."""
+    """Parse options as a script's first line is parsed. The parser is slow to import."""
     import click
 
-    from raftviz.cli import read_script_file, run
-    from raftviz.options import chosen
-    from raftviz.scenarios import names
-    from raftviz.script import ScriptError
-    from raftviz.story import tell
+    from raftviz.options import EffectError, SettingsError, chosen, read_settings
 
     words = [f"--{name}={value}" if value else f"--{name}" for name, value in asked.items()]
     try:
-        with run.make_context("run", words, help_option_names=[]) as context:
-            given = _possible(context.params)
-            if story is None:
-                options = chosen(context, given)
-            elif story in names():
-                options, lines, raw = read_script_file(context, given, story)
-            else:
-                known = ", ".join(names())
-                raise AddressError(f"there is no story {printable(story, 40)!r}; there are {known}")
-    except click.UsageError as error:
-        raise AddressError(printable(error.format_message(), MAX_SHOWN)) from None
+        settings = read_settings(words) | {"in_process": True}
+        if story is not None:
+            return _story(story, settings)
+        options = chosen(settings, on_screen=True)
+    except EffectError as error:
+        reason = f"{error.flag} needs a computer of your own: this is a web page"
+        raise AddressError(reason) from None
+    except (SettingsError, click.UsageError) as error:
+        raise AddressError(printable(str(error), MAX_SHOWN)) from None
+    return (options, None) if lesson is None else _lesson(options, lesson, settings.get("rate"))
+
+
+def _story(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Story]:
+    from raftviz.scenarios import names
+    from raftviz.script import ScriptError
+    from raftviz.script_loader import load_script
+    from raftviz.story import tell
+
+    if name not in names():
+        known = ", ".join(names())
+        raise AddressError(f"there is no story {printable(name, 40)!r}; there are {known}")
+    try:
+        script = load_script(name, settings, on_screen=True)
     except ScriptError as error:
         wrong = error.problems[0]
-        why = f"{story}, line {wrong.line}: {wrong.reason}"
+        why = f"{name}, line {wrong.line}: {wrong.reason}"
         raise AddressError(printable(why, MAX_SHOWN)) from None
-    rate = options.rate if "rate" in asked or options.rate != LabOptions().rate else SLOW_MOTION
-    options = replace(options, rate=rate, in_process=True)
-    if story is not None:
-        return options, tell(raw.decode(), lines)
-    return (options, None) if lesson is None else _lesson(options, lesson)
-
-
-def _possible(params: dict[str, Any]) -> dict[str, Any]:
-    """Return the options of a laboratory. Raises AddressError for what cannot be in a page."""
-    for name in NOT_IN_A_PAGE:
-        if params[name]:
-            word = name.removesuffix("s").replace("_", "-")
-            raise AddressError(f"--{word} needs a computer of your own: this is a web page")
-    return {name: params[name] for name in params if name in LabOptions.__dataclass_fields__}
+    return script.options, tell(script.text, script.lines)

@@ -24,6 +24,7 @@ from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Opera
 from raftviz.model.view import ClusterView
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.memory import clusters_of, comparison
+from raftviz.trust import Trusted
 
 STORY = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
 
@@ -337,7 +338,9 @@ def test_a_run_can_happen_once_more_with_one_thing_changed(tmp_path, change, par
         assert parted in await comparison(lab)
 
     asyncio.run(
-        run_here(LabOptions(servers=3, seed=5, in_process=True, record=tmp_path / "run"), main)
+        run_here(
+            LabOptions(servers=3, seed=5, in_process=True, record=Trusted(tmp_path / "run")), main
+        )
     )
 
 
@@ -365,7 +368,9 @@ def test_a_server_that_led_when_a_command_named_it_can_be_called_the_leader(tmp_
         assert f"without pause {leader}, " in await comparison(lab)
 
     asyncio.run(
-        run_here(LabOptions(servers=3, seed=5, in_process=True, record=tmp_path / "run"), main)
+        run_here(
+            LabOptions(servers=3, seed=5, in_process=True, record=Trusted(tmp_path / "run")), main
+        )
     )
 
 

@@ -423,3 +423,13 @@ async def test_timeout_makes_a_candidate_while_time_runs(lab):
     assert lab.view.servers[follower].term > term
     await lab.until(lambda view: view.servers[follower].role is Role.LEADER)
     assert lab.told(Warned) == []
+
+
+async def test_a_command_is_reported_whatever_its_answer_says(start_lab):
+    lab = await start_lab(servers=1, rate=10.0)
+    await lab.leader()
+    await lab.do("put everybody told")
+    await lab.do("get everybody")
+    await lab.do('teach Elections "step 1" "private notes"')
+    given = [event.text for event in lab.told(CommandGiven)]
+    assert given == ["put everybody told", "get everybody"]

@@ -47,6 +47,7 @@ from raftviz.model.events import (
     Warned,
 )
 from raftviz.model.view import ClusterView
+from raftviz.trust import Trusted
 
 pytestmark = pytest.mark.processes
 
@@ -101,10 +102,10 @@ async def test_after_the_story_so_far_events_are_numbered_without_a_gap(start_la
 
 
 async def test_kept_data_serves_the_next_laboratory(start_lab, tmp_path):
-    first = await start_lab(servers=1, directory=tmp_path / "data")
+    first = await start_lab(servers=1, directory=Trusted(tmp_path / "data"))
     await first.do("put x 1")
     await first.close()
-    second = await start_lab(servers=1, directory=tmp_path / "data")
+    second = await start_lab(servers=1, directory=Trusted(tmp_path / "data"))
     assert await second.do("get x") == "x is 1"
 
 
@@ -112,7 +113,7 @@ async def test_a_laboratory_that_cannot_start_says_why(tmp_path):
     (tmp_path / "data").write_text("in the way")
     before = set(psutil.Process().children())  # other tests keep some to start servers from
     with pytest.raises(LabError, match=r"did not start: .*data"):
-        await LabClient.spawn(LabOptions(directory=tmp_path / "data"))
+        await LabClient.spawn(LabOptions(directory=Trusted(tmp_path / "data")))
     assert [
         c for c in set(psutil.Process().children()) - before if c.status() != psutil.STATUS_ZOMBIE
     ] == []
@@ -135,7 +136,9 @@ async def test_when_the_laboratory_is_killed_its_viewer_is_told(start_lab):
 
 def test_options_survive_their_way_to_the_laboratory():
     own = (Program(2, "./server --fast"),)
-    options = LabOptions(3, 0.5, 0.02, (0.2, 0.4), 0.1, 7, Path("/tmp/x"), programs=own)
+    options = LabOptions(
+        3, 0.5, 0.02, (0.2, 0.4), 0.1, 7, Trusted(Path("/tmp/x")), programs=Trusted(own)
+    )
     assert LabOptions.from_json(options.to_json()) == options
     assert "\n" not in options.to_json()
 
@@ -153,7 +156,7 @@ OTHERWISE = {
     "in_process": True,
     "snapshot_entries": 20,
     "broken": ("vote-twice",),
-    "programs": (Program(3, "./server"),),
+    "programs": Trusted((Program(3, "./server"),)),
 }
 
 
@@ -164,7 +167,7 @@ def test_two_laboratories_that_were_asked_for_different_things_begin_with_differ
     told["real_time"] = beginning(replace(plain, **own, real_time=True))
     assert len({beginning(plain), *told.values()}) == len(told) + 1
     untold = {field.name for field in fields(LabOptions)} - told.keys()
-    assert untold == {"directory", "record"}, "neither changes what happens"
+    assert untold == {"directory", "record", "simulation"}, "none changes what happens"
 
 
 @pytest.mark.parametrize(

@@ -11,6 +11,7 @@ from raft.wire.frames import Resting, Turn
 from raftviz.cli import main
 from raftviz.lab import held_process
 from raftviz.model.events import Program
+from raftviz.trust import Trusted
 
 SERVE = f"{sys.executable} -m raft serve"
 OWN_SERVER = f"{sys.executable} {Path(__file__).parent / 'own_server.py'}"
@@ -131,7 +132,7 @@ def test_a_silent_program_is_given_up_with_all_that_it_started(monkeypatch):
 
 @pytest.mark.processes
 async def test_a_server_that_cannot_be_held_takes_part_in_real_time(start_lab):
-    lab = await start_lab(servers=3, programs=(Program(3, SERVE),), real_time=True)
+    lab = await start_lab(servers=3, programs=Trusted((Program(3, SERVE),)), real_time=True)
     await lab.do("put x 1")
     await lab.until(lambda view: view.servers[3].kv == {b"x": b"1"})
     await lab.do("kill 3")

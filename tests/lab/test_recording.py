@@ -35,6 +35,7 @@ from raftviz.model.timeline import MarkKind
 from raftviz.model.view import ClusterView
 from raftviz.recorded.memory import clusters_of
 from raftviz.recorded.scenario import scenario
+from raftviz.trust import Trusted
 
 
 def folded(events):
@@ -54,7 +55,7 @@ def recorded(tmp_path_factory):
         await lab.command("load 200/s\nwait 2s\nkill leader\nwait 500ms\nload off")
         return events + await lab.next_events()
 
-    options = LabOptions(servers=3, seed=1, in_process=True, record=path)
+    options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
     return path, asyncio.run(run_here(options, main))
 
 
@@ -158,7 +159,9 @@ def test_long_logs_are_kept_once_and_every_chapter_begins_exactly(tmp_path, monk
         return await lab.recall(3000)
 
     path = tmp_path / "long"
-    options = LabOptions(servers=3, seed=1, in_process=True, snapshot_entries=40, record=path)
+    options = LabOptions(
+        servers=3, seed=1, in_process=True, snapshot_entries=40, record=Trusted(path)
+    )
     recalled = asyncio.run(run_here(options, main))
     chapters, view = open_recording(path), ClusterView()
     assert recalled.events in [tuple(chapter.events()) for chapter in chapters]
@@ -198,7 +201,7 @@ async def test_a_live_laboratory_remembers_for_viewers_elsewhere(start_lab):
 
 @pytest.mark.processes
 async def test_the_secret_of_the_cluster_is_not_recorded(start_lab, tmp_path):
-    lab = await start_lab(seed=1, servers=3, record=tmp_path / "run")
+    lab = await start_lab(seed=1, servers=3, record=Trusted(tmp_path / "run"))
     await lab.do("wait settled\nput x 1\nadd 4")
     secret = read_secret(next(lab.client.socket.parent.rglob("secret")))
     await lab.close()
@@ -224,7 +227,7 @@ def test_a_laboratory_outlives_its_full_disk_and_says_where_the_recording_ends(m
         return [event.what.text for event in await lab.next_events() if type(event.what) is Warned]
 
     monkeypatch.setattr(local, "recorder_for", lambda options: Recorder(FullDisk()))
-    options = LabOptions(servers=3, seed=1, in_process=True, record=Path("full"))
+    options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(Path("full")))
     warned = asyncio.run(run_here(options, main))
     assert warned == ["the recording ends here: No space left on device"]
 
@@ -290,7 +293,7 @@ def test_a_cluster_that_is_too_large_for_processes_goes_on_without(tmp_path, mon
 
     monkeypatch.setattr(replay, "MAX_SERVERS", 3)
     path = tmp_path / "grown.raftviz"
-    options = LabOptions(servers=3, seed=1, in_process=True, record=path)
+    options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
     asyncio.run(run_here(options, lambda lab: lab.command("wait settled\nadd 4")))
     assert asyncio.run(fork()) == (True, 4)
 

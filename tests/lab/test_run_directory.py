@@ -8,7 +8,8 @@ import sys
 
 import pytest
 
-from raftviz.lab.run_directory import RunDirectory, running
+from raftviz.lab.run_directory import RunDirectory, remove_stale, running
+from raftviz.trust import Trusted
 
 
 @pytest.fixture
@@ -75,7 +76,7 @@ def test_what_could_not_be_removed_is_removed_later(temp, monkeypatch):
 
 
 def test_data_that_was_asked_for_is_kept(temp):
-    run = RunDirectory(temp / "kept")
+    run = RunDirectory(Trusted(temp / "kept"))
     (run.server_directory(1) / "data").write_text("precious")
     run.remove()
     assert (temp / "kept" / "s1" / "data").read_text() == "precious"
@@ -114,3 +115,16 @@ def test_what_is_no_run_is_not_touched(temp):
         "raftviz-notes",
     ]
     assert (temp / "elsewhere" / "lock").exists()
+
+
+def test_only_directories_that_a_lab_created_are_removed(temp):
+    own = temp / "raftviz-homework"
+    own.mkdir()
+    (own / "lock").write_text("")
+    (own / "notes.txt").write_text("mine")
+    run = RunDirectory()
+    copy = shutil.copytree(run.path, temp / "raftviz-backup")
+    run.remove()
+    remove_stale()
+    assert (own / "notes.txt").read_text() == "mine"
+    assert (copy / "secret").exists()

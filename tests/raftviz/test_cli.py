@@ -12,6 +12,7 @@ from raftviz.commands.language import TABLE
 from raftviz.lab.api import LabError, LabOptions
 from raftviz.lesson import outlines
 from raftviz.progress import Progress, Reading
+from raftviz.trust import Trusted
 
 
 def raftviz(*arguments: str, given: str | None = None) -> Result:
@@ -92,7 +93,36 @@ def test_options_are_in_the_words_of_the_command_language(screen: Screen) -> Non
 
 def test_a_lesson_opens_beside_the_cluster(screen: Screen) -> None:
     assert raftviz("--seed", "7", "lesson", "elections", "--delay", "0s").exit_code == 7
-    assert screen.shown == [(LabOptions(seed=7, delay=0.0), "elections")]
+    ((options, lesson),) = screen.shown
+    assert options == LabOptions(seed=7, delay=0.0)
+    assert (lesson.name, lesson.seed) == ("elections", 7)
+
+
+@pytest.mark.parametrize("rate", [1.0, 0.5])
+@pytest.mark.parametrize("command", [["play", "figure-8"], ["play", "full-disk"], ["share"]])
+def test_a_rate_that_is_given_counts(screen: Screen, command: list[str], rate: float) -> None:
+    raftviz(*command, "--rate", str(rate))
+    raftviz("--rate", str(rate), *command)
+    assert [options.rate for options, _ in screen.shown] == [rate, rate]
+
+
+def test_a_rate_that_is_given_overrides_a_lessons(screen: Screen) -> None:
+    raftviz("lesson", "elections", "--rate", "1")
+    raftviz("lesson", "elections")
+    assert [lesson.rate for _, lesson in screen.shown] == [1.0, 0.1]
+
+
+def test_a_walkthrough_in_real_time_is_not_slowed_down(screen: Screen) -> None:
+    raftviz("play", "-", "--real-time", "--program", "1=./server", given="kill 1")
+    raftviz("play", "-", given="kill 1")
+    assert [options.rate for options, _ in screen.shown] == [1.0, 0.1]
+
+
+def test_a_script_is_not_overwritten_by_its_recording(tmp_path: Path) -> None:
+    (script := tmp_path / "demo.txt").write_text("kill 1\n")
+    found = raftviz("run", str(script), "--in-process", "--record", str(script))
+    assert (found.exit_code, script.read_text()) == (2, "kill 1\n")
+    assert "--record would overwrite" in found.stderr
 
 
 @pytest.mark.parametrize(
@@ -109,7 +139,7 @@ def test_a_room_sees_the_explorer_if_it_is_asked_to(
     screen: Screen, given: list[str], first: str
 ) -> None:
     assert raftviz(*given).exit_code == 7
-    assert screen.first == first
+    assert screen.first == (Trusted(first) if first else None)
     assert "the name of a lesson" in raftviz("lesson", "--share", "elections").output
 
 
@@ -247,10 +277,10 @@ def test_a_laboratory_that_does_not_start_says_why(monkeypatch: pytest.MonkeyPat
 
 
 def test_a_closed_standard_input_is_an_empty_script(monkeypatch: pytest.MonkeyPatch) -> None:
-    from raftviz.cli import _read
+    from raftviz.script_loader import _read
 
     monkeypatch.setattr("sys.stdin", None)
-    assert _read("-", 10) == b""
+    assert _read("-") == b""
 
 
 def test_a_script_that_cannot_be_read(tmp_path: Path) -> None:
@@ -293,9 +323,9 @@ def test_a_script_says_how_it_is_run_unless_one_says_otherwise(
     [
         ("--servers x", "'x' is not a valid integer"),
         ("--colour", "No such option"),
-        ("--json", "only options of the laboratory"),
+        ("--json", "only the settings of a lab"),
         ("--program 3=./server", "no file starts other programs"),
-        ("other.txt", "only options of the laboratory"),
+        ("other.txt", "only the settings of a lab"),
         ("--seed '1", "No closing quotation"),
         ("--help", "No such option"),
     ],

@@ -22,6 +22,7 @@ from raftviz.model.events import Program
 from raftviz.model.summary import Summary
 from raftviz.model.view import ClusterView
 from raftviz.recorded.lesson import lesson as as_lesson
+from raftviz.trust import Trusted
 from tests.fake_lab import Stream, cluster
 from tests.raftviz.test_cli import raftviz
 from tests.tui.scenes import put
@@ -37,7 +38,9 @@ def record(path, *scripts, **options):
             answer = await lab.command(script)
             assert answer.ok, answer.text
 
-    chosen = LabOptions(**{"servers": 3, "seed": 2, "in_process": True, "record": path} | options)
+    chosen = LabOptions(
+        **{"servers": 3, "seed": 2, "in_process": True, "record": Trusted(path)} | options
+    )
     asyncio.run(run_here(chosen, main))
     return path
 
@@ -163,7 +166,7 @@ async def session(lab):
 
 def test_a_session_can_be_played_again_as_a_scenario(tmp_path):
     first, again, script = (tmp_path / name for name in ("first", "again", "script.txt"))
-    options = LabOptions(servers=3, seed=5, in_process=True, record=first, pre_vote=True)
+    options = LabOptions(servers=3, seed=5, in_process=True, record=Trusted(first), pre_vote=True)
     asyncio.run(run_here(options, session))
     export(first, "scenario", "--output", str(script))
     played = raftviz("run", str(script), "--record", str(again))
@@ -254,7 +257,7 @@ def test_a_moment_can_be_the_scene_of_a_lesson(recording, tmp_path):
     export(recording, "lesson", "--at", "600ms", "--output", str(file))
     assert '"kill leader",' in file.read_text()
     checked = raftviz("lesson", "check", str(file))
-    assert (checked.exit_code, checked.stdout) == (0, "✓ line 8: At 00:00.600\n")
+    assert (checked.exit_code, checked.stdout) == (0, "✓ line 9: At 00:00.600\n")
 
 
 @pytest.mark.parametrize(
@@ -296,7 +299,7 @@ def test_a_lesson_opens_exactly_as_it_was(tmp_path, script, at, options):
 
 
 def test_no_lesson_pretends_to_be_a_run_with_other_programs():
-    began = beginning(LabOptions(seed=1, programs=(Program(3, "./mine"),)))
+    began = beginning(LabOptions(seed=1, programs=Trusted((Program(3, "./mine"),))))
     with pytest.raises(RecordingError, match="--program"):
         list(as_lesson(Stream().events(began)))
 
@@ -308,7 +311,9 @@ def test_a_command_that_fails_in_one_run_only_is_named(tmp_path):
 
     files = [tmp_path / "kept", tmp_path / "killed"]
     for kills, file in enumerate(files):  # noqa: B007 - main reads it
-        asyncio.run(run_here(LabOptions(servers=3, seed=1, in_process=True, record=file), main))
+        asyncio.run(
+            run_here(LabOptions(servers=3, seed=1, in_process=True, record=Trusted(file)), main)
+        )
     assert raftviz("compare", *map(str, files)).stdout.endswith("kept: `restart 2` failed\n")
 
 

@@ -11,6 +11,7 @@ from raftviz.share import commands, tls
 from raftviz.share import room as room_module
 from raftviz.share.place import ShareError, listen
 from raftviz.share.room import Room
+from raftviz.trust import Trusted
 from tests.fake_lab import FakeLab, cluster
 from tests.share.guest import line_to
 from tests.share.test_page import RED
@@ -39,20 +40,20 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
     async with explorer(lab) as pilot:
         app = pilot.app
         await app.sharing.begin("127.0.0.1")
-        app.actions.give("share commands")
+        app.actions.give_typed(Trusted("share commands"))
         assert "need an encrypted room" in app.state.said.answer.text
         room = await app.sharing.begin("127.0.0.1", tls="")
         assert room.place.link.startswith("https://")
         async with line_to(room.place) as line:
             assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
-            app.actions.give("share commands")
+            app.actions.give_typed(Trusted("share commands"))
             await show(pilot)
             assert "commands on" in text_of(pilot)
             assert await give(line, "kill 2") == "done"
             for text in ("quit", "save x", "begin", "fork now", "share off", "rate max", "add 9"):
                 assert "for the teacher" in await give(line, text)
             assert await give(line, "kill 3\nbegin") == "expected one line of text"
-            app.actions.give("share commands off")
+            app.actions.give_typed(Trusted("share commands off"))
             assert await give(line, "kill 3") == commands.NOT_HANDED_OVER
     assert lab.commands == ["kill 2"]
 

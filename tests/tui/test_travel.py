@@ -14,6 +14,7 @@ from raftviz.lab.recording import CHAPTER_EVENTS
 from raftviz.lab.replay import RecordedLab
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.timeline import MarkKind
+from raftviz.trust import Trusted
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.message_looks import LOOK
 from raftviz.tui.picture import Picture
@@ -225,7 +226,7 @@ def test_the_way_back_leads_through_quiet_times_and_to_the_cluster_before(tmp_pa
         await lab.command("begin\nwait settled")
 
     path = tmp_path / "two.raftviz"
-    options = LabOptions(servers=3, seed=1, in_process=True, record=path)
+    options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
     asyncio.run(run_here(options, main))
     there, back = asyncio.run(way_there_and_back(path))
     assert there == sorted(set(there), reverse=True)
@@ -239,7 +240,7 @@ def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path
     path = tmp_path / "load.raftviz"
 
     async def main():
-        options = LabOptions(servers=3, seed=1, in_process=True, record=path)
+        options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
         await run_here(options, lambda lab: lab.command("wait settled\nload 50/s\nwait 1s"))
         state = ScreenState()
         travel = Travel(state)
@@ -276,7 +277,7 @@ async def test_all_that_was_done_can_be_saved_as_a_scenario(tmp_path, monkeypatc
     monkeypatch.chdir(tmp_path)
     async with explorer(lab_of(scenes.replication()), WIDE) as pilot:
         for said in (f"raftviz run {tmp_path}"[:60], "demo.txt: File exists"):
-            pilot.app.actions.give("save demo.txt")
+            pilot.app.actions.give_typed(Trusted("save demo.txt"))
             await pilot.app.workers.wait_for_complete(
                 [worker for worker in pilot.app.workers if worker.group == "save"]
             )
@@ -325,7 +326,9 @@ def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_p
             return app.state.live
 
     path = tmp_path / "run.raftviz"
-    asyncio.run(run_here(LabOptions(servers=3, seed=1, in_process=True, record=path), record))
+    asyncio.run(
+        run_here(LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path)), record)
+    )
     end = asyncio.run(watch())
     assert all(end.view.time - one.flight.due < LOOK for one in end.traffic.ended)
 

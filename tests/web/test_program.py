@@ -9,6 +9,7 @@ from pathlib import Path
 
 from raftviz.lab.api import Lab, LabOptions
 from raftviz.lab.local import run_here
+from raftviz.trust import Trusted
 from raftviz.web.build import gather
 
 PLAY = """
@@ -85,7 +86,7 @@ def record(path: Path) -> int:
     async def main(lab: Lab) -> int:
         return (await lab.command("wait leader != 0\nput x 1\nwait 50ms")).sequence
 
-    return asyncio.run(run_here(LabOptions(3, seed=1, in_process=True, record=path), main))
+    return asyncio.run(run_here(LabOptions(3, seed=1, in_process=True, record=Trusted(path)), main))
 
 
 def test_it_elects_a_leader_and_another_when_a_key_kills_that_one(tmp_path: Path) -> None:

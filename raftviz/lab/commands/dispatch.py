@@ -37,11 +37,6 @@ MAX_SHOWN_TEXT = 2000
 """The stream repeats at most this many characters of a command."""
 
 
-TOLD = "everybody is told"
-"""The answer to a command whose event says all: the notes for whoever teaches stand in no list of
-commands, which the class may see."""
-
-
 class Dispatcher:
     """Hands each command to the family that it belongs to, and tells how it went."""
 
@@ -74,18 +69,21 @@ class Dispatcher:
         return await self._carry_out(text, next(self._numbers))
 
     async def _carry_out(self, text: str, number: int = 0) -> Answer:
+        is_private = False
         try:
             command = cmd.parse(text)
+            # The class may see the list of commands, and ``teach`` carries the teacher's notes.
+            is_private = isinstance(command, cmd.Teach)
             if number and not isinstance(command, cmd.ScriptCommand):
                 self._note(number, text)
-            if number and not isinstance(command, cmd.Teach):
+            if number and not is_private:
                 self._stream.tell(CommandBegun(number, text[:MAX_SHOWN_TEXT]))
             answer = Answer(True, await self._obey(command))
         except (cmd.CommandError, CommandRefused, ServerStartError) as error:
             answer = Answer(False, str(error))
         except OSError as error:  # of the machine that this runs on: a disk that is full, say
             answer = Answer(False, error.strerror or str(error))
-        if answer.text != TOLD:
+        if not is_private:
             self._stream.tell(CommandGiven(text[:MAX_SHOWN_TEXT], answer.ok, answer.text, number))
         return answer
 
@@ -126,7 +124,7 @@ class Dispatcher:
             return self._scripts.carry_out(command)
         if isinstance(command, cmd.Teach):
             self._stream.tell(StepTaught(command.lesson, command.step, command.notes))
-            return TOLD
+            return "announced to all viewers"
         if isinstance(command, cmd.BeginCommand):
             name = str(command).split()[0]
             raise CommandRefused(f"in a script, {name} has to be the first command")

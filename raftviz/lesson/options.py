@@ -1,0 +1,24 @@
+"""The options of a lab that opens with a lesson."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from raftviz.lab.api import LabOptions
+from raftviz.lesson.lesson import Lesson
+from raftviz.lesson.library import load
+
+
+def with_lesson(
+    options: LabOptions, name: str, rate: float | None = None
+) -> tuple[LabOptions, Lesson]:
+    """Load a lesson and return it with the options of its lab. Raises LessonError.
+
+    A seed in ``options`` overrides the lesson's, and so does a ``rate`` at which time runs.
+    """
+    lesson = load(name)
+    if options.seed is not None:
+        lesson = replace(lesson, seed=options.seed, simulation=options.simulation)
+    if rate:
+        lesson = replace(lesson, rate=rate)
+    return replace(options, servers=lesson.servers, seed=lesson.seed), lesson

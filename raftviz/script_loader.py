@@ -1,0 +1,49 @@
+"""Loads a script from a file, standard input or the shipped scenarios, with its lab options."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from raftviz import scenarios
+from raftviz.lab.api import LabOptions
+from raftviz.options import SettingsError, chosen, read_settings
+from raftviz.script import MAX_BYTES, Line, Problem, ScriptError, read_script
+from raftviz.script import options as option_words
+from raftviz.text_file import text_of
+
+
+@dataclass(frozen=True, slots=True)
+class Script:
+    """A checked script. ``text`` includes the comments, which a walkthrough shows as captions."""
+
+    options: LabOptions
+    lines: list[Line]
+    text: str
+
+
+def load_script(name: str, overrides: Mapping[str, Any], *, on_screen: bool = False) -> Script:
+    """Load a file, ``-`` for standard input, or a scenario. Raises OSError and ScriptError.
+
+    ``overrides`` take precedence over the options in the script's first line.
+    """
+    raw = _read(name)
+    try:
+        settings = read_settings(option_words(raw))
+    except SettingsError as error:
+        raise ScriptError([Problem(1, 1, str(error))]) from None
+    options = chosen({**settings, **overrides}, on_screen=on_screen)
+    return Script(options, read_script(raw, options.servers), text_of(raw))
+
+
+def _read(name: str) -> bytes:
+    """Read at most one byte more than a script can have."""
+    if name == "-":
+        return sys.stdin.buffer.read(MAX_BYTES + 1) if sys.stdin else b""  # it may be closed
+    is_scenario = name in scenarios.names() and not os.path.exists(name)
+    with (scenarios.path(name) if is_scenario else Path(name)).open("rb") as stream:
+        return stream.read(MAX_BYTES + 1)

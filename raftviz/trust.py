@@ -1,0 +1,21 @@
+"""The type of settings that start a program, write to a path or open a port.
+
+Recordings, scripts, lessons, experiments, links and guests' messages come from other people, so
+they are data and must never cause such an effect. Code that has one of these effects takes a
+``Trusted`` value, and only the code that reads the user's own command line creates one: the
+shell's arguments and the explorer's ``:`` line. ``tests/test_trust.py`` lists those modules.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+T_co = TypeVar("T_co", covariant=True)
+
+
+@dataclass(frozen=True)
+class Trusted(Generic[T_co]):
+    """A value that the user typed on their own command line."""
+
+    value: T_co
