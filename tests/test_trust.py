@@ -25,8 +25,8 @@ from raftviz.web.address import AddressError, opened
 from raftviz.web.lab import PageLab
 from tests.raftviz.test_cli import raftviz
 from tests.test_borders import MODULES, name, nodes
-from tests.tui.harness import explorer
-from tests.tui.scenes import lab_of, replication
+from tests.tui.harness import explorer, lab_of
+from tests.tui.scenes import replication
 
 PROGRAM = "sh -c 'touch STARTED' x"
 PORT = 28_999
@@ -247,7 +247,8 @@ def creates_trusted(node):
 
 
 def test_only_the_readers_of_the_command_line_create_trusted_values():
-    creators = {name(path) for path in MODULES if any(map(creates_trusted, nodes(path)))}
+    users = [path for path in MODULES if "Trusted" in path.read_text()]
+    creators = {name(path) for path in users if any(map(creates_trusted, nodes(path)))}
     assert creators == {
         "raftviz.cli",
         "raftviz.options",

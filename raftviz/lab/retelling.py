@@ -13,8 +13,17 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from raft.core.events import Role, RoleChanged
+from raft.printable import printable
 from raftviz.commands.begin import NOW, Fork
-from raftviz.commands.language import BeginCommand, CommandError, LabCommand, ScriptCommand, parse
+from raftviz.commands.language import (
+    BeginCommand,
+    Command,
+    CommandError,
+    LabCommand,
+    ScriptCommand,
+    parse,
+)
+from raftviz.commands.reader import MAX_ECHO
 from raftviz.lab.api import LabOptions, RecordingError
 from raftviz.lab.recording import Chapter, happened, last_cluster
 from raftviz.lab.verification import RecordedTrace
@@ -92,7 +101,7 @@ class Retelling:
                 leader = event.source
             elif isinstance(event.what, ev.CommandBegun):
                 number, text = event.what.number, event.what.text
-                if not isinstance(parse(text), ScriptCommand):
+                if not isinstance(_recorded_command(text), ScriptCommand):
                     orders.append(Order(event.monotonic_time, now, count, number, text, leader))
         trace = RecordedTrace(tuple(changes), now, release)
         return cls(options, tuple(orders), tuple(orders), now, trace=trace, programs=programs)
@@ -203,6 +212,14 @@ def _options(began: ev.LabStarted) -> LabOptions:
         broken=tuple(began.broken.split()),
         simulation=began.simulation or UNSTATED_VERSION,
     )
+
+
+def _recorded_command(text: str) -> Command:
+    try:
+        return parse(text)
+    except CommandError as error:
+        shown = printable(text, MAX_ECHO)
+        raise RecordingError(f"it has the unknown command `{shown}`: {error.reason}") from None
 
 
 def _cut(script: Order, given: tuple[Order, ...], late: Order) -> Order:
