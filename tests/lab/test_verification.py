@@ -15,6 +15,7 @@ from raftviz.lab.recording import happened, open_recording
 from raftviz.lab.replay import RecordedLab
 from raftviz.lab.verification import RecordedTrace, Verifier
 from raftviz.model.trace import trace_of
+from raftviz.trust import Trusted
 from tests.raftviz.test_cli import raftviz
 
 SCRIPT = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nget x"
@@ -26,7 +27,7 @@ DIVERGES = (
 
 def record(path, election_timeout=Rules.election_timeout):
     """Record a run as an earlier release that draws its election timeouts in this way."""
-    options = LabOptions(servers=3, seed=2, in_process=True, record=path)
+    options = LabOptions(servers=3, seed=2, in_process=True, record=Trusted(path))
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("raftviz.lab.run.__version__", "0.0.1")
         patch.setattr(Rules, "election_timeout", election_timeout)
@@ -147,7 +148,7 @@ def test_runs_do_not_differ_by_version_wording_or_numbering(faithful, tmp_path, 
 
 def test_runs_of_two_releases_differ_if_their_traces_do(diverging, tmp_path):
     new = tmp_path / "new.raftviz"
-    options = LabOptions(servers=3, seed=2, in_process=True, record=new)
+    options = LabOptions(servers=3, seed=2, in_process=True, record=Trusted(new))
     asyncio.run(run_here(options, lambda lab: lab.command(SCRIPT)))
     result = raftviz("compare", str(diverging), str(new))
     assert result.exit_code == 1
