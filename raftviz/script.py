@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import shlex
-from codecs import BOM_UTF8
 from dataclasses import dataclass
 
 from raft.core.messages import ServerId
@@ -20,18 +19,22 @@ from raftviz.commands.language import (
     parse,
 )
 from raftviz.commands.members import added
+from raftviz.commands.quantities import SECONDS, unit_pattern
 from raftviz.commands.reader import MAX_ECHO, format_duration, format_rate
 from raftviz.commands.who import servers_named
 from raftviz.lab.api import LabOptions
 from raftviz.model.conditions import Condition, ConditionError
 from raftviz.model.events import Event, LabStarted, ServerAdded
+from raftviz.model.typography import DASHES, normalize, visible
 from raftviz.model.view import ClusterView
-from raftviz.text_file import EncodingError, text_of
+from raftviz.text_file import MIB, TextError, text_of
 
-MAX_BYTES = 1024 * 1024
+MAX_BYTES = MIB
 MAX_FIRST_LINE = 1000
 MAX_PROBLEMS = 10
 """At most this many problems of a script are printed."""
+MAX_CHECKED = 100
+"""Checking stops at this many problems: such a file is probably not a script."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,22 +89,40 @@ class ScriptError(Exception):
         """Return all that is wrong for a person, safe to print."""
         rows = [problem.shown(name) for problem in self.problems[:MAX_PROBLEMS]]
         if left := self.problems[MAX_PROBLEMS:]:
-            rows.append(f"and {len(left)} more")
+            at_least = "at least " if len(self.problems) >= MAX_CHECKED else ""
+            rows.append(f"and {at_least}{len(left)} more")
         return "\n".join(rows)
 
 
-_RUN_BY = re.compile(rb"#![^\n]*\braftviz +run\b([^\n]*)")
+_RUN_BY = re.compile(r"#!.*\braftviz(?:\.exe)?\s+run\b(.*)", re.IGNORECASE)
+_CORRECTED_HYPHENS = re.compile(rf"(?<!\S)(?:-?[{DASHES}]{{1,2}}-?)(?=[a-zA-Z])")
+_OPTION_NAME = re.compile(r"(?<!\S)--[\w-]+")
+_SPACE_BEFORE_UNIT = re.compile(rf"(?<=[0-9])\s+(?={unit_pattern(SECONDS)})")
+
+
+def _text(raw: bytes) -> str:
+    try:
+        return text_of(raw, MAX_BYTES)
+    except TextError as error:
+        raise ScriptError([Problem(error.line, 1, str(error))]) from None
 
 
 def options(raw: bytes) -> list[str]:
     """Return the options of the laboratory that a script's first line asks for.
 
     It is the line that makes the file executable: ``#!/usr/bin/env -S raftviz run --servers 7``.
-    Raises ScriptError if the words of that line cannot be told from each other.
+    Blank lines may precede it. Raises ScriptError if the file or that line cannot be read.
     """
-    match = _RUN_BY.match(raw.removeprefix(BOM_UTF8)[:MAX_FIRST_LINE])
+    line = visible(_text(raw)).lstrip().partition("\n")[0].rstrip()
+    # Autocorrection turns the two hyphens of an option into one dash.
+    match = _RUN_BY.match(normalize(_CORRECTED_HYPHENS.sub("--", line[:MAX_FIRST_LINE])))
+    if match is None:
+        return []
+    if len(line) > MAX_FIRST_LINE:
+        raise ScriptError([Problem(1, 1, f"the #! line has at most {MAX_FIRST_LINE} characters")])
+    words = _OPTION_NAME.sub(lambda name: name[0].lower(), _SPACE_BEFORE_UNIT.sub("", match[1]))
     try:
-        return shlex.split(match[1].decode("utf-8", "replace")) if match else []
+        return shlex.split(words)
     except ValueError as error:
         raise ScriptError([Problem(1, 1, f"its options cannot be read: {error}")]) from None
 
@@ -132,12 +153,7 @@ def first_line(chosen: LabOptions) -> str:
 
 def read_script(raw: bytes, servers: int) -> list[Line]:
     """Return the lines of a script for a cluster of ``servers``. Raises ScriptError."""
-    if len(raw) > MAX_BYTES:
-        raise ScriptError([Problem(1, 1, f"a script has at most {MAX_BYTES} bytes")])
-    try:
-        text = text_of(raw)
-    except EncodingError as error:
-        raise ScriptError([Problem(error.line, 1, "this is not UTF-8")]) from None
+    text = _text(raw)
     sample = _sample(servers)
     lines: list[Line] = []
     problems: list[Problem] = []
@@ -147,6 +163,8 @@ def read_script(raw: bytes, servers: int) -> list[Line]:
                 lines.append(_read_line(number, row, sample))
             except ScriptError as error:
                 problems += error.problems
+                if len(problems) >= MAX_CHECKED:
+                    break
     if not problems and not lines:
         problems.append(Problem(1, 1, "there is no command in it", "wait leader != 0"))
     if problems:
@@ -170,14 +188,15 @@ def _read_line(number: int, text: str, sample: ClusterView) -> Line:
         command = parse(text)
     except CommandError as error:
         raise unusable(error.column, error.reason, error.nearest) from None
-    first = len(text) - len(text.lstrip()) + 1
+    plain = normalize(text)
+    first = len(plain) - len(plain.lstrip()) + 1
     if isinstance(command, ViewerCommand):
-        raise unusable(first, f"{text.split()[0]} is for a person before a screen")
+        raise unusable(first, f"{plain.split()[0]} is for a person before a screen")
     if (new := added(command)) is not None:
         sample.apply(Event(1, 0.0, 0.0, ServerId(0), ServerAdded(new)))
     for server in servers_named(command):
         if server not in sample.servers:
-            place = re.search(rf"\b[sS]?0*{server}\b", text)
+            place = re.search(rf"\b[sS]?0*{server}\b", plain)
             reason = f"there is no S{server} in a cluster of {len(sample.servers)}"
             raise unusable(place.start() + 1 if place else first, reason)
     if not isinstance(command, Expect | Run | StepUntil):
@@ -186,5 +205,5 @@ def _read_line(number: int, text: str, sample: ClusterView) -> Line:
         condition = Condition(command.condition)
         condition.holds(sample)
     except ConditionError as error:
-        raise unusable(text.index(command.condition) + error.column, error.reason) from None
+        raise unusable(plain.index(command.condition) + error.column, error.reason) from None
     return Line(number, text.strip(), command, condition)

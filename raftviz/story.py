@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from raftviz.commands.language import Expect, is_blank
 from raftviz.lab.api import Answer, Lab
+from raftviz.model.typography import visible
 from raftviz.script import Line
 
 COMMENT = "#"
@@ -49,7 +50,7 @@ def tell(text: str, lines: Sequence[Line]) -> Story:
 
     A caption is a paragraph of comments. It holds up to the next one.
     """
-    rows = text.split("\n")
+    rows = [visible(row).strip() for row in text.split("\n")]
     of_row = {line.number: line for line in lines}
     said: list[str] = []
     scenes: list[tuple[str, list[Line]]] = [("", [])]
@@ -57,8 +58,8 @@ def tell(text: str, lines: Sequence[Line]) -> Story:
     for number, row in enumerate(rows, 1):
         if (line := of_row.get(number)) is not None:
             scenes[-1][1].append(line)
-        elif row.lstrip().startswith(COMMENT) and not row.startswith(SHEBANG):
-            said.append(row.lstrip().lstrip(COMMENT).strip())
+        elif row.startswith(COMMENT) and not row.startswith(SHEBANG):
+            said.append(row.lstrip(COMMENT).strip())
             if number == len(rows) or not _goes_on(rows[number]):
                 captions.append(" ".join(said))
                 scenes.append((captions[-1], []))
@@ -69,7 +70,7 @@ def tell(text: str, lines: Sequence[Line]) -> Story:
 
 def _goes_on(row: str) -> bool:
     """Tell whether a paragraph of comments goes on with this row."""
-    return is_blank(row) and bool(row.strip())
+    return is_blank(row) and bool(row)
 
 
 class StoryRun:

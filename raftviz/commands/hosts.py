@@ -118,16 +118,18 @@ def _flip(reader: Reader) -> Flip:
     return Flip(file, int(match[1]))
 
 
+def _read_factor(text: str) -> float | None:
+    """Return the number of ``x1.5`` or ``1.5x``, None if no clock runs at that speed."""
+    number = text.strip("xX×")
+    factor = read_rate(number.strip()) if len(number) == len(text) - 1 else None
+    return factor if factor is not None and SLOWEST <= factor <= FASTEST else None
+
+
 def _clock(reader: Reader) -> Clock:
     servers = reader.servers_then()
-    column = reader.column
-    word = reader.word(_CLOCK).text.lower()
-    if word == "ok":
+    if reader.take("ok"):
         return Clock(servers, 1.0)
-    factor = read_rate(word[1:]) if word[:1] in ("x", "×") else None
-    if factor is None or not SLOWEST <= factor <= FASTEST:
-        raise ReadingError(column, _CLOCK, ("ok",))
-    return Clock(servers, factor)
+    return Clock(servers, reader.quantity(_CLOCK, _read_factor, ("ok",)))
 
 
 SPECS: tuple[CommandSpec[MachineCommand], ...] = (

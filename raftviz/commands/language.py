@@ -132,6 +132,7 @@ from raftviz.commands.viewer import ShareCommands as ShareCommands
 from raftviz.commands.viewer import ViewerCommand as ViewerCommand
 from raftviz.model.conditions import complete_condition, condition_help
 from raftviz.model.link_rules import MESSAGE_KINDS
+from raftviz.model.typography import normalize
 
 LabCommand = (
     ServerCommand
@@ -196,11 +197,11 @@ def only_waits(text: str) -> bool:
 
 def is_blank(text: str) -> bool:
     """Tell whether a line has no command: it is empty, or only a comment."""
-    return text.strip() == "" or text.lstrip().startswith("#")
+    return normalize(text).lstrip()[:1] in ("", "#")
 
 
 def _spec_and_reader(text: str) -> tuple[CommandSpec[Command] | None, Reader]:
-    match = _NAME.match(text)
+    match = _NAME.match(normalize(text))
     assert match is not None  # it matches nothing, too
     spec = _BY_NAME.get(" ".join(match[1].lower().split()))
     return spec, Reader(text, match.end() if spec else match.start(1))

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
 from decimal import Decimal
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, ReadingError
+from raftviz.commands.quantities import PER_SECOND, PERCENT, read_quantity
+from raftviz.commands.reader import Reader, ReadingError, read_count
 from raftviz.commands.spec import CommandSpec, Takes
 
 MAX_LOAD, MAX_CLIENTS, MAX_KEYS, MAX_SESSIONS = 5000.0, 500, 10_000, 50
@@ -67,25 +67,25 @@ def _per_second(rate: float) -> str:
 LoadCommand = Load | LoadOff
 
 
-_RATE = re.compile(r"([0-9]{1,4}(?:\.[0-9]{1,6})?)/s")
-_SHARE = re.compile(r"([0-9]{1,3})%")
 _LOAD = "how much (200/s, 8 clients), or off"
+_MIN_LOAD = 1e-6
 _LOAD_MORE = "put, get or delete with a share (put 90%), keys, sessions or size with a number"
 
 
+def _read_load(text: str) -> Load | None:
+    """Return the load of ``200/s`` or of ``8`` (clients), None for other text."""
+    if (rate := read_quantity(text, PER_SECOND)) is not None:
+        return Load(rate=float(rate)) if _MIN_LOAD <= float(rate) <= MAX_LOAD else None
+    clients = read_count(text, MAX_CLIENTS)
+    return None if clients is None else Load(clients=clients)
+
+
 def _load(reader: Reader) -> Load | LoadOff:
-    column = reader.column
-    word = reader.word(_LOAD).text.lower()
-    if word == "off":
+    if reader.take("off"):
         return LoadOff()
-    if (match := _RATE.fullmatch(word)) is not None and 0 < float(match[1]) <= MAX_LOAD:
-        load = Load(rate=float(match[1]))
-    elif word.isascii() and word.isdigit() and 1 <= int(word) <= MAX_CLIENTS:
-        if not reader.take("clients") and not reader.take("client"):
-            reader.fail("clients", ("clients",))
-        load = Load(clients=int(word))
-    else:
-        raise ReadingError(column, f"{_LOAD}: up to {MAX_LOAD:g}/s or {MAX_CLIENTS} clients")
+    load = reader.quantity(f"{_LOAD}: up to {MAX_LOAD:g}/s or {MAX_CLIENTS} clients", _read_load)
+    if load.clients and not reader.take("clients") and not reader.take("client"):
+        reader.fail("clients", ("clients",))
     return _load_details(load, reader)
 
 
@@ -96,7 +96,7 @@ def _load_details(load: Load, reader: Reader) -> Load:
         column = reader.column
         word = reader.word(_LOAD_MORE).text.lower()
         if word in ("put", "get", "delete"):
-            shares[word] = _share(reader)
+            shares[word] = reader.quantity("a share (50%)", _read_percent)
         elif word == "keys":
             load = replace(load, keys=reader.count(MAX_KEYS))
         elif word == "sessions":
@@ -113,12 +113,9 @@ def _load_details(load: Load, reader: Reader) -> Load:
     return replace(load, mix=Mix(**{"put": 0, "get": 0, "delete": 0, **shares}))
 
 
-def _share(reader: Reader) -> int:
-    column = reader.column
-    match = _SHARE.fullmatch(reader.word("a share (50%)").text)
-    if match is None or int(match[1]) > 100:
-        raise ReadingError(column, "a share (50%)")
-    return int(match[1])
+def _read_percent(text: str) -> int | None:
+    share = read_quantity(text, PERCENT)
+    return int(share * 100) if share is not None and share <= 1 and share * 100 % 1 == 0 else None
 
 
 LOAD_SPECS: tuple[CommandSpec[LoadCommand], ...] = (

@@ -217,7 +217,7 @@ def _bridge(reader: Reader) -> Bridge:
 
 
 def _delay(reader: Reader) -> Delay:
-    plain = reader.comes(_LIKE_DURATION)
+    plain = reader.has_quantity or reader.comes(_LIKE_DURATION)
     links = everywhere() if plain else read_links(reader, one_side=True, last=False)
     seconds, jitter = reader.duration(), reader.jitter()
     distribution = Distribution.UNIFORM

@@ -9,12 +9,24 @@ from collections.abc import Callable, Mapping
 from decimal import Decimal
 from fractions import Fraction
 from functools import partial
+from itertools import islice
 from typing import NoReturn, TypeVar
 
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.printable import printable
+from raftviz.commands.quantities import (
+    BYTES_PER_SECOND,
+    FACTOR,
+    GROUPED,
+    NUMBER,
+    PERCENT,
+    SECONDS,
+    read_quantity,
+    unit_pattern,
+)
 from raftviz.model.link_rules import CLIENT, MESSAGE_KINDS
+from raftviz.model.typography import CLOSING_QUOTES, INVISIBLE, STRING, normalize
 
 T = TypeVar("T")
 
@@ -23,6 +35,8 @@ MAX_LENGTH = 2000
 MAX_SCRIPT = 100 * MAX_LENGTH
 """Characters of the longest script."""
 MAX_DURATION = 3600.0
+MAX_TIME = 1e6
+"""The latest time, in seconds since the cluster started, that a script can wait for."""
 MIN_RATE, MAX_RATE = 1 / 1000, 10.0
 MAX_BANDWIDTH = 1e8
 
@@ -47,6 +61,8 @@ SERVER = "a server (a number, leader, followers, candidate or all)"
 END = f"{SERVER[:-1]}, or client)"
 ONE_SERVER = "one server (a number, leader or candidate)"
 DURATION = f"a duration with its unit (200ms, 1.5s; at most {MAX_DURATION:.0f}s)"
+TIME = f"a time with its unit (200ms, 1.5s; at most {MAX_TIME:.0f}s)"
+UNGROUPED = "without a thousands separator (write 1500 or 1.5, not 1,500)"
 RATE = f"a rate (1/20, 0.5, 2: from 1/1000 to {MAX_RATE:g}; 0, or max)"
 SHARE = "a share of the messages (10%: from 0% to 100%)"
 BANDWIDTH = "bytes in a second (500B/s, 10kB/s, 1.5MB/s, unlimited)"
@@ -102,7 +118,10 @@ class ReadingError(Exception):
 
 @value
 class Word:
-    """A word of a command at ``column`` (from 1). ``value`` is its content without quotes."""
+    """A word of a command at ``column`` (from 1).
+
+    ``text`` is normalized, for keywords. ``value`` is the exact content, without quotes.
+    """
 
     text: str
     column: int
@@ -112,27 +131,25 @@ class Word:
 _QUOTES = ("'", '"')
 _SPACE = re.compile(r"\s*(?:#(?!\d).*)?", re.DOTALL)  # and a comment; ``#12`` is a word
 _COMMENT = re.compile(r"(?<!\S)#(?!\d)|$")
-_AFTER_CONDITION = re.compile(r"(?<!\S)(?:within\b|#(?!\d))|$")
+_QUOTED_WORD = re.compile(rf"(?<!\S)(?:{STRING.pattern})(?!\S)", re.DOTALL)
+_AFTER_CONDITION = re.compile(r"(?<!\S)(?:within\b|#(?!\d))|$", re.IGNORECASE)
 _BARE = re.compile(r"\S+")
 _QUOTED = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\"""", re.DOTALL)
-_SYMBOL = re.compile(r"->|→|[|,]|(?:(?!->)[^\s,|→])+")
-_ARROW = re.compile(r"->|→")
+_ARROW = re.compile("--?>|[→⟶➔➜\uf0e0\U0001f86a]")  # the last two: Word's replacements for -->
+_SYMBOL = re.compile(rf"{_ARROW.pattern}|[|,]|(?:(?!{_ARROW.pattern})[^\s,|])+")
 _ESCAPE = re.compile(r"\\(?:x([0-9a-fA-F]{2})|(.))", re.DOTALL)
 _NAMED = {"n": "\n", "r": "\r", "t": "\t"}
 _ID = re.compile(r"[sS]?([0-9]{1,4})")
-_NUMBER = r"[0-9]{1,9}(?:\.[0-9]{1,30})?"
 _RANGE = re.compile(r"[sS]?([0-9]{1,4})-[sS]?([0-9]{1,4})")
-_DURATION = re.compile(rf"({_NUMBER})(ms|s)")
 _JITTER = re.compile(r"(?:±|\+/?-)\s*")
-_SHARE = re.compile(rf"({_NUMBER})%")
-_BANDWIDTH = re.compile(rf"({_NUMBER})(B|kB|MB)/s", re.IGNORECASE)
-_BYTES = {"b": 0, "kb": 3, "mb": 6}
+_QUANTITY = re.compile(rf"{NUMBER}\s*{unit_pattern(SECONDS, PERCENT, BYTES_PER_SECOND, FACTOR)}")
+_QUANTITY_WORD = re.compile(rf"(?:(?!{_JITTER.pattern})\S)+")
+_MAX_QUANTITY_WORDS = 5  # 150 ms .. 300 ms
+_BETWEEN = re.compile(r"\.{2,3}|…|-")
 _MESSAGE = re.compile(r"#([0-9]{1,15})")
-_COUNT = re.compile(r"[0-9]{1,18}")
-_DECIMAL = re.compile(_NUMBER)
-_FRACTION = re.compile(r"([0-9]{1,6})/([0-9]{1,6})")
-_PLAIN = re.compile(r"[^\s'\"\\@#][^\s'\"\\]*")
-_AFTER_SERVERS = ("", "->", "→", "|")
+_COUNT = re.compile(r"[0-9]{1,18}|[1-9][0-9]{0,2}(?:[, '\u2019_][0-9]{3}){1,5}")
+_FRACTION = re.compile(r"([0-9]{1,6}) ?/ ?([0-9]{1,6})")
+_PLAIN = re.compile(rf"[^\s'\"\\@#{''.join(CLOSING_QUOTES)}][^\s'\"\\]*")
 _CLIENT = "client"
 _KINDS = {kind.lower(): kind for kind in MESSAGE_KINDS}
 MAX_RANGE = 100
@@ -143,7 +160,9 @@ class Reader:
     """Reads a command from left to right. Each method raises ReadingError for what does not fit."""
 
     def __init__(self, text: str, place: int = 0) -> None:
-        self._text = text
+        self._typed = text
+        """Keys, values and file names keep their exact characters, so they are read from here."""
+        self._text = normalize(text)
         self._place = place
         self._skip_space()
 
@@ -164,8 +183,9 @@ class Reader:
 
     @property
     def _comment(self) -> int:
-        """Where the comment begins, or the end of the text. It does not look for quotes."""
-        match = _COMMENT.search(self._text, self._place)
+        """Where the comment begins, or the end of the text."""
+        unquoted = _QUOTED_WORD.sub(lambda word: "_" * len(word[0]), self._text)
+        match = _COMMENT.search(unquoted, self._place)
         assert match is not None  # it matches the end, too
         return match.start()
 
@@ -184,7 +204,7 @@ class Reader:
 
     def rest(self) -> str:
         """Take the rest as it is written, without the comment."""
-        rest = self._text[self._place : self._comment].rstrip()
+        rest = self._typed[self._place : self._comment].rstrip().rstrip(INVISIBLE).rstrip()
         self._place = len(self._text)
         return rest
 
@@ -211,15 +231,16 @@ class Reader:
         if self.at_end:
             self.fail(expected)
         column = self.column
-        quoted = self._text[self._place] in _QUOTES
-        match = (_QUOTED if quoted else _BARE).match(self._text, self._place)
-        if match is None:
-            self.fail(f"a closing {self._text[self._place]}")
-        text = match[0]
+        quoted = STRING.match(self._typed, self._place)
+        if quoted is None and self._typed[self._place] in _QUOTES:
+            self.fail(f"a closing {self._typed[self._place]}")
+        match = quoted or _BARE.match(self._typed, self._place)
+        assert match is not None  # spaces have been skipped
+        text = self._text[self._place : match.end()].rstrip()
         self._place = match.end()
         if quoted and self._text[self._place : self._place + 1].strip():
             self.fail("a space after the closing quote")
-        value = _unescaped(text[1:-1]) if quoted else text
+        value = _unescaped(match[0][1:-1]) if quoted else match[0].rstrip(INVISIBLE)
         self._skip_space()
         try:
             return Word(text, column, value.encode("utf-8", "surrogateescape"))
@@ -233,9 +254,9 @@ class Reader:
         return match[0] if match else ""
 
     def take(self, symbol: str) -> bool:
-        """Take ``symbol`` if it comes next (``->`` is any arrow)."""
+        """Take ``symbol`` if it comes next, in any case (``->`` is any arrow)."""
         found = self._next_symbol()
-        if found != symbol and not (symbol == "->" and _ARROW.fullmatch(found)):
+        if found.lower() != symbol.lower() and not (symbol == "->" and _ARROW.fullmatch(found)):
             return False
         self._place += len(found)
         self._skip_space()
@@ -253,7 +274,7 @@ class Reader:
 
     def servers(self) -> Servers:
         """Take one role, or numbers and ranges with spaces or commas between them."""
-        return self._groups(lambda: self.take(",") or self._next_symbol() not in _AFTER_SERVERS)
+        return self._groups(lambda: self.take(",") or self._in_list)
 
     def one_group(self) -> Servers:
         """Take one role, or numbers and ranges with commas between them."""
@@ -268,13 +289,24 @@ class Reader:
         if joined:
             return self._groups(lambda: self.take(","), client=True)
         if last:
-            more = self._next_symbol
-            return self._groups(lambda: self.take(",") or more() not in _AFTER_SERVERS, client=True)
+            return self._groups(lambda: self.take(",") or self._in_list, client=True)
         return self._groups(lambda: self.take(",") or self.has_server, client=True)
 
     @property
+    def _in_list(self) -> bool:
+        """Whether a list of servers continues: up to an arrow, a bar or the end."""
+        return self._next_symbol() not in ("", "|") and not self.comes(_ARROW)
+
+    @property
+    def has_quantity(self) -> bool:
+        """Whether a number with its unit comes next."""
+        return self.comes(_QUANTITY)
+
+    @property
     def has_server(self) -> bool:
-        """Whether a server or the client comes next."""
+        """Whether a server or the client comes next; the 200 of ``200 ms`` is not one."""
+        if self.has_quantity:
+            return False
         word = self._next_symbol().lower()
         return _numbered(word, client=True) is not None or word in ROLES
 
@@ -356,15 +388,15 @@ class Reader:
 
     def duration(self) -> float:
         """Take a duration and return its seconds."""
-        return self._number(DURATION, read_duration)
+        return self.quantity(DURATION, read_duration)
+
+    def time(self) -> float:
+        """Take a time since the start of the cluster and return its seconds."""
+        return self.quantity(TIME, partial(read_duration, most=MAX_TIME))
 
     def timeouts(self) -> tuple[float, float]:
         """Take the shortest and the longest of some durations."""
-        column = self.column
-        timeouts = read_timeouts(self.word(TIMEOUTS).text)
-        if timeouts is None:
-            raise ReadingError(column, TIMEOUTS)
-        return timeouts
+        return self.quantity(TIMEOUTS, read_timeouts)
 
     def jitter(self) -> float:
         """Take ``±`` and a duration; return 0 if no ``±`` comes next."""
@@ -376,28 +408,36 @@ class Reader:
 
     def share(self) -> float:
         """Take a percentage, and return it as a share from 0 to 1."""
-        return self._number(SHARE, read_share)
+        return self.quantity(SHARE, read_share)
 
     def bandwidth(self) -> float:
         """Take a number of bytes per second; return 0 for ``unlimited``."""
-        return self._number(BANDWIDTH, read_bandwidth)
+        return self.quantity(BANDWIDTH, read_bandwidth)
 
     def rate(self) -> float:
         """Take how fast time runs."""
-        return self._number(RATE, read_rate)
+        return self.quantity(RATE, read_rate)
 
     def count(self, most: int, least: int = 1) -> int:
         """Take a whole number from ``least`` to ``most``."""
         read = partial(read_count, most=most, least=least)
-        return int(self._number(f"a whole number from {least} to {most}", read))
+        return self.quantity(f"a whole number from {least} to {most}", read)
 
-    def _number(self, expected: str, read: Callable[[str], float | None]) -> float:
-        match = _BARE.match(self._text, self._place)
-        number = read(match[0]) if match else None
-        if number is None:
-            self.fail(expected)
-        self.word(expected)
-        return number
+    def quantity(
+        self, expected: str, read: Callable[[str], T | None], words: tuple[str, ...] = ()
+    ) -> T:
+        """Take the longest run of words that ``read`` accepts: a unit may follow after a space.
+
+        ``words`` are keywords that could stand here instead.
+        """
+        ahead = islice(_QUANTITY_WORD.finditer(self._text, self._place), _MAX_QUANTITY_WORDS)
+        for end in reversed([word.end() for word in ahead]):
+            if (found := read(self._text[self._place : end])) is not None:
+                self._place = end
+                self._skip_space()
+                return found
+        grouped = self.comes(GROUPED)
+        raise ReadingError(self.column, f"{expected} {UNGROUPED}" if grouped else expected, words)
 
 
 def blanked(text: str) -> str:
@@ -410,44 +450,45 @@ def on_one_line(text: str) -> str:
     return _QUOTED.sub(lambda match: match[0].replace("\n", r"\n"), text).replace("\n", " ")
 
 
-def read_duration(text: str) -> float | None:
+def read_duration(text: str, most: float = MAX_DURATION) -> float | None:
     """Return the seconds of ``200ms`` or ``1.5s``, None if the text is not a duration."""
-    match = _DURATION.fullmatch(text)
-    if match is None:
-        return None
-    # Decimals, so that 0.1ms is the number nearest to 0.0001 and is written back as it was.
-    seconds = float(Decimal(match[1]).scaleb(-3 if match[2] == "ms" else 0))
-    return seconds if seconds <= MAX_DURATION else None
+    seconds = read_quantity(text, SECONDS)
+    return float(seconds) if seconds is not None and seconds <= most else None
 
 
 def read_timeouts(text: str) -> tuple[float, float] | None:
-    """Return the seconds of ``150ms..300ms`` (of ``200ms`` twice the same), None for other text."""
-    low, between, high = text.partition("..")
-    shortest, longest = read_duration(low), read_duration(high if between else low)
+    """Return the seconds of ``150ms..300ms`` (of ``200ms`` twice the same), None for other text.
+
+    In ``150-300 ms`` the unit belongs to both numbers.
+    """
+    ends = _BETWEEN.split(normalize(text), maxsplit=1)
+    low, high = ends[0].strip(), ends[-1].strip()
+    if low[-1:].isdigit():
+        low += high.lstrip("0123456789.,")
+    shortest, longest = read_duration(low), read_duration(high)
     return None if shortest is None or longest is None else (shortest, longest)
 
 
 def read_count(text: str, most: int, least: int = 1) -> int | None:
-    """Return the number of ``5``, None if the text is not a whole number in that range."""
-    return int(text) if _COUNT.fullmatch(text) and least <= int(text) <= most else None
+    """Return the number of ``5`` or ``1,000``, None if it is not a whole number in that range."""
+    if not _COUNT.fullmatch(text):
+        return None
+    count = int("".join(filter(str.isdigit, text)))
+    return count if least <= count <= most else None
 
 
 def read_share(text: str) -> float | None:
     """Return 0.1 for ``10%``, None if the text is not a percentage from 0 to 100."""
-    match = _SHARE.fullmatch(text)
-    share = float(Decimal(match[1]).scaleb(-2)) if match else None
-    return share if share is not None and share <= 1 else None
+    share = read_quantity(text, PERCENT)
+    return float(share) if share is not None and share <= 1 else None
 
 
 def read_bandwidth(text: str) -> float | None:
     """Return the bytes of ``10kB/s``, 0 for ``unlimited``, None if the text is neither."""
     if text.lower() == "unlimited":
         return 0.0
-    match = _BANDWIDTH.fullmatch(text)
-    if match is None:
-        return None
-    bandwidth = float(Decimal(match[1]).scaleb(_BYTES[match[2].lower()]))
-    return bandwidth if 0 < bandwidth <= MAX_BANDWIDTH else None
+    bandwidth = read_quantity(text, BYTES_PER_SECOND)
+    return float(bandwidth) if bandwidth is not None and 0 < bandwidth <= MAX_BANDWIDTH else None
 
 
 def read_rate(text: str) -> float | None:
@@ -461,8 +502,8 @@ def read_rate(text: str) -> float | None:
         if int(match[2]) == 0:
             return None
         rate = int(match[1]) / int(match[2])
-    elif _DECIMAL.fullmatch(text):
-        rate = float(text)
+    elif (factor := read_quantity(text, FACTOR)) is not None:
+        rate = float(factor)
     else:
         return None
     return rate if rate == 0 or MIN_RATE <= rate <= MAX_RATE else None

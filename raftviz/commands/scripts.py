@@ -10,7 +10,7 @@ from raftviz.commands.spec import CommandSpec, Scope, Takes
 
 WAIT_SECONDS = 30.0
 """How long ``wait CONDITION`` waits if it has no ``within``."""
-_LIKE_DURATION = re.compile(r"[0-9.]+\s*[a-zA-Z]*\s*(#|$)")
+_LIKE_DURATION = re.compile(r"[0-9.][0-9.,'\u2019_\s]*+[^\W\d]*+\s*+(#|$)")
 
 
 @value
@@ -57,7 +57,7 @@ ScriptCommand = Wait | Until | Expect
 
 def _wait(reader: Reader) -> ScriptCommand:
     if reader.take("until"):
-        return Until(reader.duration())
+        return Until(reader.time())
     if reader.comes(_LIKE_DURATION):
         return Wait(reader.duration())
     return Expect(*reader.condition_within(WAIT_SECONDS))

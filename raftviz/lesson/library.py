@@ -9,9 +9,9 @@ from pathlib import Path
 
 from raftviz.lesson.lesson import Lesson, LessonError, Outline
 from raftviz.lesson.parser import MAX_PLACE, outline, parse
-from raftviz.text_file import EncodingError, text_of
+from raftviz.text_file import KIB, TextError, text_of
 
-MAX_BYTES = 256 * 1024
+MAX_BYTES = 256 * KIB
 SUFFIX = ".md"
 
 
@@ -43,7 +43,7 @@ def load(name: str) -> Lesson:
 
     Raises LessonError, also when there is no such lesson.
     """
-    if name.endswith(SUFFIX):
+    if name.lower().endswith(SUFFIX):
         file = Path(name)
         return _open(str(file.absolute()), file, name)
     known = names()
@@ -75,10 +75,8 @@ def _open(name: str, path: Traversable, file: str) -> Lesson:
 
 def read(name: str, raw: bytes, file: str) -> Lesson:
     """Return the lesson in the bytes of a file, which errors call ``file``. Raises LessonError."""
-    if len(raw) > MAX_BYTES:
-        raise LessonError(file, 1, f"more than {MAX_BYTES} bytes", "make two lessons of it")
     try:
-        text = text_of(raw)
-    except EncodingError as error:
-        raise LessonError(file, error.line, "not UTF-8", "save the file as UTF-8") from None
+        text = text_of(raw, MAX_BYTES)
+    except TextError as error:
+        raise LessonError(file, error.line, error.reason, error.remedy) from None
     return parse(name, text, file)

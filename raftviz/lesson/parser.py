@@ -7,6 +7,7 @@ and a character that a terminal would obey is refused.
 
 from __future__ import annotations
 
+import re
 import typing
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -23,23 +24,29 @@ from raftviz.lesson.table import Source, Table
 from raftviz.model.conditions import Condition, ConditionError, variables
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.link_rules import CLIENT
+from raftviz.model.typography import normalize, visible
 from raftviz.model.view import ClusterView
 from raftviz.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
 
 MAX_STEPS = 50
 MAX_COMMANDS = 100
+MAX_TEXT = 20_000
+"""Characters of Markdown in one step."""
 MAX_CHOICES = 5
 """Further letters have other meanings on the screen."""
 MAX_SERVERS = 9
 MAX_MINUTES = 240
 MAX_PLACE = 999
 FRONT = "+++"
-HEADING = "## "
+HEADING = re.compile(r"##\s")
 FENCE = "```"
+_FENCE_LINE = re.compile(r"```|\s+```[^`]*$")
 RULE = "---"
+_RULES = (RULE, "\u2014", "\u2014-", "\u2013-")
+"""The rule as typed, and as autocorrection leaves it."""
 ANYBODY = -1
-SHARED = "scene "
-"""Begins the name of a shared scene where a command could stand."""
+SHARED = re.compile(r"\s*scene\s+(.*)", re.IGNORECASE | re.DOTALL)
+"""Names a shared scene where a command could stand."""
 
 _SINCE_START = ("goal", "hints", "lost")
 """What is judged while one reads, and can be compared with how the step began."""
@@ -53,9 +60,9 @@ def outline(name: str, text: str, file: str) -> Outline:
     front, end = _front(source)
     return Outline(
         name,
-        front.needed_text("title"),
+        visible(front.needed_text("title")),
         tuple(section.title for section in _sections(source, end)),
-        front.text("topic") or "",
+        front.prose("topic") or "",
         front.number("minutes", 0, 1, MAX_MINUTES),
         front.number("place", 0, 1, MAX_PLACE),
     )
@@ -66,11 +73,11 @@ def parse(name: str, text: str, file: str) -> Lesson:
     source = Source(file, tuple(text.split("\n")))
     _refuse_control_characters(source)
     front, end = _front(source)
-    title = front.needed_text("title")
+    title = visible(front.needed_text("title"))
     servers = front.number("servers", 5, 1, MAX_SERVERS)
     rate = _rate(front)
     settings = _settings(front, "")
-    topic = front.text("topic") or ""
+    topic = front.prose("topic") or ""
     minutes = front.number("minutes", 0, 1, MAX_MINUTES)
     place = front.number("place", 0, 1, MAX_PLACE)
     seed = front.number("seed", 1, 0, MAX_SEED)
@@ -100,27 +107,35 @@ class _Section:
 
 def _refuse_control_characters(source: Source) -> None:
     for number, line in enumerate(source.lines, 1):
-        if (shown := printable(line)) != line:
+        if (shown := printable(visible(line))) != visible(line):
             raise source.error(number, f"invisible or control characters: {shown}", "remove them")
+
+
+def _marker(line: str) -> str:
+    """Return a line in the form in which it is compared with ``+++`` or a fence."""
+    return "".join(normalize(line).lower().split())
 
 
 def _front(source: Source) -> tuple[Table, int]:
     """Return the front part's table and the number of the line that closes it."""
-    if source.lines[0].rstrip() != FRONT:
-        raise source.error(1, "no front part", f"begin with {FRONT}, a title, and {FRONT} again")
-    for number, line in enumerate(source.lines[1:], 2):
-        if line.rstrip() == FRONT:
-            return source.toml(2, number - 1), number
-    raise source.error(1, "the front part has no end", f"close it with a line {FRONT}")
+    markers = ((n, marker) for n, line in enumerate(source.lines, 1) if (marker := _marker(line)))
+    opening, marker = next(markers, (1, ""))
+    if marker != FRONT:
+        right = f"begin with {FRONT}, a title, and {FRONT} again"
+        raise source.error(opening, "no front part", right)
+    for number, marker in markers:
+        if marker == FRONT:
+            return source.toml(opening + 1, number - 1), number
+    raise source.error(opening, "the front part has no end", f"close it with a line {FRONT}")
 
 
 def _sections(source: Source, front_end: int) -> list[_Section]:
     sections: list[_Section] = []
     fenced = False
-    for number, line in enumerate(source.lines[front_end:], front_end + 1):
-        fenced ^= line.startswith(FENCE)
-        if line.startswith(HEADING) and not fenced:
-            sections.append(_Section(line.removeprefix(HEADING).strip(), number))
+    for number, line in enumerate(map(visible, source.lines[front_end:]), front_end + 1):
+        fenced ^= _FENCE_LINE.match(line) is not None
+        if not fenced and (heading := HEADING.match(line)):
+            sections.append(_Section(line[heading.end() :].strip(), number))
         elif sections:
             sections[-1].lines.append(line)
         elif line.strip():
@@ -132,11 +147,12 @@ def _block(source: Source, section: _Section) -> tuple[Table, str]:
     """Return the table of the block right under the heading (empty without one), and the rest."""
     lines = section.lines
     start = next((n for n, line in enumerate(lines) if line.strip()), 0)
-    if not lines or lines[start].rstrip() != FENCE + "toml":
+    if not lines or _marker(lines[start]) != FENCE + "toml":
         return Table(source, {}, section.line, section.line), "\n".join(lines).strip()
     opening = section.line + 1 + start
+    indented = lines[start].partition("`")[0] + FENCE
     for end in range(start + 1, len(lines)):
-        if lines[end].rstrip() == FENCE:
+        if lines[end].rstrip() in (FENCE, indented):
             rest = "\n".join(lines[end + 1 :]).strip()
             return source.toml(opening + 1, section.line + end), rest
     raise source.error(opening, "the block has no end", f"close it with a line {FENCE}")
@@ -147,6 +163,9 @@ def _block(source: Source, section: _Section) -> tuple[Table, str]:
 
 def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> Step:
     table, text = _block(source, section)
+    if len(text) > MAX_TEXT:
+        wrong = f"a step with more than {MAX_TEXT} characters of text"
+        raise source.error(section.line, wrong, "split it")
     narrative, explanation = _parted(text)
     settings = _settings(table, settings)
     servers = _beginning(settings).servers or 1
@@ -166,11 +185,11 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> 
         hints=_advice(table, "hints", servers),
         lost=_advice(table, "lost", servers),
         rule=_rule(table),
-        notes=table.text("notes") or "",
+        notes=table.prose("notes") or "",
         question=_question(table.table("question")),
         solution=_commands(table, "solution", known),
         leader=None if leader == ANYBODY else ServerId(leader),
-        task=table.text("task"),
+        task=table.prose("task"),
         line=section.line,
     )
     table.finish()
@@ -186,20 +205,22 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> 
 
 def _parted(text: str) -> tuple[str, str]:
     """Return what is read first, and what only after the answer: below the first line ``---``."""
-    before, _, behind = f"\n{text}\n".partition(f"\n{RULE}\n")
-    return before.strip(), behind.strip()
+    lines = text.split("\n")
+    rules = (n for rule in _RULES for n, line in enumerate(lines) if line.rstrip() == rule)
+    at = next(rules, len(lines))
+    return "\n".join(lines[:at]).strip(), "\n".join(lines[at + 1 :]).strip()
 
 
 def _advice(table: Table, key: str, servers: int) -> tuple[Advice, ...]:
     found = []
     for entry in table.texts_or_tables(key):
         if isinstance(entry, str):
-            found.append(Advice(entry))
+            found.append(Advice(visible(entry)))
             continue
         text, condition = entry.needed_text("text"), entry.needed_text("when")
         entry.finish()
         _check_condition(table, key, condition, servers, near=condition)
-        found.append(Advice(text, condition))
+        found.append(Advice(visible(text), condition))
     return tuple(found)
 
 
@@ -222,7 +243,7 @@ def _question(table: Table | None) -> Question | None:
     if answer == 0:
         raise table.error("answer", "is missing", "write the right choice's number, from 1")
     table.finish()
-    return Question(text, choices, answer - 1, why)
+    return Question(visible(text), tuple(map(visible, choices)), answer - 1, visible(why))
 
 
 # --- Commands and conditions -----------------------------------------------------------------
@@ -298,10 +319,10 @@ def _commands(
 def _with_shared(table: Table, key: str, scenes: _Scenes) -> Iterator[str]:
     """Take a list of commands, with those of a shared scene where its name stands."""
     for text in table.texts(key):
-        name = text.removeprefix(SHARED)
-        if name == text:
+        shared = SHARED.match(text)
+        if shared is None:
             yield text
-        elif name in scenes:
+        elif (name := shared[1].rstrip()) in scenes:
             yield from scenes[name]
         else:
             right = f"known: {', '.join(scenes)}" if scenes else "write it under [scenes]"

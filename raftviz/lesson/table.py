@@ -12,12 +12,14 @@ from dataclasses import dataclass
 from itertools import zip_longest
 from typing import Any
 
+from raftviz.lesson import toml
 from raftviz.lesson.lesson import LessonError
+from raftviz.model.typography import CLOSING_QUOTES, visible
 
-MAX_TABLE = 8000
-"""Characters of the longest table. The time to read a name such as ``a.a.a`` grows with the square
-of its length: one that fills this many takes a second."""
+MAX_TABLE = 64_000
+"""Characters of the longest table."""
 _EXAMPLES = "lessons/README.md has examples"
+_UNQUOTED_QUANTITY = re.compile(r"^[^=]*=\s*[0-9]++(?:,[0-9]|\s*+(?:[/%]|m?s\b|min))")
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,12 +43,16 @@ class Source:
         if len(self._text(first, last)) > first + MAX_TABLE:
             right = "write long texts below the block"
             raise self.error(first, f"more than {MAX_TABLE} characters of TOML", right)
+        for number in range(first, last + 1):
+            if toml.has_long_key(self.lines[number - 1]):
+                wrong = f"a dotted name of more than {toml.MAX_KEY_PARTS} parts"
+                raise self.error(number, wrong, _EXAMPLES)
         try:
-            values = tomllib.loads(self._text(first, last))
+            values = toml.loads(self._text(first, last))
         except tomllib.TOMLDecodeError as error:
             found = re.search(r"line (\d+), column \d+\)$", str(error))
             line = int(found[1]) if found else last
-            raise self.error(line, f"not TOML: {error}", _EXAMPLES) from error
+            raise self.error(line, f"not TOML: {error}", _remedy(self.lines[line - 1])) from error
         except (ValueError, RecursionError):
             lines = range(first, last)
             line = first + bisect_left(lines, True, key=lambda n: self._is_too_much(first, n))
@@ -60,12 +66,23 @@ class Source:
     def _is_too_much(self, first: int, last: int) -> bool:
         """Tell whether Python refuses these lines for their size, not for their grammar."""
         try:
-            tomllib.loads(self._text(first, last))
+            toml.loads(self._text(first, last))
         except tomllib.TOMLDecodeError:
             return False
         except (ValueError, RecursionError):
             return True
         return False
+
+
+def _remedy(line: str) -> str:
+    """Return the likely fix for a line that is not TOML."""
+    if _UNQUOTED_QUANTITY.search(line):
+        return 'write a decimal point (0.5), and put a fraction or a unit in quotes ("1/10")'
+    if any(mark in line for mark in CLOSING_QUOTES):
+        return (
+            f"if its typographic quotation marks enclose a text, write straight ones; {_EXAMPLES}"
+        )
+    return _EXAMPLES
 
 
 def _shown(value: object) -> str:
@@ -79,7 +96,8 @@ def _shown(value: object) -> str:
 class Table:
     """Returns values of the right type, and remembers which keys it was asked for.
 
-    All methods raise LessonError. For a key that is missing they return None, or nothing.
+    Keys may be in any case. All methods raise LessonError.
+    For a key that is missing they return None, or nothing.
     """
 
     def __init__(self, source: Source, values: dict[str, Any], first: int, last: int) -> None:
@@ -106,13 +124,17 @@ class Table:
         lines = range(self._first, self._last + 1)
         if near and (found := [n for n in lines if near in self._source.lines[n - 1]]):
             return found[0]
-        begins = re.compile(rf"\s*\[*\s*[\"']?{re.escape(key)}\b")
+        begins = re.compile(rf"\s*\[*\s*[\"']?{re.escape(key)}\b", re.IGNORECASE)
         found = [n for n in lines if begins.match(self._source.lines[n - 1])]
         return found[0] if found else self._source.line_of(key, self._first, self._last)
 
+    def _spelling(self, key: str) -> str:
+        return next((name for name in self._values if name.lower() == key), key)
+
     def _take(self, key: str, kinds: tuple[type, ...], right: str) -> Any:
-        self._asked.append(key)
-        value = self._values.get(key)
+        spelled = key if key in self._values else self._spelling(key)
+        self._asked.append(spelled)
+        value = self._values.get(spelled)
         if value is not None and (isinstance(value, bool) or not isinstance(value, kinds)):
             raise self.error(key, f"{_shown(value)} is of the wrong kind", f"write {right}")
         return value
@@ -123,6 +145,11 @@ class Table:
         if value is not None and not value.strip():
             raise self.error(key, "is empty", "write a text, or leave the key out")
         return value
+
+    def prose(self, key: str) -> str | None:
+        """Take a text that is only displayed, without its invisible characters."""
+        value = self.text(key)
+        return None if value is None else visible(value)
 
     def needed_text(self, key: str) -> str:
         """Take a text that must be there."""
@@ -168,7 +195,10 @@ class Table:
         for value in values:
             if isinstance(value, bool) or not isinstance(value, int | float):
                 raise self.error(key, f"{_shown(value)} is not a number", f"write {right}")
-        return tuple(map(float, values))
+        try:
+            return tuple(map(float, values))
+        except OverflowError:
+            raise self.error(key, "a number is too large", f"write {right}") from None
 
     def scalar(self, key: str, default: str) -> str:
         """Take a number or a text, as text."""

@@ -5,8 +5,7 @@ from __future__ import annotations
 import re
 
 INVISIBLE = (
-    "\u00ad\u061c\u200b\u200e\u200f\u202a\u202b\u202c\u202d\u202e\u2060\u2066\u2067\u2068\u2069"
-    "\ufeff"
+    "\u00ad\u061c\u200b\u200e\u200f\u202a\u202b\u202c\u202d\u2060\u2066\u2067\u2068\u2069\ufeff"
 )
 """Layout hints that come along with copied text: soft hyphen, zero-width space, bidi marks."""
 JOINERS = "\u200c\u200d"
@@ -52,6 +51,7 @@ _ASCII = {
     **dict.fromkeys(map(ord, DASHES), "-"),
 }
 _WORD = re.compile(rf"(?![{INVISIBLE}{JOINERS}])\S+")
+_HIDDEN = re.compile(rf"[{INVISIBLE}{JOINERS}\ufe0e\ufe0f]")  # and the style of an emoji
 _ESCAPE = re.compile(r"\\.", re.DOTALL)
 
 
@@ -68,6 +68,11 @@ def normalize(line: str) -> str:
         parts += [_unquoted(line[end : string.start()]), _straightened(string[0])]
         end = string.end()
     return "".join([*parts, _unquoted(line[end:])])
+
+
+def visible(prose: str) -> str:
+    """Return prose without the tabs and zero-width characters that a screen would show escaped."""
+    return _HIDDEN.sub("", prose).expandtabs(4)
 
 
 def _unquoted(text: str) -> str:

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-import json
 import math
 from collections.abc import Iterable, Iterator
 
+from raft.printable import printable
 from raftviz.commands.begin import Begin
 from raftviz.commands.reader import format_rate
 from raftviz.lab.api import LabOptions, RecordingError
 from raftviz.lab.retelling import options_of
+from raftviz.lesson.lesson import LessonError
+from raftviz.lesson.library import read
 from raftviz.lesson.parser import MAX_COMMANDS, MAX_SERVERS
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.words import clock_text
@@ -21,7 +23,15 @@ def lesson(events: Iterable[Event]) -> Iterator[str]:
 
     Raises RecordingError if no lesson can have such a scene.
     """
-    known = list(events)
+    lines = list(_lines(list(events)))
+    try:
+        read("export", "".join(f"{line}\n" for line in lines).encode(), "the export")
+    except LessonError as error:
+        raise RecordingError(f"this run does not fit into a lesson: {error}") from None
+    yield from lines
+
+
+def _lines(known: list[Event]) -> Iterator[str]:
     began = next(event.what for event in known if isinstance(event.what, LabStarted))
     options = options_of(began)
     commands = [line for line in scenario(known) if line and not line.startswith("#")]
@@ -59,5 +69,11 @@ def _settings(options: LabOptions) -> str:
 
 
 def _quoted(text: str) -> str:
-    """Return a text as a string in TOML."""
-    return json.dumps(text, ensure_ascii=False).replace("\x7f", "\\u007f")
+    """Return a text as a TOML string in which every character is visible."""
+    return '"' + "".join(map(_escaped, text)) + '"'
+
+
+def _escaped(character: str) -> str:
+    if character in '"\\':
+        return "\\" + character
+    return character if printable(character) == character else f"\\U{ord(character):08x}"

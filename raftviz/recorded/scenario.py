@@ -5,12 +5,22 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from raft.printable import printable
-from raftviz.commands.language import CommandError, FreezeAt, ScriptCommand, TimeCommand, parse
+from raftviz.commands.language import (
+    MAX_LENGTH,
+    ClientCommand,
+    Command,
+    CommandError,
+    FreezeAt,
+    ScriptCommand,
+    TimeCommand,
+    parse,
+)
 from raftviz.commands.reader import format_duration
 from raftviz.commands.time import Advance, Run, Step, StepUntil
+from raftviz.lab.api import RecordingError
 from raftviz.lab.retelling import options_of
 from raftviz.model import events as ev
-from raftviz.script import first_line
+from raftviz.script import MAX_BYTES, first_line
 
 NANOSECOND = 9
 """Digits behind the point: what is due this close together is due together."""
@@ -21,6 +31,13 @@ def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
 
     A command that was refused is left out: it changed nothing, and would end the script.
     """
+    lines = list(_lines(events))
+    if sum(len(line.encode()) + 1 for line in lines) > MAX_BYTES:
+        raise RecordingError(f"its commands exceed the {MAX_BYTES} bytes that a script may have")
+    yield from lines
+
+
+def _lines(events: Iterable[ev.Event]) -> Iterator[str]:
     steps, refused, now = _Steps(), set[int](), 0.0
     for event in events:
         now = event.virtual_time
@@ -34,7 +51,14 @@ def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
                 refused |= set() if ok else {number}
             case ev.ClockChanged(rate=rate):
                 steps.clock(now, runs=rate > 0)
-    yield from steps.lines(refused, now)
+    yield from list(steps.lines(refused, now)) or ["wait 0s"]  # a script needs a command
+
+
+def _escaped(command: Command, typed: str) -> str:
+    """Return a command as typed, or with escapes if an editor would hide part of its data."""
+    if not isinstance(command, ClientCommand) or printable(typed) == typed:
+        return typed
+    return str(command) if len(str(command)) <= MAX_LENGTH else typed
 
 
 def _opening(began: ev.LabStarted) -> Iterator[str]:
@@ -71,7 +95,7 @@ class _Steps:
         ):
             self._long[number] = "" if self._runs else "thaw"
         if not isinstance(command, ScriptCommand | FreezeAt):  # when that came is known now
-            self._add(number, now, text.strip())
+            self._add(number, now, _escaped(command, text.strip()))
 
     def _add(self, number: int, now: float, text: str) -> None:
         self._steps.append((number, now if self._runs else 0.0, text))

@@ -274,6 +274,12 @@ BROKEN = {
     ),
     "a name that never ends": (
         with_step(f"hints = []\n{'a.' * 20_000}a = 1"),
+        8,
+        "a dotted name of more than 100 parts",
+        "examples",
+    ),
+    "a block that never ends": (
+        with_step(f"notes = '{'a' * MAX_TABLE}'"),
         7,
         f"more than {MAX_TABLE} characters",
         "below the block",
@@ -369,7 +375,7 @@ def test_a_file_that_is_not_there_is_said_so(tmp_path: Path) -> None:
 def test_a_file_that_is_too_large_is_refused(tmp_path: Path) -> None:
     file = tmp_path / "large.md"
     file.write_bytes(b"x" * (MAX_BYTES + 1))
-    with pytest.raises(LessonError, match="more than 262144 bytes"):
+    with pytest.raises(LessonError, match="larger than 256 KiB"):
         lesson.load(str(file))
 
 

@@ -46,8 +46,8 @@ def test_reads_lines_comments_and_conditions() -> None:
         ("expect leader && true", (1, 8, "&& and || need true or false", "")),
         ("expect leader within 5", (1, 22, "expected a duration", "expect leaders == 1 within 5s")),
         ("# nothing\n", (1, 1, "there is no command in it", "wait leader != 0")),
-        (b"kill 1\nput x \xff", (2, 1, "this is not UTF-8", "")),
-        (b"x" * (MAX_BYTES + 1), (1, 1, "a script has at most", "")),
+        (b"kill 1\nput x \xff", (2, 1, "not UTF-8: byte 0xFF", "")),
+        (b"x" * (MAX_BYTES + 1), (1, 1, "larger than 1 MiB", "")),
     ],
 )
 def test_says_where_a_script_is_wrong(
