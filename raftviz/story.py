@@ -50,7 +50,7 @@ def tell(text: str, lines: Sequence[Line]) -> Story:
 
     A caption is a paragraph of comments. It holds up to the next one.
     """
-    rows = [visible(row).strip() for row in text.split("\n")]
+    rows = [visible(row).replace("\u00a0", " ").strip() for row in text.split("\n")]
     of_row = {line.number: line for line in lines}
     said: list[str] = []
     scenes: list[tuple[str, list[Line]]] = [("", [])]

@@ -14,7 +14,7 @@ from tests.lesson.test_parser import WHOLE
 
 SCRIPT = """\
 #!/usr/bin/env -S raftviz run --servers 3 --delay 20ms
-## Title
+## A title
 wait leader != 0
 put x "ab"
 """
