@@ -34,7 +34,7 @@ from raftviz.lab.api import (
 from raftviz.options import chosen, lab_options, on_command_line, page_option
 from raftviz.recorded.command import compare, export
 from raftviz.running import attach, do, watch
-from raftviz.simulation import SIMULATION_VERSION
+from raftviz.simulation import SIMULATION_VERSION, version_notice
 from raftviz.trust import Trusted
 
 if TYPE_CHECKING:
@@ -479,6 +479,8 @@ def _remove_what_is_left() -> None:
 
 def _run(context: click.Context, given: dict[str, Any], file: str, transcript: Transcript) -> int:
     script = _load_script(context, given, file)
+    if notice := version_notice(script.options.simulation, "this script"):
+        complain(notice)
     try:
         return _play(script.options, script.lines, transcript)
     except LabError as error:

@@ -11,7 +11,6 @@ from raft.core.value import value
 from raftviz.commands.reader import Reader, format_duration
 from raftviz.commands.rules import read_rule
 from raftviz.commands.spec import CommandSpec, Takes
-from raftviz.simulation import MAX_SIMULATION_VERSION
 
 MAX_SEED = 2**31 - 1
 MAX_ENTRIES = 2**31 - 1
@@ -38,7 +37,6 @@ class Begin:
     check_quorum: bool | None = None
     one_entry: bool | None = None
     broken: tuple[str, ...] | None = None
-    simulation: int | None = None
 
     @property
     def settings(self) -> dict[str, Any]:
@@ -124,7 +122,6 @@ _SETTINGS: dict[str, tuple[str, Callable[[Reader], object]]] = {
     "check-quorum": ("check_quorum", _switch),
     "one-entry": ("one_entry", _switch),
     "broken": ("broken", lambda reader: (read_rule(reader),)),
-    "simulation": ("simulation", lambda reader: reader.count(MAX_SIMULATION_VERSION)),
 }
 """For each word the setting that it stands for, and what follows it."""
 

@@ -110,7 +110,7 @@ class LabOptions:
     real_time: bool = False
     """These programs cannot be held: they go by the clock on the wall, and so does all else."""
     simulation: int = SIMULATION_VERSION
-    """The simulation version for which the seed was chosen. The lab warns if it has another."""
+    """The simulation version for which the seed was chosen."""
 
     def __post_init__(self) -> None:
         """Check what a person may have chosen."""

@@ -24,7 +24,6 @@ from raftviz.lab.supervisor import Processes, ServerStartError, first_of
 from raftviz.lab.verification import Verifier
 from raftviz.model.events import Warned
 from raftviz.model.words import unused_programs
-from raftviz.simulation import version_notice
 
 REPLACED = "another cluster has taken the place of this one"
 UNREPEATABLE = "not all servers can be held: time is real, and this run cannot be repeated"
@@ -195,9 +194,6 @@ class Laboratory:
         """Say what viewers should know of this laboratory."""
         if self._options.real_time:
             self._stream.tell(Warned(UNREPEATABLE))
-        assert self._run is not None
-        if notice := version_notice(self._run.options.simulation, "this scenario"):
-            self.warn(notice)
         for text in unused_programs(self._stream.view):
             self.warn(text)
 

@@ -12,6 +12,7 @@ from raft.printable import printable
 from raftviz.lesson.lesson import LessonError, Step
 from raftviz.lesson.library import SUFFIX, folder, load, outlines
 from raftviz.progress import Progress
+from raftviz.simulation import version_notice
 
 FAILED, UNUSABLE = 1, 2
 
@@ -60,7 +61,10 @@ def check(name: str) -> int:
         click.echo(f"✗ {place}: {printable(problem)}" if problem else f"✓ {place}")
 
     try:
-        return 0 if rehearse(load(name), hear) else FAILED
+        lesson = load(name)
+        if notice := version_notice(lesson.simulation, "this lesson"):
+            click.echo(notice, err=True)
+        return 0 if rehearse(lesson, hear) else FAILED
     except LessonError as error:
         click.echo(printable(str(error)), err=True)
         return UNUSABLE

@@ -21,4 +21,5 @@ def with_lesson(
         lesson = replace(lesson, seed=options.seed, simulation=options.simulation)
     if rate:
         lesson = replace(lesson, rate=rate)
-    return replace(options, servers=lesson.servers, seed=lesson.seed), lesson
+    options = replace(options, seed=lesson.seed, simulation=lesson.simulation)
+    return replace(options, servers=lesson.servers), lesson

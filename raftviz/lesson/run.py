@@ -23,7 +23,6 @@ from raftviz.model.conditions import Condition, ConditionError, variables
 from raftviz.model.events import LabStarted
 from raftviz.model.view import ClusterView
 from raftviz.progress import Reading
-from raftviz.simulation import SIMULATION_VERSION
 
 WHOLE_WITHIN = 10.0
 """Seconds of cluster time in which a whole cluster must have elected and repaired its logs, or a
@@ -235,10 +234,7 @@ class LessonRun:
         breaking = [f"break {self._without}"] if self._without else []
         # First, so that time goes on at this rate also after a scene that freezes it.
         rate = f"rate {format_rate(self.lesson.rate)}"
-        seed = f"seed {self.lesson.seed}"
-        if self.lesson.simulation != SIMULATION_VERSION:  # the lab warns about it
-            seed += f" simulation {self.lesson.simulation}"
-        begin = " ".join(f"begin {seed} {step.settings}".split())
+        begin = " ".join(f"begin seed {self.lesson.seed} {step.settings}".split())
         opening = begin, rate, *breaking, *self._opening()
         await self._play(*opening, *step.scene)
         self._start = variables(self._view)

@@ -62,7 +62,7 @@ def _lines(known: list[Event]) -> Iterator[str]:
 def _settings(options: LabOptions) -> str:
     """Return what is not as usual, in the words of the command ``begin``."""
     usual = LabOptions()
-    names = set(Begin.__dataclass_fields__) - {"servers", "seed", "simulation"}
+    names = set(Begin.__dataclass_fields__) - {"servers", "seed"}
     chosen = {name: getattr(options, name) for name in sorted(names)}
     other = {name: value for name, value in chosen.items() if value != getattr(usual, name)}
     return str(Begin(**other)).removeprefix("begin").lstrip()

@@ -15,6 +15,7 @@ from raft.cli.signals import end_within, ended_by
 from raft.printable import printable
 from raftviz.lab.api import Lab, LabClient, LabOptions
 from raftviz.progress import Progress
+from raftviz.simulation import SIMULATION_VERSION
 from raftviz.trust import Trusted
 
 if TYPE_CHECKING:
@@ -38,7 +39,11 @@ def run(
     is a command that is given at once, ``start`` starts a laboratory. All processes that were
     started are gone on return, however the explorer ended.
     """
-    return asyncio.run(_explore(start(options), lesson, in_class=in_class, first=first))
+    return asyncio.run(
+        _explore(
+            start(options), lesson, in_class=in_class, first=first, simulation=options.simulation
+        )
+    )
 
 
 def attach(socket: Path, *, watching: bool = False) -> int:
@@ -57,6 +62,7 @@ async def _explore(
     *,
     in_class: bool = False,
     first: Trusted[str] | None = None,
+    simulation: int = SIMULATION_VERSION,
 ) -> int:
     for name in ("COLUMNS", "LINES"):
         # Some shells export the size that their terminal once had, and Textual would believe them.
@@ -77,6 +83,7 @@ async def _explore(
         progress=Progress(),
         in_class=in_class,
         first=first,
+        simulation=simulation,
         pace=Pace(),
         leaving=end_within,
         driver=Terminal,

@@ -25,6 +25,7 @@ from raft.core.messages import ServerId
 from raftviz.commands.language import CommandError
 from raftviz.lab.api import NOT_FORKING, Lab, LabError
 from raftviz.model.events import CommandGiven, Event
+from raftviz.simulation import SIMULATION_VERSION, version_notice
 from raftviz.trust import Trusted
 from raftviz.tui.actions import Actions
 from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep
@@ -32,6 +33,7 @@ from raftviz.tui.keys import KEYS, LESSON_KEYS
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.main import MainScreen
 from raftviz.tui.screens.messages import MessagesScreen
+from raftviz.tui.screens.text import AnswerScreen
 from raftviz.tui.sharing import Sharing
 from raftviz.tui.state import ScreenState
 from raftviz.tui.theme import DARK, THEMES, Palette
@@ -93,8 +95,8 @@ class Explorer(App[None]):
 
     ``lab`` is awaited once the first picture stands. ``now`` is the machine's monotonic clock;
     without a ``pace`` nothing is drawn until somebody calls ``frame``. ``first`` is a command that
-    is given at once. ``leaving`` is called when
-    the user leaves, ``driver`` is what the toolkit draws on (None: its own choice).
+    is given at once. ``simulation`` is the version for which the seed was chosen. ``leaving`` is
+    called when the user leaves, ``driver`` is what Textual draws on (None: its own choice).
     """
 
     CSS = (files(__package__) / "explorer.tcss").read_text(encoding="utf-8")
@@ -111,6 +113,7 @@ class Explorer(App[None]):
         progress: Progress | None = None,
         in_class: bool = False,
         first: Trusted[str] | None = None,
+        simulation: int = SIMULATION_VERSION,
         now: Callable[[], float] | None = None,
         pace: Pace | None = None,
         leaving: Callable[[], None] = lambda: None,
@@ -127,6 +130,7 @@ class Explorer(App[None]):
         self.sharing = Sharing(self)
         self._lab = lab
         self._first = first
+        self._simulation = simulation
         self._given_now = now
         self._now = now or time.monotonic
         self._pace = pace
@@ -165,6 +169,7 @@ class Explorer(App[None]):
         self.panels.arrange(self.size)
         self.watch(self.panels.line, "value", self._line_changed, init=False)
         self.run_worker(self._attend())
+        self._check_simulation(self._simulation, "run")
         if self._first:
             self.actions.give_typed(self._first)
         if self._pace is not None:
@@ -220,6 +225,13 @@ class Explorer(App[None]):
                 panel.start(self.actions.lab)
         self.panels.arrange(self.size)
         self.panels.repaint()
+        if lesson is not None:
+            self._check_simulation(lesson.simulation, "lesson")
+
+    def _check_simulation(self, version: int, kind: str) -> None:
+        """Warn in a dialog if a seed was chosen for another simulation version."""
+        if notice := version_notice(version, f"This {kind}"):
+            self.push_screen(AnswerScreen("Another simulation version", notice))
 
     def _end(self, why: str | None) -> None:
         """Keep the last picture and say why nothing moves any more."""

@@ -15,6 +15,7 @@ from urllib.parse import parse_qsl, quote, urlencode
 
 from raft.printable import printable
 from raftviz.lab.api import SLOW_MOTION, LabOptions
+from raftviz.simulation import UNSTATED_VERSION
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
@@ -69,6 +70,8 @@ def at_step(address: str, step: int, lesson: str = "") -> str:
     asked = _parameters(address)
     if lesson and asked.get("lesson") != lesson:
         asked = {"lesson": lesson}
+    if "seed" in asked:
+        asked.setdefault("simulation", str(UNSTATED_VERSION))
     kept = {name: asked[name] for name in asked if name == "replay" or _is_known(name)}
     return "?" + urlencode({**kept, "step": step} if step else kept, quote_via=quote)
 

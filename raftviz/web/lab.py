@@ -42,6 +42,8 @@ class PageLab(PacedLab):
         first, *rest = *scenario(events), "freeze" if until else ""
         commands = [line for line in rest if line and not line.startswith("#")]
         asked = [pair for pair in _pairs(options_of(first.encode())) if pair[0] != "in-process"]
+        if events[0].what.rate == 1:  # a script's default, but not a page's
+            asked.append(("rate", "1"))
         return "?" + urlencode([*asked, ("do", "\n".join(commands))], quote_via=quote)
 
 

@@ -14,6 +14,7 @@ from textual.driver import Driver
 from raft.printable import printable
 from raftviz.lab.api import Lab, LabError, RecordingError
 from raftviz.progress import Progress
+from raftviz.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.frame_rate import Pace
 from raftviz.tui.screens.text import TextScreen
@@ -105,6 +106,7 @@ class Page:
             lab,
             None if asked is None else asked.told,
             progress=self._progress,
+            simulation=SIMULATION_VERSION if asked is None else asked.options.simulation,
             pace=Pace(cost=lambda: self.loop.busy, busy=BUSY),
             driver=cast(type[Driver], partial(PageDriver, self.screen)),
         )

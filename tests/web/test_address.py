@@ -56,7 +56,11 @@ def test_what_cannot_be_opened_is_said(address: str, why: str) -> None:
 @pytest.mark.parametrize(
     ("address", "lesson", "link"),
     [
-        ("?lesson=reads&seed=9&step=1&fbclid=x", "reads", "?lesson=reads&seed=9&step=3"),
+        (
+            "?lesson=reads&seed=9&step=1&fbclid=x",
+            "reads",
+            "?lesson=reads&seed=9&simulation=1&step=3",
+        ),
         ("?seed=9&do=kill%201", "reads", "?lesson=reads&step=3"),
         ("?play=split-vote", "", "?play=split-vote&step=3"),
         ("?replay=run.raftviz", "", "?replay=run.raftviz&step=3"),

@@ -1,0 +1,134 @@
+r"""Saved scenarios, exported lessons and links reproduce their run, or warn that they may not.
+
+Release 9a1ba67 wrote ``golden/sessions/9a1ba67`` from one recording, of which ``trace.txt`` is the
+trace. ``links.txt`` holds what "Copy link" gave for that run and for steps of other pages::
+
+    printf 'wait settled\nput greeting "hello, class"\nkill leader\nwait leader != 0\n'\
+    'put x 2\nwait 50ms\n' | raftviz run - --in-process --servers 3 --seed 1234567890 \
+        --pre-vote --delay 5ms --record run.raftviz
+    raftviz export run.raftviz --to scenario --output scenario.txt
+    raftviz export run.raftviz --to lesson --output lesson.md
+"""
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from raftviz import scenarios, simulation
+from raftviz.lab.api import LabOptions
+from raftviz.lab.local import run_here
+from raftviz.lab.recording import happened, open_recording
+from raftviz.lesson import load, names
+from raftviz.lesson.options import with_lesson
+from raftviz.lesson.run import LessonRun
+from raftviz.model.events import LabStarted
+from raftviz.model.trace import trace_of
+from raftviz.model.view import ClusterView
+from raftviz.script_loader import load_script
+from raftviz.tui.explorer import Explorer
+from raftviz.web.address import opened
+from raftviz.web.lab import PageLab
+from tests.fake_lab import FakeLab
+from tests.raftviz.test_cli import raftviz
+from tests.tui.harness import promise
+
+GOLDEN = Path(__file__).parent / "golden" / "sessions" / "9a1ba67"
+TRACE = (GOLDEN / "trace.txt").read_text().splitlines()
+MOMENT, LESSON_STEP, WALKTHROUGH_STEP, RECORDING_STEP = (GOLDEN / "links.txt").read_text().split()
+
+
+def last_trace(events):
+    """Return the trace of the last cluster, as lines."""
+    start = max(index for index, one in enumerate(events) if isinstance(one.what, LabStarted))
+    return [str(change) for change in trace_of(events[start:])]
+
+
+@pytest.fixture(scope="module")
+def recording(tmp_path_factory):
+    path = tmp_path_factory.mktemp("sessions") / "run.raftviz"
+    result = raftviz("run", str(GOLDEN / "scenario.txt"), "--record", str(path))
+    assert (result.exit_code, result.stderr) == (0, "")
+    return path
+
+
+def test_a_saved_scenario_reproduces_its_run(recording):
+    assert last_trace(list(happened(open_recording(recording)))) == TRACE
+
+
+def test_an_exported_lesson_reproduces_its_run():
+    options, lesson = with_lesson(LabOptions(in_process=True), str(GOLDEN / "lesson.md"))
+    events, view = [], ClusterView()
+
+    async def open_step(lab):
+        run = LessonRun(lesson, lab, view)
+        opening = asyncio.create_task(run.go(0))
+        while not (events and view.time > 0.48 and view.clock.rate == 0):
+            for event in await lab.next_events():
+                events.append(event)
+                view.apply(event)
+        opening.cancel()
+
+    asyncio.run(run_here(options, open_step))
+    assert last_trace(events) == TRACE
+
+
+async def test_a_link_to_a_moment_reproduces_its_run():
+    link = opened(MOMENT)
+    lab = await PageLab().open(link.options, link.commands)
+    events, last = [], (await lab.command("expect true")).sequence
+    while not events or events[-1].sequence < last:
+        events += await lab.next_events()
+    copied = lab.address()
+    await lab.close()
+    assert last_trace(events) == TRACE
+    assert copied == MOMENT.replace("&delay", "&simulation=1&delay")
+
+
+async def test_a_copied_link_keeps_real_time():
+    lab = await PageLab().open(opened("?rate=1&servers=1").options, "freeze")
+    copied = lab.address()
+    await lab.close()
+    assert opened(copied).options.rate == 1
+
+
+def test_links_to_steps_open():
+    lesson, walkthrough, replay = map(opened, (LESSON_STEP, WALKTHROUGH_STEP, RECORDING_STEP))
+    assert (lesson.told.name, lesson.told.seed, lesson.step) == ("figure-8", 9, 3)
+    assert (walkthrough.options.servers, walkthrough.step) == (4, 2)
+    assert (replay.recording, replay.step) == ("run.raftviz", 40)
+
+
+@pytest.mark.parametrize(
+    ("form", "stated"), [("scenario", " --simulation 1 "), ("lesson", "\nsimulation = 1\n")]
+)
+def test_an_export_states_the_simulation_version(recording, form, stated):
+    assert stated in raftviz("export", str(recording), "--to", form).stdout
+
+
+def test_shipped_scenarios_and_lessons_are_for_this_simulation_version():
+    versions = {name: load_script(name, {}).options.simulation for name in scenarios.names()}
+    versions |= {name: load(name).simulation for name in names()}
+    assert versions == dict.fromkeys(versions, simulation.SIMULATION_VERSION)
+
+
+@pytest.fixture
+def later_release(monkeypatch):
+    monkeypatch.setattr(simulation, "SIMULATION_VERSION", 2)
+
+
+WARNING = "made with simulation version 1 and this raftviz has version 2: the run may differ"
+
+
+@pytest.mark.parametrize("words", [["run", "scenario.txt"], ["lesson", "check", "lesson.md"]])
+def test_a_later_simulation_version_warns_and_runs(words, later_release):
+    result = raftviz(*words[:-1], str(GOLDEN / words[-1]))
+    assert result.exit_code == 0
+    assert WARNING in result.stderr
+
+
+@pytest.mark.parametrize("link", [MOMENT, f"?lesson={GOLDEN / 'lesson.md'}"], ids=["run", "lesson"])
+async def test_the_explorer_of_a_later_simulation_version_warns(link, later_release):
+    app = Explorer(promise(FakeLab()), simulation=opened(link).options.simulation)
+    async with app.run_test():
+        assert WARNING in app.screen.words
