@@ -156,6 +156,19 @@ def write_all(disk: Disk, file: int, data: bytes, offset: int) -> None:
         offset += written
 
 
+def read_start(disk: Disk, path: Path, count: int) -> bytes:
+    """Return the first ``count`` bytes of a file. Raises OSError, with its name."""
+    file = disk.open(path)
+    try:
+        # ``Disk`` reads only whole files, and a real one may not fit into memory.
+        return os.pread(file, count, 0) if isinstance(disk, RealDisk) else disk.read(file)[:count]
+    except OSError as error:
+        error.filename = str(path)
+        raise
+    finally:
+        disk.close(file)
+
+
 class NoRoomError(OSError):
     """The disk is full: a new file was not created."""
 

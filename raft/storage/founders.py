@@ -22,6 +22,7 @@ from raft.core.core import Core
 from raft.core.messages import ServerId
 from raft.storage.base import StorageDamaged, StorageError
 from raft.storage.disk import Disk, RealDisk, put_file
+from raft.storage.reading import read_small_file
 
 NAME = "founders"
 
@@ -40,13 +41,13 @@ def check_founders(directory: Path, core: Core, disk: Disk | None = None) -> Non
         written = _read(disk, directory)
         if written == _encode(given):
             return
-        known = given if is_new or written is None else _decode(written)
+        known = given if written is None or (is_new and not written) else _decode(written)
         if known is None:
             raise StorageDamaged(
                 f"{path}: damaged; it should name the servers that founded the cluster. If these "
                 f"are {_told(given)}, remove the file and start the server again"
             )
-        if known != given:
+        if known != given and not is_new:
             raise StorageError(
                 f"{directory}: its cluster was founded by {_told(known)}, and now the members are "
                 f"{_told(given)}: start it with those of before; they are changed while it runs"
@@ -57,7 +58,10 @@ def check_founders(directory: Path, core: Core, disk: Disk | None = None) -> Non
 
 
 def read_founders(disk: Disk, directory: Path) -> tuple[ServerId, ...] | None:
-    """Return who founded the cluster; None if no file tells, or it is damaged. Raises OSError."""
+    """Return who founded the cluster; None if the file is missing or damaged.
+
+    Raises OSError, and StorageError if the file is too large.
+    """
     written = _read(disk, directory)
     return None if written is None else _decode(written)
 
@@ -65,11 +69,7 @@ def read_founders(disk: Disk, directory: Path) -> tuple[ServerId, ...] | None:
 def _read(disk: Disk, directory: Path) -> bytes | None:
     if NAME not in disk.names(directory):
         return None
-    file = disk.open(directory / NAME)
-    try:
-        return disk.read(file)
-    finally:
-        disk.close(file)
+    return read_small_file(disk, directory / NAME)
 
 
 def _encode(members: Iterable[ServerId]) -> bytes:

@@ -71,6 +71,7 @@ from raft.storage.checksums import flip, flipped_bit
 
 MAGIC = b"raft-log"
 VERSION = 4
+"""``raft.storage.versions`` says when to raise it."""
 
 _FILE_HEAD = struct.Struct("<8sIIQQQQQQQII")
 _CHECKSUM = struct.Struct("<II")
@@ -234,6 +235,14 @@ def padded(data: bytes) -> bytes:
 
 
 # --- Reading ---------------------------------------------------------------------------------
+
+
+def sequence_of(start: bytes) -> int | None:
+    """Return the sequence number in the first bytes of a segment of this version, else None."""
+    if len(start) < _FILE_HEAD.size:
+        return None
+    magic, version, _, _, sequence, *_ = _FILE_HEAD.unpack_from(start)
+    return sequence if (magic, version) == (MAGIC, VERSION) else None
 
 
 def decode_header(data: bytes) -> tuple[Header, bytes]:

@@ -17,7 +17,9 @@ voter it could be elected without that entry.
 from __future__ import annotations
 
 import contextlib
+import os
 import shutil
+import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -98,20 +100,31 @@ def begin_cluster(remains: Remains, cluster: str, address: str, directory: Path)
     """
     if cluster == remains.cluster:
         raise StorageError(f"the new cluster needs another name than {cluster!r}, the old one's")
-    unfinished = directory.with_name(directory.name + UNFINISHED)
+    disk, parent = RealDisk(), directory.absolute().parent
     with _readable(directory):
-        if directory.exists():
+        if os.path.lexists(directory):
             raise StorageError(f"{directory}: exists already; name a new directory")
-        shutil.rmtree(unfinished, ignore_errors=True)
+        if not parent.exists():
+            disk.make_directory(parent)
+        unfinished = _unfinished_directory(parent)
         try:
             with contextlib.closing(Wal(unfinished, cluster, remains.server)) as wal:
                 wal.load()
                 _fill(wal, remains, address)
             unfinished.rename(directory)
-            RealDisk().sync_directory(directory.absolute().parent)
+            disk.sync_directory(parent)
         except BaseException:
             shutil.rmtree(unfinished, ignore_errors=True)
             raise
+
+
+def _unfinished_directory(parent: Path) -> Path:
+    """Create a directory under a name that nothing has, so that it is safe to remove."""
+    try:
+        return Path(tempfile.mkdtemp(UNFINISHED, "new-cluster-", parent))
+    except OSError as error:
+        error.filename = str(parent)  # the random name means nothing to the user
+        raise
 
 
 def _fill(wal: Wal, remains: Remains, address: str) -> None:

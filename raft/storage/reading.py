@@ -7,7 +7,9 @@ In the directory there are::
     vote                {term, vote} a second time, see ``vote_file``
     disks               by which disk each server is known, see ``known_disks``
     damaged-…           damaged files, kept for people
-    *.tmp               unfinished files, left by a crash
+    log-9.tmp …         one of these files, left unfinished by a crash
+
+Files with other names are not the server's; see ``ownership``.
 
 The newest segment counts, and before it each segment that the next one continues. The oldest ones
 are removed when a snapshot replaces all their entries. All other segments and snapshots were left
@@ -26,7 +28,7 @@ from pathlib import Path
 from raft.core.log import HardState, Snapshot
 from raft.core.messages import Entry, ServerId, Term
 from raft.storage.base import StorageError
-from raft.storage.disk import UNFINISHED, Disk
+from raft.storage.disk import UNFINISHED, Disk, read_start
 from raft.storage.log_file import (
     VERSION,
     DamagedError,
@@ -39,10 +41,14 @@ from raft.storage.log_file import (
 )
 from raft.storage.replay import Replay
 from raft.storage.snapshot_file import decode_snapshot
+from raft.storage.versions import VersionError
 from raft.storage.vote_file import VoteFile, decode_file
 
 LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, SET_ASIDE = "log-", "snapshot-", "vote", "damaged-"
 _OLD_LOG = "raft.wal"
+
+MAX_SMALL_FILE_BYTES = 1024 * 1024
+"""The limit for ``vote``, ``disks`` and ``founders``. Log and snapshot must fit into memory."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,9 +169,11 @@ class DamageFound(Exception):  # noqa: N818 (not the reader's error)
 
 @contextmanager
 def damage_in(path: Path) -> Iterator[None]:
-    """Turn a DamagedError into a DamageFound that names this file."""
+    """Turn a DamagedError into a DamageFound, and a VersionError into a StorageError."""
     try:
         yield
+    except VersionError as error:
+        raise StorageError(f"{path}: {error}") from None
     except DamagedError as error:
         raise DamageFound(Damage(path, error.offset, error.what)) from error
 
@@ -177,16 +185,25 @@ def numbers(names: list[str], prefix: str) -> list[int]:
 
 
 def read_directory(disk: Disk, directory: Path, reader: type[Reader] = Reader) -> Reading:
-    """Read a server's directory. Raises OSError, and StorageError for another version's."""
+    """Read a server's directory.
+
+    Raises OSError, and StorageError if a file has another format version or is too large.
+    """
+    try:
+        return _read_directory(disk, directory, reader)
+    except MemoryError:
+        raise StorageError(f"{directory}: its log and snapshot do not fit into memory") from None
+
+
+def _read_directory(disk: Disk, directory: Path, reader: type[Reader]) -> Reading:
     names = [name for name in disk.names(directory) if not name.endswith(UNFINISHED)]
     if _OLD_LOG in names:
-        raise StorageError(
-            f"{directory / _OLD_LOG}: format version 2; this program reads {VERSION}"
-        )
+        raise StorageError(f"{directory / _OLD_LOG}: {VersionError(2, VERSION)}")
     reading = Reading(directory, names)
     try:
         if VOTE_NAME in names:
-            reading.vote = decode_file(read_file(disk, directory / VOTE_NAME))
+            with damage_in(directory / VOTE_NAME):
+                reading.vote = decode_file(read_small_file(disk, directory / VOTE_NAME))
         segments = list(reversed(list(_chain_of_segments(disk, reading))))
         if segments:
             _read_segments(reading, segments, reader)
@@ -219,9 +236,7 @@ def _chain_of_segments(disk: Disk, reading: Reading) -> Iterator[Segment]:
         with damage_in(path):
             header, raw = decode_header(data)
             if header.version != VERSION:
-                raise StorageError(
-                    f"{path}: format version {header.version}; this program reads {VERSION}"
-                )
+                raise VersionError(header.version, VERSION)
             if header.sequence != wanted or header.previous >= wanted:
                 raise DamagedError(0, f"this is segment {header.sequence} of the log")
         yield Segment(path, header, raw, data)
@@ -314,6 +329,17 @@ def _decoded_entries(reading: Reading) -> list[Entry]:
         if collecting:
             gc.enable()
     return entries
+
+
+def read_small_file(disk: Disk, path: Path) -> bytes:
+    """Return all of a file that is never large. Raises OSError, and StorageError if it is."""
+    data = read_start(disk, path, MAX_SMALL_FILE_BYTES + 1)
+    if len(data) > MAX_SMALL_FILE_BYTES:
+        raise StorageError(
+            f"{path}: too large for this file of a server; "
+            f"the limit is {MAX_SMALL_FILE_BYTES >> 20} MiB"
+        )
+    return data
 
 
 def read_file(disk: Disk, path: Path) -> bytes:

@@ -24,9 +24,11 @@ from raft.core.log import Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Index, Term
 from raft.storage.log_file import DamagedError, padded
+from raft.storage.versions import VersionError
 
 MAGIC = b"raft-snp"
 VERSION = 2
+"""``raft.storage.versions`` says when to raise it."""
 CHUNK = 64 * 1024
 
 _FIXED = struct.Struct("<8sIIQQQQII")
@@ -55,8 +57,19 @@ def encode_snapshot(snapshot: Snapshot) -> tuple[bytes, int]:
     return b"".join((header, _CHECKSUM.pack(check, 0), data)), check
 
 
+def index_of(start: bytes) -> int | None:
+    """Return the last index in the first bytes of a snapshot of this version, else None."""
+    if len(start) < _FIXED.size:
+        return None
+    magic, version, _, index, *_ = _FIXED.unpack_from(start)
+    return index if (magic, version) == (MAGIC, VERSION) else None
+
+
 def decode_snapshot(file: bytes, wanted_check: int) -> Snapshot:
-    """Return the snapshot in a file whose header has this checksum. Raises DamagedError."""
+    """Return the snapshot in a file whose header has this checksum.
+
+    Raises DamagedError, VersionError.
+    """
     if file[: len(MAGIC)] != MAGIC:
         raise DamagedError(0, "this is not a snapshot of raft")
     if len(file) < _FIXED.size:
@@ -71,10 +84,10 @@ def decode_snapshot(file: bytes, wanted_check: int) -> Snapshot:
     check = zlib.crc32(memoryview(file)[:header_end])
     if file[header_end:start] != _CHECKSUM.pack(check, 0):
         raise DamagedError(0, "the header's checksum does not match it")
+    if version != VERSION:
+        raise VersionError(version, VERSION)
     if check != wanted_check:
         raise DamagedError(0, "this is another snapshot than the log continues")
-    if version != VERSION:
-        raise DamagedError(8, f"format version {version}; this program reads {VERSION}")
     checksums = struct.unpack_from(f"<{chunks}I", file, checksums_at)
     data = file[start:]
     _check_data(data, size, chunk, checksums, start)

@@ -27,9 +27,11 @@ from raft.core.log import HardState
 from raft.core.messages import ServerId, Term
 from raft.core.value import value
 from raft.storage.log_file import padded
+from raft.storage.versions import VersionError
 
 MAGIC = b"raft-vot"
 VERSION = 1
+"""``raft.storage.versions`` says when to raise it."""
 SLOT = 4096
 """Bytes of a slot; there are two."""
 
@@ -108,7 +110,7 @@ class VoteFile:
 
 
 def decode_file(data: bytes) -> VoteFile:
-    """Return what a vote file says."""
+    """Return what a vote file says. Raises VersionError."""
     slots = [_decode_slot(data, offset) for offset in (0, SLOT)]
     whole = sorted((slot for slot in slots if slot is not None), key=lambda slot: slot.number)
     bad = [number * SLOT for number, slot in enumerate(slots) if slot is None]
@@ -127,10 +129,12 @@ def _decode_slot(data: bytes, offset: int) -> Slot | None:
     magic, version, length, server, number, term, vote, recovering, segment = _FIXED.unpack_from(
         slot
     )
-    if magic != MAGIC or version != VERSION or length > MAX_CLUSTER:
+    if magic != MAGIC or length > MAX_CLUSTER:
         return None
     end = _FIXED.size + length + -length % 8
     rest = _CHECKSUM.pack(zlib.crc32(slot[:end]), 0)
+    if version != VERSION and slot.startswith(rest, end):
+        raise VersionError(version, VERSION)
     if slot[end:] != rest.ljust(SLOT - end, b"\0") or number * SLOT % (2 * SLOT) != offset:
         return None
     voted_for = ServerId(vote) if vote else None

@@ -23,6 +23,7 @@ removed.
 from __future__ import annotations
 
 import contextlib
+import itertools
 import logging
 import time
 from collections.abc import Iterable, Iterator, Sequence
@@ -37,7 +38,7 @@ from raft.core.membership import Configuration, ConfigurationError
 from raft.core.messages import Entry, EntryKind, Index, ServerId
 from raft.core.quorum import majority
 from raft.storage.base import Recovered, StorageDamaged, StorageError, StorageFull
-from raft.storage.disk import UNFINISHED, Disk, NoRoomError, RealDisk, put_file, write_all
+from raft.storage.disk import Disk, NoRoomError, RealDisk, put_file, write_all
 from raft.storage.known_disks import NAME as KNOWN_NAME
 from raft.storage.known_disks import KnownDisks
 from raft.storage.known_disks import decode as decode_known
@@ -51,6 +52,7 @@ from raft.storage.log_file import (
     encode_header,
     seed_of,
 )
+from raft.storage.ownership import is_own, is_unfinished, refuse_foreign_files
 from raft.storage.reading import (
     LOG_NAME,
     SET_ASIDE,
@@ -59,7 +61,7 @@ from raft.storage.reading import (
     Reading,
     numbers,
     read_directory,
-    read_file,
+    read_small_file,
 )
 from raft.storage.snapshot_file import encode_snapshot
 from raft.storage.vote_file import MAX_CLUSTER, Slot, encode_file, encode_slot
@@ -144,13 +146,14 @@ class Wal:
         the same is true for new file names. Only what is written again is sure to be synced.
 
         Raises StorageDamaged if something is damaged and cannot be recovered from other servers;
-        the files are not changed then. Raises StorageError also if the files belong to another
-        server or cluster.
+        the files are not changed then. Nor are they with a StorageError because they belong to
+        another server, cluster or program, or have another format version.
         """
         with self._errors_are_final():
-            self._remove(n for n in self._disk.names(self.path) if n.endswith(UNFINISHED))
+            unfinished = list(filter(is_unfinished, self._disk.names(self.path)))
             reading = read_directory(self._disk, self.path, self._reader)
             self._check_owner(reading)
+            refuse_foreign_files(self._disk, reading)
             if reading.vote is not None and not reading.vote.is_whole:
                 self.notices += [f"{one}; it is written anew" for one in reading.remarks()]
             hard_state = reading.hard_state
@@ -158,6 +161,7 @@ class Wal:
                 hard_state = HardState()
             if reading.damage is not None or hard_state is None:
                 hard_state = self._begin_to_recover(reading, hard_state)
+            self._remove(unfinished)  # the first change: a directory that is refused stays as it is
             self._know_disks(is_new=reading.is_new)
             self._take_over(reading, hard_state)
         self._unusable = ""
@@ -247,7 +251,10 @@ class Wal:
         evidence = [f"{LOG_NAME}{n}" for n in numbers(names, LOG_NAME) if n < newest.sequence]
         evidence += self._other_snapshots(names)
         for name in evidence:
-            self._disk.rename(self.path / name, self.path / (SET_ASIDE + name))
+            # A snapshot with the same index may have been set aside before.
+            copies = (f"{SET_ASIDE}{name}.{number}" for number in itertools.count(2))
+            free = next(n for n in itertools.chain([SET_ASIDE + name], copies) if n not in names)
+            self._disk.rename(self.path / name, self.path / free)
         if evidence:
             self._disk.sync_directory(self.path)
 
@@ -260,8 +267,8 @@ class Wal:
         """Remove files that a crash left. Only now: after another crash they might have counted."""
         names = self._disk.names(self.path)
         rest = [n for n in numbers(names, LOG_NAME) if n not in self._segments]
-        self._remove(f"{LOG_NAME}{number}" for number in rest)
-        self._remove(self._other_snapshots(names))
+        obsolete = [f"{LOG_NAME}{number}" for number in rest] + self._other_snapshots(names)
+        self._remove_own(obsolete)
 
     def _know_disks(self, *, is_new: bool) -> None:
         """Read the numbers of the servers' disks, and give this disk one if it has none.
@@ -271,7 +278,7 @@ class Wal:
         """
         path = self.path / KNOWN_NAME
         there = path.name in self._disk.names(self.path)
-        known = decode_known(read_file(self._disk, path) if there else b"")
+        known = decode_known(read_small_file(self._disk, path) if there else b"")
         if not known.mine:
             known.mine, known.complete = self._disk.salt() or 1, not is_new
         content = known.encode()
@@ -428,7 +435,7 @@ class Wal:
     def _compact(self, mark: SnapshotMark) -> None:
         """Remove what a snapshot replaces: the one before it, and soon the oldest segments."""
         self._mark = mark
-        self._remove(self._other_snapshots(self._disk.names(self.path)))
+        self._remove_own(self._other_snapshots(self._disk.names(self.path)))
         holding = [segment for segment, first in self._starts if first <= mark.index + 1]
         needed = holding[-1] if self._last_index > mark.index else self._header.sequence
         while self._segments[0] < needed:
@@ -449,6 +456,10 @@ class Wal:
     def _remove(self, names: Iterable[str]) -> None:
         for name in list(names):
             self._disk.remove(self.path / name)
+
+    def _remove_own(self, names: Iterable[str]) -> None:
+        """Remove segments and snapshots, but no other file that has the name of one."""
+        self._remove(name for name in names if is_own(self._disk, self.path / name))
 
     @contextlib.contextmanager
     def _errors_are_final(self) -> Iterator[None]:

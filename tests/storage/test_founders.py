@@ -47,3 +47,11 @@ def test_a_file_of_before_checksums_is_believed_and_gets_one(tmp_path: Path) -> 
     (tmp_path / NAME).write_bytes((tmp_path / NAME).read_bytes().replace(b"3", b"2"))
     with pytest.raises(StorageDamaged):
         start(tmp_path, *THREE)
+
+
+def test_a_new_server_does_not_replace_another_file_of_that_name(tmp_path: Path) -> None:
+    (tmp_path / NAME).write_text("A list of names\n")
+    core = Core(Config(ServerId(1), THREE), HardState(), [], Random(1), 0.0)
+    with pytest.raises(StorageDamaged, match="should name the servers that founded"):
+        check_founders(tmp_path, core)
+    assert (tmp_path / NAME).read_text() == "A list of names\n"

@@ -119,6 +119,34 @@ def test_nothing_is_overwritten(old: Path, tmp_path: Path) -> None:
         begin_cluster(read_remains(old), "new", HERE, tmp_path / "file" / "new")
 
 
+def test_the_old_directory_may_have_a_temporary_name(old: Path, tmp_path: Path) -> None:
+    before, aside = files(old), old.rename(tmp_path / "old.tmp")
+    begin_cluster(read_remains(aside), "new", HERE, old)
+    assert files(aside) == before
+    assert len(load(old).entries) == 4
+
+
+def test_a_failure_removes_only_the_unfinished_directory(old, tmp_path, monkeypatch) -> None:
+    def fail(*arguments):
+        raise StorageError("no room")
+
+    (tmp_path / "new.tmp").mkdir()
+    (tmp_path / "new.tmp" / "notes").write_bytes(b"mine")
+    monkeypatch.setattr(Wal, "save", fail)
+    with pytest.raises(StorageError, match="no room"):
+        begin_cluster(read_remains(old), "new", HERE, tmp_path / "new")
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["new.tmp", "old"]
+    assert files(tmp_path / "new.tmp") == {"notes": b"mine"}
+
+
+def test_missing_parents_are_created_and_a_dangling_link_is_kept(old: Path, tmp_path: Path) -> None:
+    begin_cluster(read_remains(old), "new", HERE, tmp_path / "a" / "b" / "new")
+    assert len(load(tmp_path / "a" / "b" / "new").entries) == 4
+    (tmp_path / "link").symlink_to("nowhere")
+    with pytest.raises(StorageError, match="link: exists already"):
+        begin_cluster(read_remains(old), "new", HERE, tmp_path / "link")
+
+
 def test_the_server_must_not_run(old: Path) -> None:
     with closing(Wal(old, "old", ONE)), pytest.raises(StorageError, match="stop that one first"):
         read_remains(old)

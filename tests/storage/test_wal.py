@@ -465,7 +465,11 @@ def test_a_log_that_is_not_there_is_damage() -> None:
 def test_what_a_crash_left_behind_is_removed(name: str) -> None:
     disk = with_snapshot()
     files = {path: disk.content(path) for path in disk.paths()}
-    disk = SimulatedDisk(files={**files, HOME / name: b"rubbish"})
+    left = b"rubbish"
+    if not name.endswith(".tmp"):  # A file gets its name only when it is complete.
+        index = Index(int(name.removeprefix("snapshot-")))
+        left, _ = snapshot_file.encode_snapshot(Snapshot(index, Term(1), MEMBERS, b"state"))
+    disk = SimulatedDisk(files={**files, HOME / name: left})
     assert recover(disk)[0].snapshot == TAKEN
     assert sorted(disk.names(HOME)) == ["disks", "log-2", "snapshot-2", "vote"]
 

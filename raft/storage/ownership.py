@@ -1,0 +1,84 @@
+"""Tells a server's own files from other files in its data directory.
+
+A server ignores every name that it does not use itself. A file that only has such a name, like the
+``log-20240131`` of a log rotation, must not be taken for a damaged or obsolete file of the server,
+which would rename, replace or remove it.
+"""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from raft.storage import founders, known_disks, log_file, snapshot_file, vote_file
+from raft.storage.base import StorageError
+from raft.storage.disk import UNFINISHED, Disk, read_start
+from raft.storage.reading import (
+    LOG_NAME,
+    SNAPSHOT_NAME,
+    VOTE_NAME,
+    Reading,
+    numbers,
+    read_small_file,
+)
+
+_MAGICS = {LOG_NAME: log_file.MAGIC, SNAPSHOT_NAME: snapshot_file.MAGIC}
+_SAMPLE_BYTES = 512
+_CONTROL = re.compile(rb"[\x00-\x08\x0e-\x1a\x1c-\x1f]")
+
+
+def is_unfinished(name: str) -> bool:
+    """Return whether a server uses this name for one of its files while it writes that file."""
+    final = name.removesuffix(UNFINISHED)
+    return final != name and (
+        final in (VOTE_NAME, known_disks.NAME, founders.NAME)
+        or any(numbers([final], prefix) for prefix in _MAGICS)
+    )
+
+
+def is_own(disk: Disk, path: Path) -> bool:
+    """Return whether a file is a segment or snapshot under its own name. Raises OSError."""
+    start = read_start(disk, path, _SAMPLE_BYTES)
+    sequence, index = log_file.sequence_of(start), snapshot_file.index_of(start)
+    return path.name in (f"{LOG_NAME}{sequence}", f"{SNAPSHOT_NAME}{index}")
+
+
+def refuse_foreign_files(disk: Disk, reading: Reading) -> None:
+    """Raise StorageError if a file has a name that the server needs, but no server wrote it.
+
+    Damage can make any bytes of a server's file, but not text. And beside no log at all, a file
+    without a trace of its format is not a server's either. Raises OSError.
+    """
+    verified = {segment.path.name for segment in reading.segments}
+    if reading.snapshot is not None:
+        verified.add(f"{SNAPSHOT_NAME}{reading.snapshot.index}")
+    if reading.vote is not None and reading.vote.newest is not None:
+        verified.add(VOTE_NAME)
+    reserved = [f"{prefix}{n}" for prefix in _MAGICS for n in numbers(reading.names, prefix)]
+    reserved += [name for name in (VOTE_NAME, known_disks.NAME) if name in reading.names]
+    for path in (reading.directory / name for name in reserved if name not in verified):
+        is_text = _is_text(read_start(disk, path, _SAMPLE_BYTES))
+        if is_text or not (reading.newest or _has_trace_of_format(disk, path)):
+            raise StorageError(
+                f"{path}: no server wrote this file, but the server needs its name; move it away, "
+                "or use another data directory. No file was changed"
+            )
+
+
+def _is_text(start: bytes) -> bool:
+    if any(magic.startswith(start[: len(magic)]) for magic in (*_MAGICS.values(), vote_file.MAGIC)):
+        return False  # also a server's file that was cut off within its magic, or is empty
+    # The sample may end within a character.
+    invalid = start.decode(errors="replace")[:-1].count("\ufffd")
+    return not invalid and not _CONTROL.search(start)
+
+
+def _has_trace_of_format(disk: Disk, path: Path) -> bool:
+    if path.name == VOTE_NAME:
+        return vote_file.MAGIC in read_small_file(disk, path)
+    if path.name == known_disks.NAME:
+        # Before the first segment exists, the file has one record, which may be damaged.
+        data = read_small_file(disk, path)
+        known = known_disks.decode(data)
+        return len(data) <= known_disks.RECORD or bool(known.mine or known.others)
+    return read_start(disk, path, _SAMPLE_BYTES).startswith(tuple(_MAGICS.values()))
