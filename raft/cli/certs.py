@@ -30,6 +30,9 @@ be, make a new CA in a new directory, and start the servers with certificates of
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,39}", re.ASCII)
 _MOST = 1000
 
+DONE, FAILED, TOO_LARGE = 0, 1, 2
+"""Exit statuses."""
+
 
 def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) -> None:
     """Describe the command line of ``raft certs``, with a type that other commands have."""
@@ -50,7 +53,11 @@ def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) 
     renew = actions.add_parser("renew", help="replace certificates by new ones, with new keys")
     renew.add_argument("directory", type=path, metavar="DIR", help="where the CA is")
     renew.add_argument(
-        "files", type=path, nargs="*", metavar="FILE", help="which ones (default: all in DIR)"
+        "files",
+        type=path,
+        nargs="*",
+        metavar="FILE",
+        help="which ones (default: all that make wrote in DIR)",
     )
     for command in (make, renew):
         command.add_argument("--days", type=_days, default=365, help="valid for (default 365)")
@@ -61,8 +68,10 @@ def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) 
 def main(options: argparse.Namespace) -> int:
     """Carry out ``raft certs`` and return the exit status."""
     from raft.security.authority import CertsError
+    from raft.security.secret import FileTooLargeError
 
     action = {"make": _make, "renew": _renew, "show": _show}[options.action]
+    status = FAILED
     try:
         action(options)
     except OSError as error:
@@ -71,10 +80,12 @@ def main(options: argparse.Namespace) -> int:
             reason = f"{error.filename}: {reason}"
     except CertsError as error:
         reason = str(error)
+        if isinstance(error.__cause__, FileTooLargeError):
+            status = TOO_LARGE
     else:
-        return 0
+        return DONE
     print(f"raft certs {options.action}: {printable(reason)}", file=sys.stderr)
-    return 1
+    return status
 
 
 def _make(options: argparse.Namespace) -> None:
@@ -95,6 +106,10 @@ def _renew(options: argparse.Namespace) -> None:
     paths = options.files or authority.certificates(options.directory)
     authority.renew(authority.read_authority(options.directory), paths, options.days)
     _print(paths)
+    if not options.files:
+        for other in sorted({*options.directory.glob("*-*.pem")} - {*paths}):
+            reason = "'raft certs make' did not write this file; name it to renew it"
+            print(printable(f"{other}: not renewed: {reason}"), file=sys.stderr)
 
 
 def _show(options: argparse.Namespace) -> None:

@@ -19,9 +19,15 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from raft.security.certificate import Holder, Subject
+from raft.security.certificate import Holder, Subject, pem_fault
 from raft.security.handshake import require_cluster_name
-from raft.security.secret import read_private, write_private
+from raft.security.secret import (
+    FileTooLargeError,
+    read_limited,
+    read_private,
+    replace_private,
+    write_private,
+)
 
 AUTHORITY_FILE = "ca.pem"
 AUTHORITY_DAYS = 3650
@@ -82,7 +88,8 @@ class Authority:
         except (ValueError, TypeError):  # TypeError: a password is wanted
             key = None
         if not isinstance(key, ec.EllipticCurvePrivateKey):
-            raise ValueError(f"{path}: there should be a CA's key and certificate")
+            reason = pem_fault(data) or "there should be a CA's key and certificate"
+            raise ValueError(f"{path}: {reason}")
         return cls(certificate, key)
 
     def pem(self) -> bytes:
@@ -148,7 +155,7 @@ def read_authority(directory: Path) -> Authority:
     try:
         return Authority.read(directory / AUTHORITY_FILE)
     except ValueError as error:
-        raise CertsError(str(error)) from None
+        raise CertsError(str(error)) from error
 
 
 def make(
@@ -156,9 +163,9 @@ def make(
 ) -> list[Path]:
     """Write a file for each; none if one of them exists already. Raises CertsError, OSError."""
     subjects = [Subject(authority.cluster, holder, name) for holder, name in who]
-    files = {directory / f"{subject.holder}-{subject.name}.pem": subject for subject in subjects}
+    files = {directory / _file_name(subject): subject for subject in subjects}
     for path in files:
-        if path.exists():
+        if os.path.lexists(path):
             raise CertsError(f"{path} is there already; 'raft certs renew' makes a new one")
     for path, subject in files.items():
         write_private(path, authority.issue(subject, days))
@@ -172,23 +179,33 @@ def renew(authority: Authority, paths: Sequence[Path], days: float) -> None:
         if subject.cluster != authority.cluster or subject.holder is Holder.AUTHORITY:
             raise CertsError(f"{path}: the CA of cluster '{authority.cluster}' made no {subject}")
     for path, subject in zip(paths, subjects, strict=True):
-        new = path.with_name(f".{path.name}.new")
-        new.unlink(missing_ok=True)  # left behind by a renewal that was broken off
-        write_private(new, authority.issue(subject, days))
-        os.replace(new, path)
+        replace_private(path, authority.issue(subject, days))
 
 
 def certificates(directory: Path) -> list[Path]:
-    """Return the files in a directory that ``make`` wrote."""
-    return sorted(path for path in directory.glob("*-*.pem"))
+    """Return the files in a directory that ``make`` wrote: no copy, link or other PEM file.
+
+    Raises OSError, and CertsError if a file has a name that ``make`` uses but cannot be read.
+    """
+    named = (path for holder in _USES for path in directory.glob(f"{holder}-*.pem"))
+    files = (path for path in named if not path.is_symlink())
+    return sorted(path for path in files if path.name == _file_name(read(path).subject))
+
+
+def _file_name(subject: Subject) -> str:
+    return f"{subject.holder}-{subject.name}.pem"
 
 
 def read(path: Path) -> Facts:
     """Return what the first certificate in a file says. Raises CertsError, OSError."""
     try:
-        certificate = x509.load_pem_x509_certificate(path.read_bytes())
+        with path.open("rb") as file:
+            data = read_limited(file)
+        certificate = x509.load_pem_x509_certificate(data)
+    except FileTooLargeError as error:
+        raise CertsError(str(error)) from error
     except ValueError:
-        raise CertsError(f"{path}: this is no certificate") from None
+        raise CertsError(f"{path}: {pem_fault(data) or 'this is no certificate'}") from None
     try:
         return _facts(certificate)
     except ValueError as error:

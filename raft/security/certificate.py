@@ -23,6 +23,7 @@ from urllib.parse import quote, unquote
 
 from raft.core.messages import ServerId
 from raft.printable import printable
+from raft.security.saved_text import decode_saved_text
 from raft.security.secret import read_private
 from raft.security.tls import Tls, TlsError, new_context
 
@@ -30,7 +31,7 @@ WARN_SECONDS = 30 * 86400.0
 """How long before the end of a certificate the log begins to warn."""
 _REMIND_SECONDS = 86400.0
 
-_PEM = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
+_PEM = re.compile(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----")
 
 _log = logging.getLogger(__name__)
 
@@ -174,11 +175,31 @@ def _stamp(path: Path) -> tuple[int, ...] | None:
     return status.st_dev, status.st_ino, status.st_ctime_ns, status.st_size
 
 
+def pem_fault(data: bytes) -> str | None:
+    """Return what an editor did to a PEM file that cannot be loaded, None if nothing shows."""
+    encoding, text = decode_saved_text(data)
+    if "BEGIN" not in text:
+        return None
+    if encoding and not encoding.startswith("UTF-8"):
+        return f"the file is saved as {encoding}; save it as ASCII, or copy the original again"
+    advice = "which PEM does not allow; copy the original again"
+    if re.search(r"\r[^\r\n]", text):
+        return f"its lines end with a carriage return alone, {advice}"
+    for number, line in enumerate(text.split("\n"), 1):
+        if foreign := re.search(r"[^\t\r -~]", line):
+            return f"line {number} has the character U+{ord(foreign[0]):04X}, {advice}"
+        if re.match(r"[ \t]+-----", line):
+            return f"line {number} is indented, {advice}"
+    return None
+
+
 def _read(path: Path) -> _Contents:
-    text = read_private(path).decode("ascii", errors="replace")
+    data = read_private(path)
+    text = data.decode("ascii", errors="ignore")
     _, *authorities = _PEM.findall(text) or [""]
     if not authorities:
-        raise ValueError(f"{path}: there should be a certificate, its key, and a CA's certificate")
+        expected = "there should be a certificate, its key, and a CA's certificate"
+        raise ValueError(f"{path}: {pem_fault(data) or expected}")
     contexts = [new_context(server_side=side) for side in (True, False)]
     try:
         for context in contexts:
@@ -187,7 +208,8 @@ def _read(path: Path) -> _Contents:
             context.load_verify_locations(cadata="\n".join(authorities))
         subject, until = _prove(*contexts)
     except ssl.SSLError as error:
-        raise ValueError(f"{path}: the certificate cannot be used: {error}") from None
+        reason = pem_fault(data) or error
+        raise ValueError(f"{path}: the certificate cannot be used: {reason}") from None
     except (TlsError, ValueError) as error:
         raise ValueError(f"{path}: {error}") from None
     return _Contents(subject, until, *contexts)

@@ -7,11 +7,26 @@ can use the cluster, but neither pose as a server nor compute the secret of the 
 from __future__ import annotations
 
 import hmac
+import logging
 import os
 import re
 import secrets
 import stat
+import string
 from pathlib import Path
+from typing import BinaryIO
+
+from raft.printable import printable
+from raft.security.saved_text import decode_saved_text
+
+MAX_FILE_BYTES = 1024 * 1024
+"""The limit for a file that holds a secret or certificates."""
+
+_log = logging.getLogger(__name__)
+
+
+class FileTooLargeError(ValueError):
+    """A file has more than ``MAX_FILE_BYTES``."""
 
 
 def write_private(path: Path, data: bytes) -> None:
@@ -27,8 +42,33 @@ def write_private(path: Path, data: bytes) -> None:
         raise
 
 
+def replace_private(path: Path, data: bytes) -> None:
+    """Replace a file atomically by one with mode 0600. Raises OSError."""
+    new = path.with_name(f".{secrets.token_hex(8)}.new")
+    write_private(new, data)
+    try:
+        os.replace(new, path)
+    except OSError:
+        new.unlink()
+        raise
+
+
+def read_limited(file: BinaryIO) -> bytes:
+    """Return the content of an open file. Raises OSError, FileTooLargeError."""
+    data = file.read(MAX_FILE_BYTES + 1)
+    if len(data) > MAX_FILE_BYTES:
+        raise FileTooLargeError(
+            f"{file.name}: too large for a secret or a certificate; "
+            f"the limit is {MAX_FILE_BYTES >> 20} MiB"
+        )
+    return data
+
+
 def read_private(path: Path) -> bytes:
-    """Return what is in a file. Raises OSError, and ValueError when others may use the file."""
+    """Return the content of a file.
+
+    Raises OSError, and ValueError if other users may use the file or it is too large.
+    """
     with path.open("rb") as file:
         mode = os.fstat(file.fileno()).st_mode
         if stat.S_ISCHR(mode):
@@ -38,10 +78,12 @@ def read_private(path: Path) -> bytes:
                 f"{path}: others may use this file (mode {stat.S_IMODE(mode):04o}), so it is "
                 "not secret; protect it with chmod 600"
             )
-        return file.read()
+        return read_limited(file)
 
 
 _CLIENT = b"raft-client-"
+_PASTED_WITH = re.compile(r"[^0-9A-Za-z-]")
+"""A character that no generated secret has, such as a quotation mark or a non-breaking space."""
 
 
 def client_secret(secret: bytes) -> bytes:
@@ -72,9 +114,33 @@ def write_client_secret(path: Path, secret: bytes) -> None:
 def read_secret(path: Path | str) -> bytes:
     """Return the secret, without white space around it.
 
-    Raises OSError, and ValueError when others may read the file or it holds none.
+    A servers' secret is any bytes, so a byte order mark or UTF-16 makes it another secret. A
+    cluster in which all servers share such a file works, and its clients' secret is derived from
+    those bytes. So they stay as they are, and a warning is logged that names the cause. A clients'
+    secret has a fixed form, and is recognized however it was saved.
+
+    Raises OSError, and ValueError if other users may read the file, or if it is empty or too large.
     """
-    secret = read_private(Path(path)).strip()
-    if not secret:
+    data = read_private(Path(path))
+    secret = data.strip()
+    encoding, text = decode_saved_text(data)
+    bare = _PASTED_WITH.sub("", text).encode()
+    if not secret or (encoding and not text.strip()):
         raise ValueError(f"{path}: the file holds no secret")
+    if is_client_secret(bare):
+        return bare
+    if encoding:
+        _warn_of_other_secret(path, f"is saved as {encoding}")
+    elif bare != secret and re.fullmatch(rb"[0-9a-f]{64}", bare):
+        extra = _PASTED_WITH.findall(text.strip(string.whitespace))[0]
+        _warn_of_other_secret(path, f"has the extra character U+{ord(extra):04X}")
     return secret
+
+
+def _warn_of_other_secret(path: Path | str, cause: str) -> None:
+    _log.warning(
+        "%s: the file %s, so its secret differs from the same secret in plain ASCII. If the "
+        "servers do not all use this same file, copy the original again",
+        printable(str(path)),
+        cause,
+    )

@@ -216,14 +216,28 @@ class TestRenewing:
         assert before[one].split(key)[0] != after[one].split(key)[0]
         assert Certificate(one).subject.server == 1
 
-    def test_one_of_them_and_after_a_renewal_that_was_broken_off(self, made, raft, tmp_path):
+    def test_only_the_named_file_changes(self, made, raft, tmp_path):
         one, two = (tmp_path / "c" / f"server-{number}.pem" for number in (1, 2))
-        (tmp_path / "c" / ".server-1.pem.new").write_text("half of i")
+        (tmp_path / "c" / ".server-1.pem.new").write_text("mine")
         before = one.read_bytes(), two.read_bytes()
         assert raft("certs renew c c/server-1.pem")[0] == 0
         assert one.read_bytes() != before[0]
         assert two.read_bytes() == before[1]
-        assert not (tmp_path / "c" / ".server-1.pem.new").exists()
+        assert (tmp_path / "c" / ".server-1.pem.new").read_text() == "mine"
+
+    def test_copies_links_and_other_files_in_the_directory_stay(self, made, raft, tmp_path):
+        directory = tmp_path / "c"
+        old = (directory / "server-1.pem").read_bytes()
+        others = [directory / name for name in ("server-1-old.pem", "old-1.pem", "server-2.pem")]
+        others[2].rename(tmp_path / "elsewhere.pem")
+        others[2].symlink_to(tmp_path / "elsewhere.pem")
+        others[0].write_bytes(old)
+        others[1].write_bytes(old)
+        before = [path.read_bytes() for path in others]
+        status, out, err = raft("certs renew c")
+        assert (status, out.count("\n"), err.count("not renewed")) == (0, 3, 3)
+        assert [path.read_bytes() for path in others] == before
+        assert (directory / "server-1.pem").read_bytes() != old
 
 
 class TestShowing:
