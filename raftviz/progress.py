@@ -1,6 +1,8 @@
-"""How far one is in each lesson, kept from one time to the next in the user's own folder.
+"""Lesson progress, stored as one JSON object in the user's data directory.
 
-Steps are told by their titles, so that a lesson may get new ones.
+Steps are identified by title, so a lesson can gain steps. A save changes one lesson's entry and
+keeps all other content, including what another release or an editor put there. If a save cannot
+keep everything, the old file stays beside the new one as ``lessons.json.N.bak``.
 """
 
 from __future__ import annotations
@@ -11,34 +13,87 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
+from itertools import count
 from pathlib import Path
 from typing import Any
 
-MAX_BYTES = 256 * 1024
-"""What is kept never gets larger: the lessons that were read longest ago are forgotten."""
+MAX_BYTES = 1024 * 1024
+"""The largest progress file. A lesson takes less than 1 KiB."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """How far one is in a lesson."""
+    """The user's progress in one lesson."""
 
     at: str = ""
-    """The step where one was; empty: at the beginning."""
+    """The current step; empty at the beginning."""
     done: frozenset[str] = frozenset()
     answers: Mapping[str, int] = field(default_factory=dict)
     """The choice that was made in each step, from 0."""
 
     def mark(self, steps: Sequence[str]) -> str:
-        """Say in a few characters how much of a lesson with these steps is done."""
+        """Return a few characters that show how many of these steps are done."""
         done = sum(step in self.done for step in steps)
         return "✓" if done == len(steps) else f"{done}/{len(steps)}" if done else ""
 
 
-class Progress:
-    """The file with all readings: the user's, or another one.
+@dataclass(slots=True)
+class _Document:
+    """The content of the file while a save changes it."""
 
-    A file that is missing or damaged is like an empty one, and where nothing can be written nothing
-    is kept: a lesson goes on without that.
+    entries: dict[str, Any] = field(default_factory=dict)
+    """The JSON value of each lesson, the most recently saved last."""
+    lossy: bool = False
+    """Whether the file has content that ``entries`` lacks."""
+
+    @classmethod
+    def parse(cls, raw: bytes) -> _Document:
+        """Parse JSON in UTF-8, UTF-16 or UTF-32, with or without a byte-order mark."""
+        document = cls()
+        if raw:
+            entries = None
+            if len(raw) <= MAX_BYTES:
+                with suppress(ValueError, RecursionError):
+                    entries = json.loads(raw, object_pairs_hook=document._object)
+            if not isinstance(entries, dict):
+                return cls(lossy=True)
+            document.entries = entries
+        return document
+
+    def _object(self, pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+        members = dict(pairs)
+        self.lossy |= len(members) < len(pairs)  # a duplicate key
+        return members
+
+    def update(self, lesson: str, reading: Reading) -> None:
+        """Store a reading. The entry keeps its unknown fields and its completed steps."""
+        entry = self.entries.pop(lesson, {})
+        before = _from_json(entry)
+        if not isinstance(entry, dict):
+            entry, self.lossy = {}, True
+        self.lossy |= not _is_understood(entry)
+        self.entries[lesson] = entry | {
+            "at": reading.at,
+            "done": sorted(before.done | reading.done),
+            "answers": dict(reading.answers),
+        }
+
+    def serialize(self) -> str:
+        """Return the JSON text, without the oldest entries if it would exceed ``MAX_BYTES``."""
+        if len(text := json.dumps(self.entries)) <= MAX_BYTES:
+            return text
+        self.lossy = True
+        size = len(text)
+        for name in list(self.entries):
+            if size > MAX_BYTES // 2:  # leave room, or each later save would need a backup
+                size -= len(json.dumps({name: self.entries.pop(name)}))
+        return json.dumps(self.entries)
+
+
+class Progress:
+    """The progress file: the user's, unless ``file`` names another.
+
+    No method raises for the state of the file: a lesson continues even if it cannot be saved.
     """
 
     def __init__(self, file: Path | None = None) -> None:
@@ -46,53 +101,91 @@ class Progress:
 
     @cached_property
     def _file(self) -> Path:
-        if self._given is not None:
-            return self._given
-        import platformdirs  # takes a while, and only lessons need it
+        file = self._given
+        if file is None:
+            import platformdirs  # slow to import, and only lessons need it
 
-        return platformdirs.user_data_path("raftviz", appauthor=False) / "lessons.json"
+            file = platformdirs.user_data_path("raftviz", appauthor=False) / "lessons.json"
+        return Path(os.path.realpath(file))  # a save must not replace a symbolic link
 
     def of(self, lesson: str) -> Reading:
-        """Return how far one is in the lesson of this name."""
-        return self._read().get(lesson, Reading())
+        """Return the progress in the lesson of this name."""
+        try:
+            return _from_json(self._read().entries.get(lesson))
+        except OSError:
+            return Reading()
 
     def keep(self, lesson: str, reading: Reading) -> None:
-        """Remember how far one is in a lesson."""
-        known = self._read()
-        known.pop(lesson, None)
-        known[lesson] = reading
-        while len(text := json.dumps({name: _as_json(one) for name, one in known.items()})) > (
-            MAX_BYTES
-        ):
-            del known[next(iter(known))]
-        with suppress(OSError):
-            self._write(text)
+        """Save the progress in a lesson. A file that cannot be opened is left alone."""
+        with suppress(OSError, RecursionError):
+            document = self._read()
+            document.update(lesson, reading)
+            text = document.serialize()
+            backup = self._move_to_backup() if document.lossy else None
+            try:
+                self._write(text)
+            except OSError:
+                if backup is not None:
+                    backup.replace(self._file)
 
-    def _read(self) -> dict[str, Reading]:
-        """Return all readings, the newest last."""
+    def _read(self) -> _Document:
+        """Parse the file. Raises OSError if it exists and cannot be read."""
         try:
             with self._file.open("rb") as stream:
-                found = json.loads(stream.read(MAX_BYTES + 1))
-            return {name: _from_json(one) for name, one in found.items()}
-        except (OSError, ValueError, TypeError, KeyError, AttributeError, RecursionError):
-            return {}
+                return _Document.parse(stream.read(MAX_BYTES + 1))
+        except FileNotFoundError:
+            return _Document()
+
+    def _move_to_backup(self) -> Path:
+        backup = self._create_sibling("bak")
+        try:
+            return self._file.replace(backup)
+        except OSError:
+            backup.unlink()
+            raise
 
     def _write(self, text: str) -> None:
-        """Write the whole file or nothing: another one takes its place."""
+        """Replace the file atomically."""
         self._file.parent.mkdir(parents=True, exist_ok=True)
-        unfinished = self._file.with_suffix(f".{os.getpid()}")
+        temporary = self._create_sibling("tmp")
         try:
-            unfinished.write_text(text, encoding="utf-8")
-            unfinished.replace(self._file)
-        finally:
-            unfinished.unlink(missing_ok=True)
+            with temporary.open("w", encoding="utf-8") as stream:
+                stream.write(text)
+            temporary.replace(self._file)
+        except BaseException:
+            temporary.unlink(missing_ok=True)
+            raise
+
+    def _create_sibling(self, suffix: str) -> Path:
+        """Create an empty file beside the progress file, under a name that was not in use."""
+        numbers = count(1)
+        while True:
+            sibling = self._file.with_name(f"{self._file.name}.{next(numbers)}.{suffix}")
+            with suppress(FileExistsError):
+                sibling.touch(exist_ok=False)
+                return sibling
 
 
-def _as_json(reading: Reading) -> dict[str, Any]:
-    return {"at": reading.at, "done": sorted(reading.done), "answers": dict(reading.answers)}
+def _from_json(entry: Any) -> Reading:
+    """Return the parts of a lesson's entry that have the expected types."""
+    if not isinstance(entry, dict):
+        return Reading()
+    at, done, answers = entry.get("at"), entry.get("done"), entry.get("answers")
+    steps = done if isinstance(done, list) else []
+    choices = answers if isinstance(answers, dict) else {}
+    return Reading(
+        at if isinstance(at, str) else "",
+        frozenset(step for step in steps if isinstance(step, str)),
+        {step: choice for step, choice in choices.items() if isinstance(choice, int)},
+    )
 
 
-def _from_json(found: Any) -> Reading:
-    """Return the reading; raise any of the errors that ``_read`` knows if it is none."""
-    answers = {str(title): int(choice) for title, choice in found["answers"].items()}
-    return Reading(str(found["at"]), frozenset(map(str, found["done"])), answers)
+def _is_understood(entry: dict[str, Any]) -> bool:
+    """Return whether ``_from_json`` skips nothing in the fields that a save replaces."""
+    reading, done = _from_json(entry), entry.get("done", [])
+    return (
+        entry.get("at", "") == reading.at
+        and entry.get("answers", {}) == reading.answers
+        and isinstance(done, list)
+        and all(isinstance(step, str) for step in done)
+    )

@@ -1,5 +1,6 @@
-"""How far one is in the lessons: kept whole, never too large, and never in the way."""
+"""Lesson progress: a save loses nothing, and a bad file never stops a lesson."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -24,25 +25,87 @@ def test_the_mark_says_how_much_is_done() -> None:
     assert HALF.mark(["Three"]) == ""
 
 
-@pytest.mark.parametrize(
-    "damaged",
-    [b"", b"{", b"[1]", b"\xff", b'{"a": 1}', b'{"a": {"at": 1}}', b"[" * 100_000, b"null"],
-)
-def test_a_damaged_file_is_like_none(damaged: bytes, tmp_path: Path) -> None:
+def test_unknown_entries_and_fields_survive_a_save(tmp_path: Path) -> None:
     file = tmp_path / "lessons.json"
-    file.write_bytes(damaged)
+    other = {"version": 2, "b": {"at": "One", "done": [], "answers": {}, "seconds": 12.5}}
+    file.write_text(json.dumps(other | {"a": {"done": ["Removed"], "note": "ask"}}))
+    assert Progress(file).of("b") == Reading("One")
+    Progress(file).keep("a", HALF)
+    entry = {"at": "Two", "done": ["One", "Removed", "Two"], "answers": {"One": 1}, "note": "ask"}
+    assert json.loads(file.read_text()) == other | {"a": entry}
+    assert list(tmp_path.iterdir()) == [file]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
+def test_a_file_saved_by_an_editor_is_read(encoding: str, tmp_path: Path) -> None:
+    file = tmp_path / "lessons.json"
+    text = json.dumps({"b": {"at": "Café", "done": ["One"]}}, indent=2, ensure_ascii=False)
+    file.write_text(text + "\n", encoding, newline="\r\n")
+    Progress(file).keep("a", HALF)
+    assert Progress(file).of("b") == Reading("Café", frozenset({"One"}))
+
+
+UNUSABLE = {
+    "truncated": b'{"b": {"at": "One"',
+    "trailing comma": b'{"b": {"at": "One"},}',
+    "not an object": b"[1]",
+    "null": b"null",
+    "not text": b"\xff",
+    "nested": b"[" * 100_000,
+    "too large": b'{"b": {}}' + b" " * MAX_BYTES + b"more",
+    "duplicate key": b'{"b": {"at": "One"}, "b": {}}',
+    "entry of another type": b'{"a": 1}',
+    "field of another type": b'{"a": {"at": 1}}',
+    "step of another type": b'{"a": {"done": [["One"]]}}',
+    "infinite answer": b'{"a": {"at": "", "done": [], "answers": {"One": 1e999}}}',
+}
+
+
+@pytest.mark.parametrize("content", UNUSABLE.values(), ids=UNUSABLE)
+def test_content_that_a_save_cannot_keep_is_backed_up(content: bytes, tmp_path: Path) -> None:
+    file, earlier = tmp_path / "lessons.json", tmp_path / "lessons.json.1.bak"
+    file.write_bytes(content)
+    earlier.write_text("earlier")
     assert Progress(file).of("a") == Reading()
     Progress(file).keep("a", HALF)
+    Progress(file).keep("c", HALF)
     assert Progress(file).of("a") == HALF
+    backups = {path.name: path.read_bytes() for path in tmp_path.iterdir() if path != file}
+    assert backups == {earlier.name: b"earlier", "lessons.json.2.bak": content}
 
 
-def test_the_file_never_gets_too_large(tmp_path: Path) -> None:
-    progress = Progress(tmp_path / "lessons.json")
+def test_the_oldest_lessons_move_to_a_backup_at_the_size_limit(tmp_path: Path) -> None:
+    progress, large = Progress(tmp_path / "lessons.json"), Reading("x" * (MAX_BYTES // 3))
     for name in "abc":
-        progress.keep(name, Reading("x" * (MAX_BYTES // 3)))
+        progress.keep(name, large)
     assert (tmp_path / "lessons.json").stat().st_size <= MAX_BYTES
-    assert progress.of("a") == Reading()
-    assert progress.of("c") != Reading()
+    assert (progress.of("a"), progress.of("c")) == (Reading(), large)
+    backup = Progress(tmp_path / "lessons.json.1.bak")
+    assert backup.of("a") == backup.of("b") == large
+
+
+@pytest.mark.parametrize("failing_mode", ["rb", "w"])
+def test_an_io_error_leaves_the_file_unchanged(failing_mode, tmp_path, monkeypatch) -> None:
+    file, real_open = tmp_path / "lessons.json", Path.open
+    file.write_text('{"a": 1, "b": {"at": "One"}}')
+
+    def failing_open(path, mode="r", *args, **kwargs):
+        if mode == failing_mode:
+            raise OSError("input/output error")
+        return real_open(path, mode, *args, **kwargs)
+
+    monkeypatch.setattr(Path, "open", failing_open)
+    Progress(file).keep("a", HALF)
+    assert file.read_text() == '{"a": 1, "b": {"at": "One"}}'
+    assert list(tmp_path.iterdir()) == [file]
+
+
+def test_a_save_follows_a_symbolic_link(tmp_path: Path) -> None:
+    link, target = tmp_path / "lessons.json", tmp_path / "synced.json"
+    link.symlink_to(target)
+    Progress(link).keep("a", HALF)
+    assert link.is_symlink()
+    assert Progress(target).of("a") == HALF
 
 
 def test_nothing_is_kept_where_nothing_can_be_written(tmp_path: Path) -> None:

@@ -1,0 +1,43 @@
+"""Fuzzes the progress file: any content can be read and saved over, and none is lost."""
+
+import json
+
+import pytest
+
+from raftviz.progress import Progress, Reading
+from tests.fuzz.mutations import JSON, fuzz
+
+ENTRIES = {
+    "elections": {"at": "Two", "done": ["One", "Two"], "answers": {"One": 1, "Two": 0}},
+    "reads": {"at": "", "done": ["Café"], "answers": {}, "seconds": 12.5},
+}
+SAMPLES = [json.dumps(ENTRIES).encode(), json.dumps(ENTRIES, indent=2, ensure_ascii=False).encode()]
+READING = Reading("Three", frozenset({"Three"}), {"Three": 2})
+
+
+def other_lessons(data):
+    entries = json.loads(data or b"{}")
+    entries.pop("elections", None)
+    return json.dumps(entries)  # as text, because NaN does not equal itself
+
+
+@pytest.mark.parametrize("count", [200, pytest.param(200_000, marks=pytest.mark.slow)])
+def test_a_save_over_a_mutated_file_loses_nothing(count, tmp_path):
+    file, backup = tmp_path / "lessons.json", tmp_path / "lessons.json.1.bak"
+    progress = Progress(file)
+
+    def save(data):
+        file.write_bytes(data)
+        done = progress.of("elections").done | READING.done
+        progress.keep("elections", READING)
+        assert progress.of("elections") == Reading(READING.at, done, READING.answers)
+        if backup.exists():
+            assert backup.read_bytes() == data
+            backup.unlink()
+            return "backed up"
+        assert other_lessons(file.read_bytes()) == other_lessons(data)
+        return "merged"
+
+    outcomes = fuzz(save, SAMPLES, count, JSON)
+    print(outcomes)
+    assert min(outcomes["merged"], outcomes["backed up"]) > count / 10
