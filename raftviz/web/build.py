@@ -27,6 +27,7 @@ import platformdirs
 from raft.cli.signals import interruptible
 from raft.wire.schema import LAYOUTS, layouts
 from raftviz.web.more import ARCHIVE
+from raftviz.web.output_folder import foreign_files, install
 
 PYODIDE, XTERM, FIT = "314.0.8", "6.0.0", "0.11.0"
 PACKAGES = {"pyodide": PYODIDE, "@xterm/xterm": XTERM, "@xterm/addon-fit": FIT}
@@ -51,6 +52,9 @@ RECORDING = "run.raftviz"
 MADE = ("python.zip", ARCHIVE, "still.svg")
 """The files that ``pack`` makes."""
 
+PROXIES = ("HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY")
+"""The environment variables from which Deno takes a proxy, in either case."""
+
 IMPORTED = ("textual", "click")
 """The Python packages that the explorer needs in the page, beside those that they need."""
 
@@ -62,31 +66,51 @@ class BuildError(Exception):
 def build(folder: Path, recording: Path | None = None) -> None:
     """Write the page into a folder, which may exist; it may open with a recording.
 
-    Raises BuildError and OSError.
+    Only the files of an earlier page are replaced. Raises BuildError and OSError.
     """
+    contents = _static_files(recording)
+    copied = {Path(part).name: part for part in PARTS}
+    names = [*contents, *copied, Path(LOCK).name, *MADE]
+    _check_folder(folder, names)
     parts = _parts()
     folder.mkdir(parents=True, exist_ok=True)
-    interruptible()  # or Ctrl-C would leave the folder behind
+    interruptible()  # or Ctrl-C would leave temporary files behind
+    contents |= _compile(parts)
+    contents |= {name: (parts / part).read_bytes() for name, part in copied.items()}
+    lock = json.loads((parts / LOCK).read_text())
+    contents[Path(LOCK).name] = json.dumps({"info": lock["info"], "packages": {}}).encode()
+    _check_folder(folder, names)  # again, because compiling takes a while
+    install(folder, contents)
+
+
+def _static_files(recording: Path | None) -> dict[str, bytes]:
+    """Return the page's HTML, styles and scripts, and the recording that it opens with."""
+    contents = {entry.name: entry.read_bytes() for entry in (files(__package__) / "page").iterdir()}
+    if recording is not None:
+        contents[RECORDING] = recording.read_bytes()
+        opens = f'<html data-opens="?replay={RECORDING}"'.encode()
+        contents["index.html"] = contents["index.html"].replace(b"<html", opens, 1)
+    return contents
+
+
+def _check_folder(folder: Path, names: Iterable[str]) -> None:
+    if foreign := foreign_files(folder, names):
+        raise BuildError(
+            f"the page would replace files in {folder} that raftviz did not write, or that were "
+            f"edited since: {', '.join(foreign)}; move them, or name another folder"
+        )
+
+
+def _compile(parts: Path) -> dict[str, bytes]:
+    """Run ``pack`` in Pyodide, and return the files that it makes."""
     with tempfile.TemporaryDirectory(prefix="raftviz-page-") as scratch:
-        program = Path(scratch)
-        gather(program / "program")
+        work = Path(scratch)
+        gather(work / "program")
         with as_file(files(__package__) / "pack.mjs") as script:
             may = ("--allow-read", "--allow-env", "--allow-sys", "--allow-write", "--no-lock")
             python = parts / "pyodide" / "pyodide.mjs"
-            _deno(parts.parent, "run", *may, str(script), str(python), str(program))
-        for name in MADE:
-            shutil.copyfile(program / name, folder / name)
-    for part in PARTS:
-        shutil.copyfile(parts / part, folder / Path(part).name)
-    lock = json.loads((parts / LOCK).read_text())
-    (folder / Path(LOCK).name).write_text(json.dumps({"info": lock["info"], "packages": {}}))
-    for entry in (files(__package__) / "page").iterdir():
-        (folder / entry.name).write_bytes(entry.read_bytes())
-    if recording is not None:
-        shutil.copyfile(recording, folder / RECORDING)
-        index = folder / "index.html"
-        opens = f'<html data-opens="?replay={RECORDING}"'
-        index.write_text(index.read_text().replace("<html", opens, 1))
+            _deno(parts.parent, "run", *may, str(script), str(python), str(work))
+        return {name: (work / name).read_bytes() for name in MADE}
 
 
 def _parts() -> Path:
@@ -97,26 +121,38 @@ def _parts() -> Path:
     if not all((parts / part).is_file() for part in PARTS):
         home.mkdir(parents=True, exist_ok=True)
         (home / "package.json").write_text(json.dumps({"dependencies": PACKAGES}))
-        _deno(home, "install", "--no-lock")
+        _deno(home, "install", "--no-lock", "--quiet", remedy=_download_remedy())
     found = hashlib.sha256(b"".join((parts / part).read_bytes() for part in PARTS)).hexdigest()
     if found != CHECKSUM:
         raise BuildError(f"the files in {home} are not those that were published; remove them")
     return parts
 
 
-def _deno(home: Path, *words: str) -> None:
-    """Let Deno do something in a folder, where it also keeps what it fetches."""
+def _download_remedy() -> str:
+    """Return advice for a failed download. It omits a proxy's URL, which may hold a password."""
+    proxies = [name for name in sorted(os.environ) if name.upper() in PROXIES and os.environ[name]]
+    check = f"the proxy in {', '.join(proxies)}" if proxies else "the network connection"
+    return (
+        "The first build downloads Pyodide and xterm.js from npm. "
+        f"Check {check}, or set NPM_CONFIG_REGISTRY to a mirror, and try again."
+    )
+
+
+def _deno(home: Path, *words: str, remedy: str = "") -> None:
+    """Run Deno in a folder, where it also keeps what it fetches. Raises BuildError."""
     if find_spec("deno") is None:
         raise BuildError("to make the page, install the extra first: pip install -e '.[page]'")
     # With the certificates of the system, as pip: a university may have its own.
     usual = {"DENO_TLS_CA_STORE": "system,mozilla", "DENO_DIR": str(home / "deno")}
-    environment = {**usual, **os.environ, "DENO_NO_UPDATE_CHECK": "1", "NO_COLOR": "1"}
+    quiet = {"NO_COLOR": "1", "RUST_BACKTRACE": "0", "RUST_LIB_BACKTRACE": "0"}
+    environment = {**usual, **os.environ, **quiet, "DENO_NO_UPDATE_CHECK": "1"}
     command = [sys.executable, "-P", "-m", "deno", *words]
     done = subprocess.run(
         command, cwd=home, env=environment, input="", capture_output=True, text=True, check=False
     )
     if done.returncode:
-        raise BuildError(f"deno {words[0]} failed: {(done.stderr or done.stdout).strip()[-2000:]}")
+        output = (done.stderr or done.stdout).strip()[-2000:]
+        raise BuildError(f"deno {words[0]} failed: {output}\n\n{remedy}".strip())
 
 
 def gather(folder: Path) -> None:

@@ -9,13 +9,19 @@ const python = await loadPyodide({ indexURL: `${dirname(pyodide)}/` });
 python.FS.mkdirTree("/made");
 python.mountNodeFS("/made", folder);
 try {
-  python.runPython(`
+  const problem = python.runPython(`
 import sys
 sys.path.insert(0, "/made/program")
 from raftviz.web.pack import pack
-pack("/made")
+try:
+    pack("/made")
+    problem = ""
+except TimeoutError as error:
+    problem = str(error)
+problem
 `);
-  process.exit(0);
+  if (problem) console.error(problem);
+  process.exit(problem ? 1 : 0);
 } catch (error) {
   console.error(error.message); // without the source of Pyodide, which is one long line
   process.exit(1);

@@ -18,9 +18,12 @@ from pathlib import Path
 from raftviz.web.imports import CODE, DataclassCode
 from raftviz.web.more import ARCHIVE, NAMES
 
-SECONDS = 10.0
-"""How long each address is tried at most."""
-TRIED = ("", "?lesson=elections", "?play=split-vote&seed=7")
+TIMEOUT = 600.0
+"""Seconds after which an address counts as stuck. It needs a few on an idle machine."""
+BUSY_TURNS = 50
+"""Turns after which the next key is typed although the explorer is not idle."""
+WALKTHROUGH = "?play=split-vote&seed=7"
+TRIED = ("", "?lesson=elections", WALKTHROUGH)
 KEYS = (":", "help\r", "\x1b", "?", "\x1b", "k", "L", "\x1b")
 ALWAYS = ("encodings/cp437", "zipfile/", "importlib/", "raftviz/web/watched")
 """What reads files from an archive: while the page is made, the program is in a folder. And what a
@@ -65,21 +68,30 @@ def _module(file: str) -> str:
 
 
 def _try(address: str) -> str:
-    """Use the explorer for a while, so that it imports what it needs; return its first picture."""
+    """Type all keys, so that the explorer imports what it needs; return its first screenshot.
+
+    Raises TimeoutError.
+    """
     from raftviz.web.start import Page  # All dataclasses are made after ``install``.
 
     drawn: list[str] = []
     page = Page(address, 160, 48, drawn.append, drawn.append, lambda: None)
-    keys, end, picture = iter(KEYS), time.monotonic() + SECONDS, ""
-    while time.monotonic() < end:
-        wait = page.turn()
-        if page.explorer is None or page.explorer.state.view.leader is None or not wait:
+    keys, deadline, picture, turns = iter(KEYS), time.monotonic() + TIMEOUT, "", 0
+    while time.monotonic() < deadline:
+        is_idle = page.turn() != 0
+        if page.explorer is None:
             continue
-        picture = picture or _without_fonts(page.explorer.export_screenshot())
-        if (key := next(keys, None)) is None:
-            break
-        page.typed(key)
-    return picture
+        view = page.explorer.state.view
+        # A walkthrough waits for the user before any leader is elected.
+        if not (picture or view.leader or (address == WALKTHROUGH and view.servers)):
+            continue
+        turns += 1
+        if is_idle or turns >= BUSY_TURNS:
+            picture, turns = picture or _without_fonts(page.explorer.export_screenshot()), 0
+            if (key := next(keys, None)) is None:
+                return picture
+            page.typed(key)
+    raise TimeoutError(f"the explorer did not start in {TIMEOUT:g} s; retry on a less busy machine")
 
 
 def _without_fonts(picture: str) -> str:
