@@ -12,12 +12,15 @@ import click
 
 from raft.printable import printable
 from raft.testing.sim.campaign import CHUNK, Ending, campaign
-from raftviz.experiments.chart import in_text, svg
+from raftviz.experiments.chart import Chart, in_text, svg
 from raftviz.experiments.experiment import Experiment, load, names
 from raftviz.experiments.report import chart, table
-from raftviz.experiments.trials import Kept, Order, Results
+from raftviz.experiments.results_file import ResultsFile
+from raftviz.experiments.spreadsheet import CsvError
+from raftviz.experiments.trials import Order, Results
 from raftviz.lab.api import LabError
 from raftviz.lesson.lesson import LessonError
+from raftviz.simulation import version_notice
 
 FAILED, UNUSABLE, INTERRUPTED = 1, 2, 130
 
@@ -44,11 +47,17 @@ def experiment(
     except LessonError as error:
         click.echo(printable(str(error)), err=True)
         return UNUSABLE
+    if picture is not None and any(_is_same(picture, one) for one in (table_file, Path(name))):
+        click.echo(
+            printable(f"--svg {picture} would overwrite an input; name another file"), err=True
+        )
+        return UNUSABLE
     order = Order(whole, in_process=not processes)
     try:
-        kept = None if table_file is None else Kept(table_file, order)
-    except (OSError, ValueError) as error:
-        click.echo(printable(f"{table_file}: {_in_words(error)}"), err=True)
+        kept = None if table_file is None else _resume(table_file, order)
+    except (OSError, CsvError) as error:
+        reason = error.strerror if isinstance(error, OSError) else error
+        click.echo(printable(f"{table_file}: {reason}"), err=True)
         return UNUSABLE
     order = replace(order, experiment=found, known=kept.known if kept else {})
     count = (trials or found.trials) * len(found.series)
@@ -69,12 +78,7 @@ def experiment(
     if sys.stderr.isatty():
         click.echo(err=True)
     drawn = chart(found, result.summary)
-    for row in (found.title, *table(found, result.summary), "", *in_text(drawn)):
-        click.echo(row)
-    if given_up := sum(trial.value == math.inf for trial in result.summary.trials):
-        click.echo(f"{given_up} trials were given up")
-    if found.assumed:
-        click.echo(click.wrap_text(f"Assumed: {found.assumed}"))
+    _show(found, result.summary, drawn)
     try:
         if picture is not None:
             picture.write_text(svg(drawn), encoding="utf-8")
@@ -86,6 +90,29 @@ def experiment(
         click.echo(f"not all trials were made{again}", err=True)
         return INTERRUPTED
     return 0
+
+
+def _is_same(file: Path, other: Path | None) -> bool:
+    """Return whether two paths name one file, which need not exist yet."""
+    return other is not None and os.path.realpath(file) == os.path.realpath(other)
+
+
+def _resume(file: Path, order: Order) -> ResultsFile:
+    """Open the CSV file, and warn of trials from another simulation version."""
+    results = ResultsFile(file, order)
+    for version in sorted(results.versions):
+        if notice := version_notice(version, f"a trial in {file}"):
+            click.echo(printable(f"{notice}; name another file to measure all anew"), err=True)
+    return results
+
+
+def _show(found: Experiment, results: Results, drawn: Chart) -> None:
+    for row in (found.title, *table(found, results), "", *in_text(drawn)):
+        click.echo(row)
+    if given_up := sum(trial.value == math.inf for trial in results.trials):
+        click.echo(f"{given_up} trials were given up")
+    if found.assumed:
+        click.echo(click.wrap_text(f"Assumed: {found.assumed}"))
 
 
 def _in_words(error: Exception) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import random
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from importlib.resources import files
 from pathlib import Path
@@ -13,14 +13,20 @@ from pathlib import Path
 from raft.printable import printable
 from raftviz.commands import language
 from raftviz.commands.reader import format_duration, read_duration
+from raftviz.experiments.reference import read_curves
+from raftviz.experiments.spreadsheet import CsvError
 from raftviz.lab.api import LabOptions
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.table import Source, Table
 from raftviz.model.expressions import compiled
+from raftviz.model.typography import normalize
 from raftviz.script import ScriptError, read_script
-from raftviz.text_file import EncodingError, text_of
+from raftviz.text_file import KIB, TextError, read_text
 
+MAX_BYTES = 64 * KIB
 MAX_TRIALS = 100_000
+MAX_SERIES = 1000
+"""The most points of a figure: lines times values of x."""
 SUFFIX = ".toml"
 STEPS = 100
 """Points of the curve that a formula gives."""
@@ -104,12 +110,12 @@ def load(name: str) -> Experiment:
     folder = Path(str(files("raftviz.experiments")))
     path = folder / f"{name}{SUFFIX}" if name in names() else Path(name)
     try:
-        text = text_of(path.read_bytes())
+        text = read_text(path, MAX_BYTES)
     except OSError as error:
         right = f"name a file, or one of {', '.join(names())}"
         raise LessonError(name, 1, f"cannot be read: {error.strerror}", right) from None
-    except EncodingError as error:
-        raise LessonError(name, error.line, "not UTF-8", "save the file as UTF-8") from None
+    except TextError as error:
+        raise LessonError(name, error.line, error.reason, error.remedy) from None
     return parse(path.stem, text, path.parent)
 
 
@@ -135,6 +141,8 @@ def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
     common = _Common(table)
     series: list[Series] = []
     for line in table.tables("lines"):
+        if len(series) + len(xs) > MAX_SERIES:
+            raise table.error("x", f"more than {MAX_SERIES} points", "use fewer values or lines")
         found = _Line(common, line)
         if any(one.line == found.name for one in series):
             raise line.error("name", f"two lines are called {found.name}", "give each its own")
@@ -238,7 +246,7 @@ class _Line:
 
 def _duration(table: Table, key: str, default: str) -> float:
     text = table.text(key) or default
-    if (seconds := read_duration(text)) is None:
+    if (seconds := read_duration(normalize(text).strip())) is None:
         raise table.error(key, f"{text!r} is not a duration", f'write {key} = "75ms"')
     return seconds
 
@@ -257,7 +265,7 @@ def _formula(table: Table, whole: int) -> Callable[[float], float] | None:
     def value(x: float) -> float:
         try:
             # CEL does not multiply a whole number and another one: all of them are such others.
-            return whole * float(compiled(_WHOLE.sub(r"\1.0", text)).execute({"x": x}))
+            return whole * float(compiled(_WHOLE.sub(r"\1.0", normalize(text))).execute({"x": x}))
         except (ValueError, TypeError, RuntimeError, ArithmeticError, KeyError) as error:
             reason = f"`{text}` has no value: {str(error).splitlines()[0]}"
             raise table.error("formula", reason, 'write one such as "2 * x"', near=text) from None
@@ -276,19 +284,7 @@ def _curves(table: Table, folder: Path) -> dict[str, Points]:
     """Read the curves of the file that ``reference`` names, if it does."""
     file = table.text("reference")
     try:
-        return {} if file is None else dict(_read_curves(folder / file))
-    except (OSError, ValueError) as error:
-        right = "write the name of a file with the columns line, fraction and ms"
+        return {} if file is None else read_curves(folder / file)
+    except (OSError, ValueError, CsvError) as error:
+        right = "expected a CSV file with the columns line, fraction and ms"
         raise table.error("reference", f"{file}: {error}", right) from None
-
-
-def _read_curves(file: Path) -> Iterator[tuple[str, Points]]:
-    curves: dict[str, Points] = {}
-    for row in file.read_text(encoding="utf-8").splitlines():
-        if not row.startswith(("#", "line,")):
-            name, *numbers = row.split(",")
-            share, milliseconds = map(float, numbers)
-            if not (0 <= share <= 1 and 0 < milliseconds < math.inf):
-                raise ValueError(f"{row} cannot stand in the figure")
-            curves.setdefault(name, []).append((milliseconds, 100 * share))
-    yield from curves.items()

@@ -3,6 +3,7 @@
 import csv
 import math
 import re
+from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
@@ -13,6 +14,7 @@ from raftviz.experiments.experiment import load, names, parse
 from raftviz.experiments.report import table
 from raftviz.experiments.trials import Results, Trial
 from raftviz.lesson.lesson import LessonError
+from raftviz.simulation import SIMULATION_VERSION
 
 FAILOVER = """
 title = "How long nobody leads"
@@ -89,7 +91,7 @@ def test_trials_of_another_experiment_are_not_taken_for_its_own(tmp_path):
     run(tmp_path, FAILOVER, "--trials", "1")
     other, rows = run(tmp_path, FAILOVER.replace("40ms", "30ms"), "--trials", "1")
     assert other.exit_code == 2
-    assert "line 2 was measured in another way: name another file" in other.output
+    assert "line 2: the trial was measured in another way; name another file" in other.output
     assert len(rows) == 1
 
 
@@ -157,7 +159,66 @@ def test_a_file_that_is_no_table_is_refused(tmp_path):
     options = ["experiment", str(mine), "--csv", str(tmp_path / "t.csv")]
     result = CliRunner().invoke(main, options)
     assert result.exit_code == 2, result.output
-    assert "field larger than" in result.output
+    assert "the columns are not" in result.output
+
+
+@pytest.mark.parametrize("victim", ["mine.toml", "t.csv"])
+def test_the_picture_does_not_overwrite_an_input(tmp_path, victim):
+    (tmp_path / "t.csv").write_text("line,x,trial,value,commands\n")
+    result, rows = run(tmp_path, FAILOVER, "--trials", "1", "--svg", str(tmp_path / victim))
+    assert result.exit_code == 2
+    assert "would overwrite an input" in result.output
+    assert (rows, (tmp_path / "mine.toml").read_text()) == ([], FAILOVER)
+
+
+def test_resuming_another_simulation_version_warns(tmp_path):
+    first, _ = run(tmp_path, FAILOVER, "--trials", "1")
+    assert "may differ" not in first.output
+    table, other = tmp_path / "t.csv", SIMULATION_VERSION + 1
+    table.write_text(table.read_text().replace(f"sim{SIMULATION_VERSION}-", f"sim{other}-"))
+    again, rows = run(tmp_path, FAILOVER, "--trials", "2")
+    assert again.exit_code == 0
+    assert f"t.csv was made with simulation version {other}" in again.output
+    versions = [row["commands"].partition("-")[0] for row in rows]
+    assert versions == [f"sim{other}", f"sim{SIMULATION_VERSION}"]
+
+
+@pytest.mark.parametrize(
+    ("large", "limit"), [("mine.toml", "64 KiB"), ("t.csv", "64 MiB"), ("curve.csv", "4 MiB")]
+)
+def test_a_file_beyond_its_limit_is_refused(tmp_path, monkeypatch, large, limit):
+    monkeypatch.chdir(tmp_path)
+    Path("mine.toml").write_text(f'reference = "curve.csv"\n{FAILOVER}')
+    Path("curve.csv").write_text("slow,0.5,200")
+    with open(large, "ab") as stream:
+        stream.truncate(2**31)
+    result = CliRunner().invoke(main, ["experiment", "mine.toml", "--csv", "t.csv"])
+    assert result.exit_code == 2
+    assert f"larger than {limit}" in result.output
+    assert Path(large).stat().st_size == 2**31
+    Path(large).unlink()
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "cp1252"])
+def test_an_experiment_saved_on_windows_is_the_same(tmp_path, encoding):
+    text = FAILOVER.replace("slow", "150–300 ms")
+    (tmp_path / "mine.toml").write_text(text, encoding, newline="\r\n")
+    assert load(str(tmp_path / "mine.toml")) == parse("mine", text)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "slow,0.5,200\n\n",
+        "slow;0,5;200",
+        '\ufeff# From "A paper, "of 2014\r\nms;Line;fraction\r\n200;slow;0,5\r\n;;\r\n',
+        "line,share,time\nslow,0.5,200\n",
+    ],
+)
+def test_a_reference_saved_by_a_spreadsheet_is_read(tmp_path, text):
+    (tmp_path / "curve.csv").write_bytes(text.encode())
+    experiment = parse("mine", f'reference = "curve.csv"\n{FAILOVER}', tmp_path)
+    assert experiment.reference == {"slow": [(200, 50)]}
 
 
 def test_how_often_something_holds_is_counted(tmp_path):
@@ -197,6 +258,7 @@ def test_a_series_without_results_has_dashes_in_their_place():
         (WRITES, "[5, 20]", '[5, "20"]', 4, "'20' is not a number"),
         (WRITES, "[5, 20]", "[5, -20]", 4, "-20.0 cannot stand in the figure"),
         (WRITES, "[5, 20]", "[nan]", 4, "nan cannot stand in the figure"),
+        pytest.param(WRITES, "5, 20", "1," * 1001, 4, "more than 1000 points", id="points"),
         (WRITES, "2 * x", "10 - x", 11, "`10 - x` is negative, or has no end"),
         (WRITES, "x = [5, 20]", "", 3, "one of x and against is missing"),
         (WRITES, "2 * x", "2 * y", 11, "`2 * y` has no value"),

@@ -1,0 +1,194 @@
+"""Reads and extends a CSV file in the form in which a spreadsheet or an editor saved it."""
+
+from __future__ import annotations
+
+import codecs
+import csv
+import io
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from itertools import islice
+from pathlib import Path
+
+from raft.printable import printable
+from raftviz.text_file import EncodingError, TextError, text_of
+
+MAX_LINES = 1_500_000
+MAX_ROW = 65_536
+"""Characters of the longest row."""
+HEADER_WITHIN = 50
+"""Rows that are searched for the header: a title or comments may precede it."""
+DELIMITERS = ",;\t|"
+
+_WIDE_ENCODINGS = ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be")
+_LINE = re.compile(r"[^\r\n]+(?:\r\n|[\r\n])?|\r\n|[\r\n]")
+_FORMULA_START = tuple("=+-@＝＋－＠")
+_NUMBERS = {
+    mark: re.compile(
+        rf"[+-]?(\d*|[1-9]\d{{0,2}}([{group}\s'’]\d{{3}})+)([{mark}]\d*)?(e[+-]?\d+)?|inf",
+        re.IGNORECASE,
+    )
+    for mark, group in (".,", ",.")
+}
+
+
+class CsvError(Exception):
+    """A CSV file cannot be used. The message names the line, the cause and the remedy."""
+
+    def __init__(self, line: int, problem: str) -> None:
+        super().__init__(f"line {line}: {problem}")
+
+
+class Sheet:
+    """The rows of a CSV file, and the conventions that new rows must follow."""
+
+    def __init__(self, raw: bytes, limit: int, columns: Sequence[str], comment: str = "") -> None:
+        """Decode a file of at most ``limit`` bytes and find its header. Raises CsvError.
+
+        The header has ``columns`` in any order and case, possibly among others. Lines that
+        start with ``comment`` are skipped.
+        """
+        self._text, self._encoding = _decode(raw, limit)
+        if self._text.count("\n") + self._text.count("\r") > MAX_LINES:
+            raise CsvError(MAX_LINES + 1, f"the file has more than {MAX_LINES:,} lines; split it")
+        endings = (end for end in ("\r\n", "\n", "\r") if end.encode(self._encoding) in raw)
+        self._newline = next(endings, "\r\n")
+        self._columns = list(columns)
+        self._comment = comment
+        self._header = self._columns
+        self.header_line = 0
+        """The line of the header; 0 if there is none, and the columns are in the given order."""
+        self._delimiter = self._find_header() or self._guess_delimiter()
+        self._marks = self._decimal_marks()
+
+    @classmethod
+    def read(cls, file: Path, limit: int, columns: Sequence[str], comment: str = "") -> Sheet:
+        """Read a file. Raises OSError and CsvError."""
+        with file.open("rb") as stream:
+            return cls(stream.read(limit + 1), limit, columns, comment)
+
+    @property
+    def is_blank(self) -> bool:
+        """Whether the file has nothing but white space."""
+        return not self._text or self._text.isspace()
+
+    def _find_header(self) -> str | None:
+        """Locate the header, and return its delimiter."""
+        for delimiter in DELIMITERS:
+            with suppress(CsvError):
+                for line, cells in islice(self._parse(delimiter), HEADER_WITHIN):
+                    if set(self._columns) <= set(names := [cell.lower() for cell in cells]):
+                        self.header_line, self._header = line, names
+                        return delimiter
+        return None
+
+    def _guess_delimiter(self) -> str:
+        for delimiter in reversed(DELIMITERS):  # a comma may also be a decimal mark
+            with suppress(CsvError):
+                if len(next(self._parse(delimiter), (0, []))[1]) >= len(self._columns):
+                    return delimiter
+        return ","
+
+    def _parse(self, delimiter: str) -> Iterator[tuple[int, list[str]]]:
+        """Yield the first line number and the cells of each row that is not blank."""
+        first, length = 1, 0
+
+        def lines() -> Iterator[str]:
+            nonlocal length
+            for line in _LINE.finditer(self._text):
+                length += line.end() - line.start()
+                if length > MAX_ROW:
+                    raise CsvError(first, f"a row is longer than {MAX_ROW:,} characters")
+                yield "" if self._comment and line[0].startswith(self._comment) else line[0]
+
+        reader = csv.reader(lines(), delimiter=delimiter, skipinitialspace=True, strict=True)
+        try:
+            for row in reader:
+                if any(row) and any(cells := [cell.strip() for cell in row]):
+                    yield first, cells
+                first, length = reader.line_num + 1, 0
+        except csv.Error as error:
+            raise CsvError(first, f"not CSV ({error}); correct or remove the line") from None
+
+    def rows(self) -> Iterator[tuple[int, list[str]]]:
+        """Yield the line number and the cells of ``columns`` of each row. Raises CsvError."""
+        indexes = [self._header.index(name) for name in self._columns]
+        for line, cells in self._parse(self._delimiter):
+            row = [cells[index] if index < len(cells) else "" for index in indexes]
+            if line > self.header_line and [cell.lower() for cell in row] != self._columns:
+                yield line, row
+
+    def _decimal_marks(self) -> str:
+        """Return the decimal mark, or both candidates if no number in the file decides."""
+        with suppress(CsvError):
+            for _, row in islice(self.rows(), 1000):
+                for cell in row[1:]:  # the first column is a name
+                    marks = [mark for mark in ".," if _number(cell, mark) is not None]
+                    if len(marks) == 1 and marks[0] in cell:
+                        return marks[0]
+        return "." if self._delimiter == "," else ".,"
+
+    def number(self, cell: str) -> float:
+        """Parse a number with a decimal point or comma. Raises ValueError with the cause."""
+        values = {mark: value for mark in ".," if (value := _number(cell, mark)) is not None}
+        if len(set(values.values())) > 1:
+            if len(self._marks) > 1:
+                raise ValueError(f"{cell} may have a decimal mark or a thousands separator")
+            return values[self._marks]
+        if not values:
+            raise ValueError(f"`{printable(cell, 40)}` is not a number")
+        return values.popitem()[1]
+
+    def format_number(self, digits: str) -> str:
+        """Return a number that has a decimal point with the file's decimal mark."""
+        return digits.replace(".", self._marks[-1])
+
+    def encode(self, rows: Iterable[Sequence[str]]) -> bytes:
+        """Return rows of ``columns`` with the file's column order, delimiter and encoding."""
+        text = io.StringIO()
+        writer = csv.writer(text, delimiter=self._delimiter, lineterminator=self._newline)
+        for row in rows:
+            cells = dict(zip(self._columns, row, strict=True))
+            writer.writerow(cells.pop(name, "") for name in self._header)
+        return text.getvalue().encode(self._encoding, errors="replace")
+
+    def missing_newline(self) -> bytes:
+        """Return what must precede the first new row, so that it starts a line."""
+        is_complete = not self._text or self._text.endswith(("\n", "\r"))
+        return b"" if is_complete else self._newline.encode(self._encoding)
+
+
+def quote_formula(text: str) -> str:
+    """Prefix an apostrophe to a text that a spreadsheet would evaluate as a formula."""
+    return f"'{text}" if text.lstrip().startswith(_FORMULA_START) else text
+
+
+def _decode(raw: bytes, limit: int) -> tuple[str, str]:
+    """Return the text of a file, and the codec that appends to it."""
+    encoding = next((name for name in _WIDE_ENCODINGS if raw.startswith("\ufeff".encode(name))), "")
+    if not encoding:
+        encoding = "utf-8" if raw.startswith(codecs.BOM_UTF8) or _is_utf8(raw) else "cp1252"
+    try:
+        return text_of(raw, limit), encoding
+    except TextError as error:
+        if not isinstance(error, EncodingError) or encoding != "cp1252" or b"\0" in raw:
+            raise CsvError(error.line, str(error)) from None
+    # Excel saves CSV in the system's code page. The wrong one garbles names, but no number.
+    return text_of(raw.decode(encoding, errors="replace").encode()), encoding
+
+
+def _is_utf8(raw: bytes) -> bool:
+    try:
+        raw.decode()
+    except UnicodeDecodeError:
+        return False
+    return True
+
+
+def _number(cell: str, mark: str) -> float | None:
+    """Return the value of a cell whose decimal mark is ``mark``, or None if it has none."""
+    if _NUMBERS[mark].fullmatch(cell):
+        with suppress(ValueError):
+            return float(re.sub(rf"[^\w{mark}+-]", "", cell).replace(mark, "."))
+    return None
