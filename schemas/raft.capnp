@@ -86,8 +86,8 @@ struct Preamble {
   nonce @5 :Data;
   # 32 fresh random bytes; empty under TLS.
   address @6 :Text;
-  # Where the caller itself listens, if it is a peer: from now on it is called there, wherever it
-  # was before. Empty: it does not say.
+  # Where the caller itself listens, if it is a peer. It is called there, unless a relay leads to it
+  # (README.md, "Peers"). Empty: it does not say.
   clientSecret @7 :Bool;
   # The proofs are made with the secret of clients, and not with that of servers.
   disk @8 :UInt64;

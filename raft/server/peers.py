@@ -10,25 +10,33 @@
 A server outside of the configuration has a link, too, as long as it is connected to this one: one
 of the two may not know yet that it is a member (thesis §4.1).
 
-Servers may move to other addresses. So the address in a server's own Preamble is tried before the
-one in the configuration, and a leader updates the configuration: otherwise two servers that moved
-one after the other might never find each other. A wrong address does no harm, because the server
-there must prove who it is.
+Servers may move to other addresses. ``route`` decides where each peer is dialed, and a leader
+writes new addresses to the configuration: otherwise two servers that moved one after the other
+might never find each other. If they moved at the same time, ``discovery`` finds the leader.
 """
 
 from __future__ import annotations
 
+import asyncio
 import logging
 from collections.abc import Mapping
+from functools import partial
 
 from raft.core.membership import Configuration, Move
 from raft.core.messages import AppendEntries, EntryKind, InstallSnapshot, Message, ServerId
 from raft.machine.batch import needs_batches
 from raft.printable import printable
 from raft.security.handshake import Identity
+from raft.server.discovery import find_leader
+from raft.server.route import Route
 from raft.transport import PeerLink, parse_address
+from raft.transport.peer_link import report_bug
 from raft.wire.encoding import AppendEncoder
 from raft.wire.frames import BATCHES
+
+DISCOVERY_MIN = 0.25
+DISCOVERY_MAX = 2.0
+"""Real seconds between two searches for the leader: doubled each time."""
 
 _log = logging.getLogger(__name__)
 
@@ -46,18 +54,20 @@ def _has_batches(message: Message) -> bool:
 class Links:
     """The links of one server.
 
-    ``addresses`` are those in the settings. They are tried before those in the configuration.
+    ``addresses`` are those in the settings. They take precedence over the configuration.
     """
 
     def __init__(self, me: ServerId, addresses: Mapping[ServerId, str]) -> None:
         self._me = me
-        self._given = dict(addresses)
+        self._given = {peer: address for peer, address in addresses.items() if peer != me}
+        self._routes = {peer: Route(address) for peer, address in self._given.items()}
         self._configuration = Configuration(())
         self._members: frozenset[ServerId] = frozenset()
         self._settled = False
         self._callers: set[ServerId] = set()
-        self._said: dict[ServerId, str] = {}
-        """The address in the last Preamble of each server."""
+        self._discovery: asyncio.Task[None] | None = None
+        self._discovered: set[ServerId] = set()
+        """The leader that the running discovery found last, which may not be a member yet."""
         self._links: dict[ServerId, PeerLink] = {}
         self._identity: Identity | None = None
         self._outdated: set[ServerId] = set()
@@ -72,6 +82,8 @@ class Links:
     def close(self) -> None:
         """Close all links for good."""
         self._identity = None
+        if self._discovery is not None:
+            self._discovery.cancel()
         for link in self._links.values():
             link.close()
 
@@ -118,18 +130,17 @@ class Links:
         """
         self._callers.add(peer)
         if address:
-            link, before = self._links.get(peer), self._said.get(peer)
-            believed = before or self._given.get(peer) or self.address(peer)
-            self._said[peer] = address
-            if address != believed and link is not None and (before or not link.connected):
-                self._close(peer)  # It may take minutes until a call to where it was is over.
+            link = self._links.get(peer)
+            outdated = self._route(peer).announce(address, link.address if link else "")
+            if outdated and link is not None:
+                self._close(peer)  # A connection to where it was may take minutes to fail.
         self._open(peer)
         if (link := self._links.get(peer)) is not None:
             link.wake()
 
     def address(self, server: ServerId) -> str:
         """Return a server's address: the one in its Preamble, or else in the configuration."""
-        said = self._said.get(server)
+        said = self._routes[server].announced if server in self._routes else ""
         if self._identity is not None and server == self._me:
             said = self._identity.address
         return said or self._configuration.address(server)
@@ -139,8 +150,11 @@ class Links:
 
         The others were reached where they say that they are.
         """
-        reached = {peer: link.address for peer, link in self._links.items()}
-        now = {peer: said for peer, said in self._said.items() if said == reached.get(peer)}
+        now = {
+            peer: link.address
+            for peer, link in self._links.items()
+            if link.connected and link.address == self._routes[peer].announced
+        }
         now[self._me] = self.address(self._me)
         written = dict(self._configuration.addresses)
         return [
@@ -157,37 +171,84 @@ class Links:
     def _open_and_close(self) -> None:
         if self._identity is None:
             return
-        wanted = (self._members | self._callers) - {self._me}
+        wanted = (self._members | self._callers | self._discovered) - {self._me}
         for peer in self._links.keys() - wanted:
             self._close(peer)
-            # If the server comes back, it may listen at another address.
-            self._given.pop(peer, None)
-        self._said = {peer: address for peer, address in self._said.items() if peer in wanted}
+            del self._routes[peer]  # If the server comes back, it may listen at another address.
         for peer in sorted(wanted):
             self._open(peer)
+        if self._discovery is None and self._needs_discovery():
+            self._discovery = asyncio.create_task(self._discover(self._identity))
+            self._discovery.add_done_callback(report_bug)
 
     def _open(self, peer: ServerId) -> None:
-        """Have a link to a peer, by the newest addresses of it."""
+        """Open the link to a peer, or update its addresses."""
         if self._identity is None or peer == self._me:
             return
-        told = self._told(peer)
-        addresses = list(filter(_is_address, told))
-        if peer in self._links:
-            self._links[peer].addresses = addresses or self._links[peer].addresses
+        route = self._route(peer)
+        addresses = list(filter(_is_address, route.addresses))
+        if (link := self._links.get(peer)) is not None:
+            link.addresses = addresses or link.addresses
         elif addresses:
             self._links[peer] = link = PeerLink(self._identity, peer, *addresses)
+            link.on_connected = partial(self._reached, peer)
             link.start()
         else:
-            where = f"there is no address '{told[0]}'" if told else "nobody says where it is"
+            known = route.addresses
+            where = f"there is no address '{known[0]}'" if known else "nobody says where it is"
             _log.warning("server %d cannot be called: %s", peer, printable(where, 200))
+            return
+        link.preferred = route.preferred if route.preferred in addresses else ""
 
     def _close(self, peer: ServerId) -> None:
         self._links.pop(peer).close()
 
-    def _told(self, peer: ServerId) -> list[str]:
-        """Return the possible addresses of a peer, the likeliest first."""
-        told = (self._said.get(peer), self._given.get(peer), self._configuration.address(peer))
-        return list(dict.fromkeys(filter(None, told)))
+    def _route(self, peer: ServerId) -> Route:
+        """Return the route to a peer, updated from the configuration."""
+        route = self._routes.setdefault(peer, Route())
+        route.configure(self._configuration.address(peer))
+        return route
+
+    def _reached(self, peer: ServerId, address: str) -> None:
+        route = self._routes[peer]
+        route.reached(address)
+        if route.given and route.preferred == route.given != address:
+            _log.warning(
+                "server %d does not answer at %s: using %s until it does",
+                peer,
+                route.given,
+                printable(address, 200),
+            )
+        self._open(peer)
+
+    def _needs_discovery(self) -> bool:
+        """Return whether there may be a leader that cannot find this server."""
+        if not self._members:
+            return bool(self._given)  # It joins, and may have moved since it was added.
+        absent = self._members - self._callers - {self._me}
+        written = self._configuration.address(self._me)
+        has_moved = bool(written) and written != self.address(self._me)
+        return any(has_moved or peer not in self._links for peer in absent)
+
+    async def _discover(self, identity: Identity) -> None:
+        """Keep a link to the leader that other servers name, for as long as that is needed."""
+        await asyncio.sleep(pause := DISCOVERY_MIN)
+        while self._needs_discovery():
+            reachable = {peer: link.address for peer, link in self._links.items() if link.connected}
+            found = await find_leader(identity, reachable if self._members else self._given)
+            if found is not None:
+                self._dial_leader(*found)
+            await asyncio.sleep(pause := min(2 * pause, DISCOVERY_MAX))
+        self._discovery, self._discovered = None, set()
+        self._open_and_close()
+
+    def _dial_leader(self, leader: ServerId, address: str) -> None:
+        if leader == self._me or leader in self._callers:
+            return
+        route = self._route(leader)
+        if route.reported != address or leader not in self._discovered:
+            route.reported, self._discovered = address, {leader}
+            self._open_and_close()
 
 
 def _is_address(text: str) -> bool:

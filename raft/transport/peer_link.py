@@ -21,6 +21,9 @@ BACKOFF_MIN = 0.050
 BACKOFF_MAX = 1.0
 """Real seconds between attempts to reach a peer: doubled each time, then 50 to 100 % of that."""
 
+PROBE_SECONDS = 1.0
+"""Real seconds between attempts to return to the preferred address."""
+
 _BATCH = 64 * 1024
 
 _log = logging.getLogger(__name__)
@@ -30,7 +33,8 @@ class PeerLink:
     """The connection to one peer, opened again whenever it is lost, until ``close``.
 
     The peer may be at any of the ``addresses``, which may change. They are tried in turn, first the
-    one where it was reached last.
+    one where it was reached last. While the link is connected elsewhere than at ``preferred``, it
+    probes that address every second, and switches to it when the peer answers there.
 
     While the link is being opened, or the peer reads too slowly, up to 8 MiB of messages wait; then
     the oldest are dropped. When an attempt fails, and between attempts, all messages are dropped:
@@ -44,6 +48,9 @@ class PeerLink:
         self._identity = identity
         self._dst = dst
         self.addresses: Sequence[str] = addresses
+        self.preferred = ""
+        self.on_connected: Callable[[str], None] = lambda address: None
+        """Called with the address, each time the peer has authenticated."""
         self._last = ""
         self._connection: Connection | None = None
         self.revision = 0
@@ -58,7 +65,7 @@ class PeerLink:
     def start(self) -> None:
         """Begin to call the peer."""
         self._task = asyncio.get_running_loop().create_task(self._keep_open())
-        self._task.add_done_callback(_report_bug)
+        self._task.add_done_callback(report_bug)
 
     def close(self) -> None:
         """Close the link for good."""
@@ -136,23 +143,46 @@ class PeerLink:
                 lost.set_result(reason)
 
         connection = await self._connect(on_closed)
+        probing = None
         try:
             connection.writable = self._pump
             self._connection, self.revision = connection, connection.revision
+            self.on_connected(self._last)
+            if self.preferred not in ("", self._last):
+                probing = asyncio.create_task(self._return_to_preferred(connection))
+                probing.add_done_callback(report_bug)
             self._pump()
             return await lost
         finally:
+            if probing is not None:
+                probing.cancel()
             self._connection = None
             connection.close("the link is closed")
+
+    async def _return_to_preferred(self, detour: Connection) -> None:
+        """Close ``detour`` once the peer answers at the preferred address, which is dialed next."""
+        await asyncio.sleep(PROBE_SECONDS)
+        while (address := self.preferred) not in ("", self._last):
+            try:
+                probe = await self._dial(address, lambda reason: None)
+            except (OSError, HandshakeError):
+                await asyncio.sleep(PROBE_SECONDS)
+            else:
+                self._last = address
+                probe.close("the probe is over")
+                detour.close(f"it answers at {address} again")
+
+    async def _dial(self, address: str, on_closed: Callable[[str], None]) -> Connection:
+        return await connect(
+            address, self._identity, Caller.PEER, self._dst, lambda frame: None, on_closed
+        )
 
     async def _connect(self, on_closed: Callable[[str], None]) -> Connection:
         """Return a connection to where the peer is. Raises OSError if it is nowhere."""
         reasons = []
         for address in sorted(self.addresses, key=lambda place: place != self._last):
             try:
-                connection = await connect(
-                    address, self._identity, Caller.PEER, self._dst, lambda frame: None, on_closed
-                )
+                connection = await self._dial(address, on_closed)
             except (OSError, HandshakeError) as error:
                 reasons.append(str(error))
             else:
@@ -182,7 +212,7 @@ class PeerLink:
             self._queue_size -= size
 
 
-def _report_bug(task: asyncio.Task[None]) -> None:
-    """Report an error in a task that should never end to the loop's exception handler."""
+def report_bug(task: asyncio.Task[None]) -> None:
+    """Report an error in a task that is never awaited to the loop's exception handler."""
     if not task.cancelled():
         task.result()

@@ -315,8 +315,6 @@ async def test_a_server_that_was_cut_off_does_not_unseat_the_leader(
 ) -> None:
     """With pre-votes; without them it comes back with a term that ends the leader's."""
     options = [] if careful else ["--no-pre-vote", "--no-check-quorum"]
-    # Whoever is told where a server is finds nobody there: the relays are the only way.
-    options += ["--advertise", *free_addresses(1)]
     cluster = RealCluster(tmp_path, 3, options)
     one, two, far = cluster.founders
     relays = {}

@@ -37,6 +37,7 @@ class Link:
         assert identity is ME
         self.peer, self.addresses = peer, addresses
         self.address = ""
+        self.on_connected = lambda address: None
         self.revision = 0
         self.sent: list[Message] = []
         self.woken = 0
@@ -125,8 +126,15 @@ def test_what_its_owner_said_counts_more_until_the_server_leaves() -> None:
     assert called()[2] == "127.0.0.1:7002", "it has come back somewhere else"
 
 
-def test_what_a_server_says_of_itself_counts_more_than_what_was_written_down() -> None:
+def test_a_given_address_is_dialed_before_the_announced_one_because_it_may_be_a_relay() -> None:
     made = begun(2)
+    made.attached(ServerId(2), "127.0.0.1:8002")
+    assert [*Link.open[2].addresses] == ["127.0.0.1:9002", "127.0.0.1:8002", "127.0.0.1:7002"]
+
+
+def test_a_given_address_that_the_peer_has_left_is_dialed_after_the_announced_one() -> None:
+    made = begun(2)
+    made.attached(ServerId(2), "127.0.0.1:9002")
     made.attached(ServerId(2), "127.0.0.1:8002")
     assert [*Link.open[2].addresses] == ["127.0.0.1:8002", "127.0.0.1:9002", "127.0.0.1:7002"]
     made.lost(ServerId(2))
@@ -151,8 +159,17 @@ def test_a_link_that_works_is_kept_until_its_server_moves() -> None:
     made.attached(ServerId(2), "127.0.0.1:8002")
     made.attached(ServerId(2), "127.0.0.1:8002")
     assert Link.open[2] is link
+    assert link.addresses == ["127.0.0.1:9002"]
     made.attached(ServerId(2), "127.0.0.1:8012")
-    assert called()[2] == "127.0.0.1:8012"
+    assert Link.open[2] is not link
+    assert [*Link.open[2].addresses[:2]] == ["127.0.0.1:9002", "127.0.0.1:8012"]
+
+
+def test_a_peer_that_announces_no_address_is_followed_through_the_configuration() -> None:
+    made = begun()
+    Link.open[2].on_connected("127.0.0.1:7002")
+    made.follow(members(1, 2, 3).after([Move(ServerId(2), "127.0.0.1:8002")]), committed=True)
+    assert called()[2] == "127.0.0.1:8002"
 
 
 def test_a_member_has_moved_when_it_was_reached_where_it_says_it_is_now() -> None:
@@ -216,7 +233,7 @@ def test_whoever_does_not_say_where_it_is_cannot_be_called(
 
 
 @pytest.mark.parametrize("odd", ["a..b:7004", "h" * 300 + ":7004", "no port"])
-def test_a_member_at_what_is_no_address_any_more_hinders_nobody(
+async def test_a_member_at_what_is_no_address_any_more_hinders_nobody(
     odd: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     made = begun()
@@ -227,6 +244,7 @@ def test_a_member_at_what_is_no_address_any_more_hinders_nobody(
     )
     assert sorted(called()) == [2, 3]
     assert "server 4 cannot be called" in caplog.text
+    made.close()
 
 
 def test_a_member_that_calls_is_called_back_at_once() -> None:

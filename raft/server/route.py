@@ -1,0 +1,80 @@
+"""The addresses at which one peer is dialed, and their order. No IO.
+
+A peer has an *assigned* address, from this server's settings or else from the configuration, and
+an *announced* one, from its own Preamble. If they differ, either the assigned address is a relay
+(a proxy, a tunnel), or the peer has moved. Only a connection shows which:
+
+=========================================  ======================================================
+the assigned address                       dialed
+=========================================  ======================================================
+has not answered yet                       first; then the announced address
+has answered                               alone, until the peer announces a different address
+is one that the peer itself has announced  after the announced address
+=========================================  ======================================================
+
+So cutting a relay cuts the link. A wrong address does no harm: the server there must authenticate.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+
+@dataclass(slots=True)
+class Route:
+    """What this server knows about the addresses of one peer. An unknown address is empty."""
+
+    given: str = ""
+    """From this server's settings."""
+    configured: str = ""
+    """From the cluster's configuration."""
+    announced: str = ""
+    """From the peer's last Preamble."""
+    reported: str = ""
+    """From another server, which named this peer as its leader."""
+    _relay: str = ""
+    """The assigned address, once it has answered and unless the peer has announced it."""
+    _vacated: set[str] = field(default_factory=set)
+    """Assigned addresses that the peer announced before it moved."""
+
+    @property
+    def preferred(self) -> str:
+        """The address that is or may be a relay: the link uses it whenever it answers."""
+        assigned = self._relay or self.given or self.configured
+        return "" if assigned == self.announced or assigned in self._vacated else assigned
+
+    @property
+    def addresses(self) -> list[str]:
+        """The addresses to dial, in order."""
+        if self._relay:
+            return [self._relay]
+        known = (self.preferred, self.announced, self.reported, self.given, self.configured)
+        return list(dict.fromkeys(filter(None, known)))
+
+    def configure(self, address: str) -> None:
+        """Record the peer's address in the latest configuration."""
+        if address != self.configured and not self.announced:
+            self._relay = ""  # For a peer that announces nothing, this is the only sign of a move.
+        self.configured = address
+
+    def reached(self, address: str) -> None:
+        """Record that the peer has authenticated at ``address``."""
+        if address == self.preferred:
+            self._relay = address
+
+    def announce(self, address: str, connected_at: str) -> bool:
+        """Record the address in the peer's Preamble. Return whether the link must be reopened.
+
+        ``connected_at`` is the address of the open connection to the peer, if there is one.
+        """
+        before, self.announced = self.announced, address
+        if address == before:
+            return False
+        self._relay = self.reported = ""
+        if before:
+            self._vacated = {before, *self._vacated} & {self.given, self.configured}
+            return True
+        if connected_at:
+            self.reached(connected_at)
+            return False
+        return address != (self.given or self.configured)
