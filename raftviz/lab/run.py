@@ -8,7 +8,6 @@ from collections.abc import Callable
 from raft.client.handle import Raft
 from raft.clock import VirtualClock
 from raft.core.messages import ServerId
-from raft.security.secret import client_secret
 from raft.transport import Identity
 from raft.wire.frames import SetClock
 from raftviz import __version__
@@ -106,9 +105,13 @@ class Run:
                 self._fabric.close()
 
     def _client(self, *, sessions: bool = True) -> Raft:
-        """Return a handle that can use the cluster, and cannot speak as a server."""
-        secret, clock = client_secret(self._secret), self.time.clock
-        return Raft(self._fabric.ports, CLUSTER, secret, sessions=sessions, clock=clock)
+        """Return a client of the cluster.
+
+        It authenticates with the servers' secret, which every server accepts: a program written
+        from older schemas does not know the client secret.
+        """
+        ports, clock = self._fabric.ports, self.time.clock
+        return Raft(ports, CLUSTER, self._secret, sessions=sessions, clock=clock)
 
     async def _start(self, cluster: Cluster) -> None:
         """Start all servers, and let time run once they are connected to each other.

@@ -37,6 +37,19 @@ def hastily(self, kind, **fields):
 own_server.Server.say = hastily
 own_server.Server(own_server.options()).run()
 """
+WITHOUT_CLIENT_SECRET = """
+import sys
+sys.path.insert(0, sys.argv.pop(1))
+import own_server
+
+proof = own_server.Server.proof
+
+def with_the_only_secret(self, who, preamble, nonce):
+    return proof(self, who, preamble | {"clientSecret": False}, nonce)
+
+own_server.Server.proof = with_the_only_secret
+own_server.Server(own_server.options()).run()
+"""
 
 
 def play(script, *options, **programs):
@@ -59,6 +72,13 @@ def test_a_server_that_was_written_by_the_page_votes_and_keeps_the_log():
     """
     played = play(script, "--servers", "3", **{"3": OWN_SERVER})
     assert played.exit_code == 0, played.output
+
+
+def test_a_server_that_predates_the_client_secret_answers_the_clients_of_the_lab(tmp_path):
+    (tmp_path / "older.py").write_text(WITHOUT_CLIENT_SECRET)
+    older = f"{sys.executable} {tmp_path / 'older.py'} {Path(__file__).parent}"
+    played = play("put x 1 @1", "--servers", "1", all=older)
+    assert "put x 1 @1  →  nothing was done: server 1 does not lead" in played.output
 
 
 def test_raft_serve_as_a_program_of_its_own_tells_the_same_story():
