@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import zip_longest
@@ -19,6 +20,8 @@ from raftviz.model.conditions import Condition, ConditionError
 from raftviz.model.events import (
     DiskDamaged,
     Event,
+    OperationReturned,
+    Outcome,
     RuleBroken,
     RuleMended,
     ServerExited,
@@ -110,6 +113,7 @@ class Headless:
         self.failure: Failure | None = None
         """The first one."""
         self.refused: list[Line] = []
+        self._outcomes: Counter[Outcome] = Counter()
         self._searching = searching
         self._lab = lab
         self._lines = lines
@@ -151,6 +155,8 @@ class Headless:
         properties += " ? linearizability" * bool(self.histories.undecided)
         safe = self.failure is None
         verdict = "passed" if passed and safe else "FAILED"
+        if self._outcomes and not self._outcomes[Outcome.OK]:
+            verdict += f", {'but' if passed and safe else 'and'} {_none_succeeded(self._outcomes)}"
         broken = f" · BROKEN ON PURPOSE: {broken_text(self.view.broken)}" * bool(self.view.broken)
         self._say(f"{verdict} · safety {properties}{broken}")
         return PASSED if passed and safe else FAILED
@@ -197,6 +203,8 @@ class Headless:
             self._note("a server that cannot go on", describe(event, self.view))
         if isinstance(event.what, Verdict):
             self._report(event.what)
+        if isinstance(event.what, OperationReturned):
+            self._outcomes[event.what.outcome] += 1
         self.histories.apply(event)
         self.view.apply(event)
         self._transcript.event(event, self.view)
@@ -301,6 +309,12 @@ class Headless:
                 self._say(f"  {row}")
         else:
             self._say(text + (f"  →  {first}" if first else ""))
+
+
+def _none_succeeded(outcomes: Counter[Outcome]) -> str:
+    labels = {Outcome.FAILED: "failed", Outcome.UNKNOWN: "with an unknown outcome"}
+    counts = (f"{outcomes[kind]:,} {label}" for kind, label in labels.items() if outcomes[kind])
+    return f"no client operation succeeded ({', '.join(counts)})"
 
 
 def _is_bug(exited: ServerExited) -> bool:

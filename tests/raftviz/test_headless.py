@@ -14,7 +14,16 @@ from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Index, ServerId, Term
 from raft.testing.machine import simulate
 from raftviz.headless import FAILED, PASSED, Headless, Transcript
-from raftviz.model.events import ClockChanged, RuleBroken, RuleMended, ServerExited, Verdict, Warned
+from raftviz.model.events import (
+    ClockChanged,
+    OperationReturned,
+    Outcome,
+    RuleBroken,
+    RuleMended,
+    ServerExited,
+    Verdict,
+    Warned,
+)
 from raftviz.script import read_script
 from tests.fake_lab import FakeLab, Told, cluster, entries, server_state
 
@@ -56,6 +65,25 @@ async def test_commands_go_to_the_lab_in_order_and_their_answers_are_shown() -> 
     assert play.rows[:2] == ["line 1  kill 2 # now  →  S2 killed", "line 2  put x 1  →  done"]
     assert play.rows[2].startswith("line 3  wait leader == 0  →  holds after 0 ms")
     assert play.rows[3].startswith("passed · safety ✓ election ✓ append-only ")
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "verdict"),
+    [
+        ([Outcome.FAILED] * 2, "passed, but no client operation succeeded (2 failed)"),
+        (
+            [Outcome.UNKNOWN, Outcome.FAILED],
+            "passed, but no client operation succeeded (1 failed, 1 with an unknown outcome)",
+        ),
+        ([Outcome.FAILED, Outcome.OK], "passed"),
+    ],
+)
+async def test_the_verdict_says_if_no_client_operation_succeeded(outcomes, verdict) -> None:
+    play = Play("put x 1")
+    ends = (OperationReturned(n, outcome, False, b"", "") for n, outcome in enumerate(outcomes, 1))
+    play.lab.react("put x 1", *ends)
+    assert await play.run() == PASSED
+    assert play.rows[-1].startswith(f"{verdict} · safety ")
 
 
 async def test_an_answer_of_several_lines_is_shown_line_by_line() -> None:
