@@ -7,8 +7,10 @@ requests. ``raft.core`` is the algorithm alone, without IO.
 
 from __future__ import annotations
 
+import sys
 from typing import TYPE_CHECKING
 
+from raft.core.compat import MovedModuleFinder, StarOnly
 from raft.core.exports import exports
 
 if TYPE_CHECKING:
@@ -107,7 +109,7 @@ __all__ = [
 
 __getattr__, __dir__ = exports(
     __name__,
-    __all__,
+    __all__.copy(),
     (
         *("core.messages", "core.membership", "core.ready", "errors", "machine.base"),
         *("storage.base", "wire.frames", "security.secret", "security.certificate"),
@@ -115,3 +117,6 @@ __getattr__, __dir__ = exports(
         *("server.server", "member", "machine.kv", "machine.register"),
     ),
 )
+
+__all__ += map(StarOnly, ("RefusedError", "RejectedError"))
+sys.meta_path.append(MovedModuleFinder)

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, ClassVar
 
+from raft.core.compat import keep_old_names
 from raft.core.messages import ServerId
 from raft.core.ready import Refusal
 
@@ -197,3 +198,6 @@ DECLINED: dict[Refusal, type[DeclinedError]] = {
     Refusal.SILENT: SilentError,
 }
 """The error for each reason."""
+
+
+keep_old_names(__name__)

@@ -108,6 +108,11 @@ def load_server() -> None:
 
 
 def _serve(options: argparse.Namespace) -> int:
+    if options.attended:
+        from raft.deprecated.lookup import warn_about
+
+        warn_about("raft serve --attended")
+        options.attended, options.held = not options.held, True
     if options.held:
         from raft.cli.signals import die_with_parent
 
@@ -156,7 +161,7 @@ def _serve(options: argparse.Namespace) -> int:
         )
     except ValueError as error:
         _misused(options, str(error))
-    return serve(config, options.data, _broken(options))
+    return serve(config, options.data, _broken(options), attended=options.attended)
 
 
 def _broken(options: argparse.Namespace) -> tuple[str, ...]:
@@ -629,6 +634,7 @@ def _add_serve(commands: Commands) -> None:
         action="store_true",
         help="let the laboratory at the other end of standard input have time and network",
     )
+    add("--attended", action="store_true", help=argparse.SUPPRESS)
     add(
         "--rules",
         action="append",

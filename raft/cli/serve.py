@@ -41,7 +41,9 @@ class _OneLine(logging.Formatter):
         return printable(super().format(record))
 
 
-def serve(config: ServerConfig, data: Path, broken: Sequence[str] = ()) -> int:
+def serve(
+    config: ServerConfig, data: Path, broken: Sequence[str] = (), *, attended: bool = False
+) -> int:
     """Run a server until it is told to stop (SIGTERM, SIGINT) and return the exit status.
 
     A leader hands its leadership over first; a second signal stops it at once.
@@ -49,16 +51,17 @@ def serve(config: ServerConfig, data: Path, broken: Sequence[str] = ()) -> int:
     logged to standard error. A held server says nothing on standard output, and stops when the
     laboratory at the other end of its standard input goes. It has a disk that fails when an
     observer says so, and may break rules (``raft.testing.mutants.rules``) that are named in
-    ``broken``.
+    ``broken``. ``attended`` selects ``raft.deprecated.attended`` for a held server.
     """
     handler = logging.StreamHandler()
     handler.setFormatter(_OneLine("%(asctime)s %(levelname)s %(message)s"))
     logging.basicConfig(level=logging.INFO, handlers=[handler])
-    disk = FaultyDisk(_end_held) if config.held else None
+    lockstep = config.held and not attended
+    disk = FaultyDisk(_end_held) if lockstep else None
     rules, store = _rules(broken)
     try:
         # Check this first: the store would assign the directory to this server for good.
-        if not config.held:
+        if not lockstep:
             asyncio.run(require_free(config.listen, config.secret))
     except (OSError, ValueError) as error:
         return _cannot_listen(config, error)
@@ -74,10 +77,10 @@ def serve(config: ServerConfig, data: Path, broken: Sequence[str] = ()) -> int:
         check_founders(data, server.core, disk)
         _report_recovery(server, wal)
         gc.freeze()  # the modules and the log that was read are no garbage: never look at them
-        if config.held:
+        if lockstep:
             return _run_held(server, config)
-        with asyncio.Runner(loop_factory=new_event_loop) as runner:
-            return runner.run(_run(server, config))
+        with asyncio.Runner(loop_factory=None if attended else new_event_loop) as runner:
+            return runner.run(_run(server, config, attended=attended))
     except StorageError as error:
         _log.error("%s", error)
         return STORAGE_UNUSABLE
@@ -149,12 +152,16 @@ def _report_recovery(server: Server, wal: Wal) -> None:
     _log.info("%s: term %d, %d entries%s", wal.path, core.term, count, behind)
 
 
-async def _run(server: Server, config: ServerConfig) -> int:
+async def _run(server: Server, config: ServerConfig, *, attended: bool = False) -> int:
     try:
         address = await server.start()
     except (OSError, ValueError) as error:
         return _cannot_listen(config, error)
-    if config.held:
+    if attended:
+        from raft.deprecated.attended import stop_when_input_ends
+
+        stop_when_input_ends(server)
+    elif config.held:
         # It has no time of its own in which it could be late; the laboratory waits for it.
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, server.leave)
         await server.run()

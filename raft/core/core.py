@@ -22,6 +22,7 @@ from typing import Final
 
 from raft.core import forgotten, recovering
 from raft.core.candidate import Election, PreElection
+from raft.core.compat import StarOnly, keep_old_names, old_arguments
 from raft.core.config import Config
 from raft.core.events import Applied, CoreEvent, Role, RoleChanged, RoleReason, TimerKind
 from raft.core.follower import (
@@ -249,10 +250,12 @@ class Core:
 
     # --- Inputs: clients -------------------------------------------------------------------------
 
+    @old_arguments()
     def propose(self, data: bytes) -> Index | Declined:
         """Append a command to the log of a leader; return its index."""
         return self.propose_all((data,))
 
+    @old_arguments()
     def propose_all(
         self, datas: Sequence[bytes], kind: EntryKind = EntryKind.COMMAND
     ) -> Index | Declined:
@@ -286,6 +289,7 @@ class Core:
             return _NOT_LEADER
         return self._leadership.change(changes, expected_index, now, force=force)
 
+    @old_arguments()
     def read_index(self, context: int) -> bool:
         """Ask for the index at which a read sees every acknowledged write.
 
@@ -566,3 +570,7 @@ def _why_stale(reply: Message) -> str:
             return f"S{voter} refuses, since {vote_refusal(outcome, voter)}"
         case _:
             return f"it is of term {reply.term}, which is over"
+
+
+keep_old_names(__name__)
+__all__ += [StarOnly("Refused")]

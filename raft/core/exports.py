@@ -7,6 +7,8 @@ from collections.abc import Callable, Sequence
 from importlib import import_module
 from typing import Any
 
+from raft.core.compat import old_names
+
 
 def exports(
     package: str, names: list[str], modules: Sequence[str]
@@ -23,6 +25,6 @@ def exports(
                 if name in found:
                     setattr(sys.modules[package], name, found[name])
                     return found[name]
-        raise AttributeError(f"module {package!r} has no attribute {name!r}")
+        return old_names(package)(name)
 
     return find, lambda: names

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 
+from raft.core.compat import keep_old_names
 from raft.core.log import HardState, Snapshot
 from raft.core.messages import Entry, Index, Message
 from raft.core.readonly import ReadState
@@ -79,3 +80,6 @@ class Declined:
 
     reason: Refusal
     detail: str = ""
+
+
+keep_old_names(__name__)

@@ -19,6 +19,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from raft.clock import VirtualClock, machine_chance, simulated_machine
+from raft.core.compat import old_arguments, old_attributes
 from raft.core.config import Config
 from raft.core.core import Core
 from raft.core.events import CoreEvent, Role
@@ -78,6 +79,8 @@ The other half of a frame has room for the other fields, even for the longest co
 _log = logging.getLogger(__name__)
 
 
+@old_arguments()
+@old_attributes
 @dataclass(frozen=True, slots=True)
 class ServerConfig:
     """The settings of one server.
@@ -446,6 +449,7 @@ class Server:
 
     # --- Peers (called by the Listener) -----------------------------------------------------------
 
+    @old_arguments()
     def peer_attached(self, preamble: Preamble) -> None:
         """Call back a peer that has just connected, because it is alive.
 

@@ -26,6 +26,7 @@ from itertools import product
 from random import Random
 from typing import Any
 
+from raft.core.compat import keep_old_names, old_arguments
 from raft.core.core import Config, Core, Ready
 from raft.core.events import CoreEvent, Role
 from raft.core.log import HardState, Snapshot
@@ -43,6 +44,7 @@ from raft.core.messages import (
 from raft.core.readonly import ReadState
 from raft.core.ready import Declined
 from raft.core.rules import Rules
+from raft.deprecated.network import AlsoTheSetOfCuts
 from raft.testing.safety import Disk, NoProgress, Safety, Strict
 
 SETTLE_LIMIT = 10_000
@@ -81,6 +83,7 @@ class _Work:
     """Its state machine: the commands it has applied."""
 
 
+@old_arguments()
 class Network:
     """Servers that all follow ``rules``; the same seed gives the same run.
 
@@ -369,6 +372,7 @@ class Network:
 
     # --- Links -----------------------------------------------------------------------------------
 
+    @AlsoTheSetOfCuts
     def cut(self, one: int, other: int) -> None:
         """Let nothing arrive between two servers, in both directions.
 
@@ -540,3 +544,6 @@ def _beginning(
 def entries_of(terms: Iterable[int]) -> tuple[Entry, ...]:
     """Return a log with these terms, to set a scene: ``entries_of([1, 1, 4])``."""
     return tuple(Entry(Term(term)) for term in terms)
+
+
+keep_old_names(__name__)

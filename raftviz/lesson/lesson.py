@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import Any
 
+from raft.core.compat import old_arguments
 from raft.core.messages import ServerId
 from raft.printable import abridged, printable
 from raftviz.simulation import SIMULATION_VERSION
@@ -42,6 +44,14 @@ class Advice:
     condition: str | None = None
 
 
+def _is_old_call(_self: object, *args: object, **kwargs: Any) -> bool:
+    """Return whether a call of ``Step`` passes its scene third, or its hints as plain text."""
+    if len(args) > 2:
+        return not isinstance(args[2], str)
+    return any(isinstance(hint, str) for hint in kwargs.get("hints", ()))
+
+
+@old_arguments(when=_is_old_call)
 @dataclass(frozen=True, slots=True)
 class Step:
     """One idea: what to read, what to predict, what to do, and why it went as it did."""

@@ -1,0 +1,105 @@
+"""The hooks through which deprecated names and calls reach ``raft.deprecated``.
+
+A hook acts only where Python would otherwise raise an error, so a program that uses nothing
+deprecated never loads the table. The hooks live in the core because the core needs them too.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from functools import wraps
+from importlib import import_module
+from importlib.machinery import ModuleSpec, PathFinder
+from typing import Any, TypeVar, cast
+
+_Callable = TypeVar("_Callable", bound=Callable[..., Any])
+_Class = TypeVar("_Class", bound=type)
+
+
+def _deprecated(module: str) -> Any:
+    return import_module(f"raft.deprecated.{module}")
+
+
+class MovedModuleFinder:
+    """The last entry of ``sys.meta_path``: finds the modules of ``raft`` that have moved."""
+
+    @staticmethod
+    def find_spec(name: str, path: object = None, target: object = None) -> ModuleSpec | None:
+        """Return the spec of a moved module, or None for any other name."""
+        if not name.startswith("raft.") or name.startswith("raft.deprecated"):
+            return None
+        return cast("ModuleSpec | None", _deprecated("modules").find_spec(name))
+
+
+class StarOnly(str):
+    """A deprecated name in ``__all__``. ``import *`` binds it silently: it may never be used."""
+
+    __slots__ = ()
+
+
+def old_names(module: str) -> Callable[[str], Any]:
+    """Return the ``__getattr__`` of a module that has deprecated names."""
+
+    def find(name: str) -> Any:
+        # ``from package import submodule`` tries the attribute before it imports the submodule.
+        path = vars(sys.modules[module]).get("__path__")
+        is_special = name.startswith("__") and not (path and name == "__all__")
+        if is_special or (path and PathFinder.find_spec(f"{module}.{name}", path)):
+            raise AttributeError(f"module {module!r} has no attribute {name!r}")
+        return _deprecated("lookup").module_attribute(module, name)
+
+    return find
+
+
+def keep_old_names(module: str) -> None:
+    """Let a module serve its deprecated names.
+
+    A visible ``__getattr__`` would make type checkers accept every misspelled name.
+    """
+    vars(sys.modules[module])["__getattr__"] = old_names(module)
+
+
+def old_attributes(cls: _Class) -> _Class:
+    """Decorate a class whose instances have deprecated attributes or methods."""
+
+    def find(self: object, name: str) -> Any:
+        if name.startswith("_") or hasattr(type(self), name):
+            return object.__getattribute__(self, name)  # raises the original error
+        return _deprecated("lookup").instance_attribute(self, name)
+
+    cast("Any", cls).__getattr__ = find
+    return cls
+
+
+def old_arguments(
+    when: Callable[..., bool] | None = None,
+) -> Callable[[_Callable], _Callable]:
+    """Decorate a function or class that also accepts the arguments of an earlier release.
+
+    A call goes to the table if its arguments do not fit the signature. If an old call can fit it
+    by accident, ``when`` receives the arguments and returns whether the call is an old one.
+    """
+
+    def decorate(target: Any) -> Any:
+        name = f"{target.__module__}.{target.__qualname__}"
+        if isinstance(target, type):
+            cast("Any", target).__init__ = _wrap(name, vars(target)["__init__"], when)
+            return target
+        return _wrap(name, target, when)
+
+    return decorate
+
+
+def _wrap(name: str, function: Callable[..., Any], when: Callable[..., bool] | None) -> Any:
+    @wraps(function)
+    def call(*args: Any, **kwargs: Any) -> Any:
+        if when is None or not when(*args, **kwargs):
+            try:
+                return function(*args, **kwargs)
+            except TypeError as error:
+                if error.__traceback__ and error.__traceback__.tb_next:
+                    raise  # The arguments fit: the error comes from the function's body.
+        return _deprecated("lookup").call(name, function, args, kwargs)
+
+    return call

@@ -1,0 +1,13 @@
+"""What earlier releases offered under another name or signature. All of it works, and warns.
+
+====================  =============================================================
+``table``             every deprecated name with its replacement
+``rows``              the kinds of row, and the hook of ``raft.core.compat`` for each
+``lookup``            resolves a deprecated name or call, and warns
+``modules``           imports a module by its old path
+``adapters``          translates old calls that a renaming cannot express
+``attended``          ``raft serve --attended``
+``network``           ``Network.cut`` as a set
+``simulation``        ``raft.testing.simulation``, whose replacement has another API
+====================  =============================================================
+"""

@@ -1,0 +1,254 @@
+"""Programs written for earlier releases run, and each deprecated use warns at its own line."""
+
+import dataclasses
+import json
+import pkgutil
+import subprocess
+import sys
+from contextlib import contextmanager
+from importlib import import_module
+from pathlib import Path
+from random import Random
+
+import pytest
+
+import raft
+from raft.cli import command_line
+from raft.core import Config, Core, HardState
+from raft.deprecated import lookup, modules
+from raft.deprecated.rows import Attribute, Call, Module, Name
+from raft.deprecated.table import DEPRECATED
+from raft.testing import Network
+from raft.wire.encoding import encode
+from raftviz.lesson import Advice, Step
+
+SETTINGS = (Config(1, (1,)), "cluster", b"s" * 32, "127.0.0.1:0")
+
+
+def rows(kind):
+    return [pytest.param(row, id=next(iter(row))) for row in DEPRECATED if isinstance(row, kind)]
+
+
+@contextmanager
+def deprecated(replacement):
+    """Expect warnings that name the replacement and point at this file."""
+    with pytest.warns(DeprecationWarning, match="is deprecated; use") as caught:
+        yield
+    assert any(replacement in str(w.message).partition("; use ")[2] for w in caught)
+    assert {warning.filename for warning in caught} == {__file__}
+
+
+@pytest.fixture(autouse=True)
+def _forget_moved_modules():
+    """A module warns only when it is first imported."""
+
+    def forget():
+        for name, module in list(sys.modules.items()):
+            if isinstance(getattr(module, "__dict__", {}).get("__loader__"), modules._Forwarder):
+                del sys.modules[name]
+                parent, _, child = name.rpartition(".")
+                if parent in sys.modules:
+                    vars(sys.modules[parent]).pop(child, None)
+
+    forget()
+    yield
+    forget()
+
+
+def test_the_table_is_a_list_of_distinct_pairs():
+    pairs = dict(map(tuple, DEPRECATED))
+    assert len(pairs) == len(DEPRECATED)
+    assert pairs["raft.RefusedError"] == "raft.AccessDeniedError"
+
+
+@pytest.mark.parametrize("row", rows(Module))
+def test_a_moved_module_has_the_names_of_the_new_one(row):
+    new = import_module(row.kept_in or row.new)
+    name = next(n for n, v in vars(new).items() if n[0] != "_" and callable(v))
+    with deprecated(row.new):
+        assert getattr(import_module(row.old), name) is getattr(new, name)
+
+
+@pytest.mark.parametrize("row", rows(Name))
+def test_an_old_name_gives_its_replacement(row):
+    module, _, name = row.old.rpartition(".")
+    with deprecated(row.new):
+        assert getattr(import_module(module), name) is pkgutil.resolve_name(row.kept_in or row.new)
+
+
+@pytest.mark.parametrize("row", rows(Call))
+def test_a_function_with_old_arguments_has_its_hook(row):
+    target = pkgutil.resolve_name(row.function)
+    assert f"{target.__module__}.{target.__qualname__}" == row.function
+    assert hasattr(target.__init__ if isinstance(target, type) else target, "__wrapped__")
+
+
+@pytest.mark.parametrize("row", rows(Attribute))
+def test_a_class_with_old_attributes_has_its_hook(row):
+    owner = row.old.rpartition(".")[0]
+    cls = pkgutil.resolve_name(owner)
+    assert f"{cls.__module__}.{cls.__qualname__}" == owner
+    assert hasattr(cls, "__getattr__")
+
+
+def test_one_row_moves_a_package(monkeypatch):
+    table = (Module("raft.old", "raft.storage"), Module("raft.old.log", "raft.storage.wal"))
+    monkeypatch.setattr(lookup, "DEPRECATED", table)
+    monkeypatch.setattr(modules, "DEPRECATED", table)
+    with deprecated("raft.storage.wal"):
+        from raft.old.log import Wal
+    assert Wal is raft.Wal
+
+
+def test_unknown_names_fail_as_usual():
+    with pytest.raises(ModuleNotFoundError, match=r"raft\.paxos"):
+        import_module("raft.paxos")
+    with pytest.raises(ImportError, match="cannot import name 'Paxos'"):
+        from raft.wire import Paxos  # noqa: F401
+    with pytest.raises(AttributeError, match="'ServerConfig' object has no attribute 'paxos'"):
+        raft.ServerConfig(*SETTINGS).paxos  # noqa: B018
+    with pytest.raises(TypeError, match="unexpected keyword argument 'paxos'"):
+        raft.ServerConfig(*SETTINGS, paxos=True)
+
+
+@pytest.mark.parametrize(
+    ("module", "name"),
+    [("raft", "RefusedError"), ("raft.core.core", "Refused"), ("raft.wire", "Copies")],
+)
+def test_a_star_import_binds_old_names_without_a_warning(module, name):
+    namespace = {}
+    exec(f"from {module} import *", namespace)
+    assert isinstance(namespace[name], type)
+
+
+def test_current_code_does_not_load_the_table():
+    program = (
+        "import sys; from raft.wire import frames; from raft.testing import Network\n"
+        "network = Network(3); network.cut(1, 2); network.propose(1, b'x')\n"
+        "assert 'raft.deprecated.table' not in sys.modules"
+    )
+    subprocess.run([sys.executable, "-W", "error", "-c", program], check=True, timeout=60)
+
+
+def test_a_moved_module_still_runs_as_a_program():
+    transcript = min((Path(__file__).parents[1] / "transcripts").glob("*.txt"))
+    command = [sys.executable, "-m", "raft.testing.transcript", str(transcript)]
+    run = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60)
+    assert "as written" in run.stdout
+    assert "use raft.testing.transcripts.transcript" in run.stderr
+
+
+def test_the_core_takes_its_old_arguments():
+    core = Core(Config(1, (1,)), HardState(), (), Random(1), 0.0)
+    core.campaign(0.0)
+    core.persisted(core.ready().number, 0.0)
+    first = core.propose(b"new")
+    with deprecated("propose(data)"):
+        assert core.propose(b"x", 0.0) == first + 1
+    with deprecated("propose(data)"):
+        assert core.propose(data=b"x", now=0.0) == first + 2
+    with deprecated("datas="):
+        assert core.propose_all(commands=[b"x"]) == first + 3
+    with deprecated("read_index(context)"):
+        assert core.read_index(1, 0.0)
+
+
+def test_a_type_error_from_inside_a_function_is_not_retried():
+    with pytest.raises(TypeError, match="paxos") as caught:
+        Network(3, paxos=True)
+    assert "lookup.py" not in {entry.path.name for entry in caught.traceback}
+
+
+def test_a_frame_is_decoded_by_its_old_keyword():
+    message = raft.core.TimeoutNow(1, 2, 3)
+    with deprecated("raft.wire.encoding.decode"):
+        assert raft.wire.decode(data=encode(message)) == message
+
+
+def test_attended_is_held():
+    with deprecated("held="):
+        config = raft.ServerConfig(*SETTINGS, attended=True)
+    assert config.held
+    with deprecated("held"):
+        assert config.attended is True
+    assert not dataclasses.replace(config, held=False).held
+
+
+async def test_a_server_takes_a_peer_by_id_and_address(monkeypatch):
+    server = raft.Server(raft.ServerConfig(*SETTINGS), raft.MemoryStore(), raft.Register())
+    attached = []
+    monkeypatch.setattr(type(server._links), "attached", lambda _, *peer: attached.append(peer))
+    with deprecated("preamble"):
+        server.peer_attached(2, "127.0.0.1:1")
+    assert attached == [(2, "127.0.0.1:1")]
+
+
+def test_a_network_takes_a_size():
+    with deprecated("start="):
+        assert Network(size=3).servers == (1, 2, 3)
+
+
+def test_cut_is_a_method_and_the_set_of_cuts():
+    network = Network(3)
+    network.cut(1, 2)
+    with deprecated("Network.cuts"):
+        assert network.cut == {(1, 2), (2, 1)}
+        network.cut.clear()
+        network.cut.add((1, 3))
+        network.cut |= {(2, 3)}
+        network.cut.update({(3, 1)})
+        network.cut -= {(1, 3)}
+        assert network.cut | {(9, 9)} == {(2, 3), (3, 1), (9, 9)}
+    assert network.cuts == {(2, 3), (3, 1)}
+    with deprecated("Network.cuts"):
+        network.cut = {(1, 2)}
+    assert network.cuts == {(1, 2)}
+
+
+def test_the_old_simulation_runs_and_recovers():
+    with deprecated("raft.testing.sim"):
+        from raft.testing.simulation import Simulation
+    simulation = Simulation(seed=1, size=3)
+    simulation.run(500)
+    simulation.recover()
+    assert simulation.network.state(simulation.network.leader).endswith(b"last")
+
+
+def test_a_step_tells_the_two_orders_of_its_fields_apart():
+    fields = {"scene": ("kill 1",), "goal": "leader == 2", "solution": ("wait 1s",), "task": "Wait"}
+    expected = Step("Title", "Text", hints=(Advice("Look"),), leader=1, **fields)
+    with deprecated("scene="):
+        old = Step(
+            "Title", "Text", ("kill 1",), "leader == 2", ("Look",), None, ("wait 1s",), 1, "Wait"
+        )
+    assert old == expected
+    with deprecated("Advice"):
+        assert Step("Title", "Text", hints=("Look",), leader=1, **fields) == expected
+    assert Step("Title", "Text", "Because").explanation == "Because"
+
+
+def test_the_mutant_that_servers_now_survive_runs():
+    from raft.testing.sim.command import run_command
+
+    words = "sim --mutant wiped-disk-kept --seeds 1 --servers 3 --seconds 0.2 --faults crash"
+    options = command_line._parser().parse_args(words.split())
+    with pytest.warns(DeprecationWarning, match="use raft sim --faults lost-disk"):
+        assert run_command(options) == 0
+    assert options.faults == ("crash", "lost-disk")
+
+
+def test_an_attended_server_listens_until_its_input_ends(tmp_path):
+    secret = tmp_path / "secret"
+    secret.write_bytes(b"s" * 32)
+    secret.chmod(0o600)
+    words = "-m raft serve --attended --id 1 --cluster c --listen 127.0.0.1:0"
+    run = subprocess.run(
+        [sys.executable, *words.split(), "--data", tmp_path / "data", "--secret-file", secret],
+        input="",
+        capture_output=True,
+        text=True,
+        timeout=60,
+    )
+    assert run.returncode == 0, run.stderr
+    assert json.loads(run.stdout)["address"].startswith("127.0.0.1:")
+    assert "DeprecationWarning: raft serve --attended is deprecated" in run.stderr
