@@ -1,0 +1,120 @@
+"""Compares today's public surface with stored lists of facts.
+
+To add today's surface to the stored list ``golden/surface/NAME/surface.txt``::
+
+    python -m tests.compatibility.surface NAME
+
+It only adds lines.
+"""
+
+import argparse
+from pathlib import Path
+
+from raft.core.compat import StarOnly
+from raft.deprecated.rows import Attribute, Call, Keyword, Signature
+from raft.deprecated.table import DEPRECATED
+from tests.compatibility import surface_library as library
+from tests.compatibility import surface_programs as programs
+
+STORED = Path(__file__).parent / "golden" / "surface"
+
+PUBLIC_MODULES = (
+    "raft",
+    "raft.core",
+    "raft.machine.register",
+    "raft.storage",
+    "raft.testing",
+    "raft.transport",
+    "raft.wire.encoding",
+    "raftviz.lesson",
+)
+
+
+def stored():
+    """Return the facts of each stored list, by its name."""
+    return {
+        path.parent.name: set(path.read_text(encoding="utf-8").splitlines())
+        for path in sorted(STORED.glob("*/surface.txt"))
+    }
+
+
+def _calls(target):
+    name = f"{target.__module__}.{target.__qualname__}"
+    return [row for row in DEPRECATED if isinstance(row, Call) and row.function == name]
+
+
+def _old_signatures(target):
+    for row in _calls(target):
+        if isinstance(row, Signature):
+            yield [p for p in library.signature(row.adapter)[1:] if p.name != "self"]
+        elif isinstance(row, Keyword):
+            today = library.signature(target)
+            yield [p.replace(name=row.old) if p.name == row.new else p for p in today]
+
+
+def _old_attributes(cls):
+    owners = {f"{base.__module__}.{base.__qualname__}" for base in cls.__mro__}
+    paths = (row.old.rpartition(".") for row in DEPRECATED if isinstance(row, Attribute))
+    return [name for owner, _, name in paths if owner in owners]
+
+
+def today():
+    """Return the facts about what is public today, without deprecated Python names."""
+    names = library.exported(PUBLIC_MODULES, hidden=StarOnly)
+    return {*library.facts(names), *programs.facts()}
+
+
+def broken(promised, offered):
+    """Return the ``promised`` facts that no longer hold, and the newly required parameters.
+
+    ``offered`` are today's facts about the programs. Python names are looked up as a user's
+    program would, so a deprecated name counts only if it works.
+    """
+    names = {fact.split()[1] for fact in promised if fact.startswith("name ")}
+    roots = [name for name in names if name.rpartition(".")[0] not in names]
+    holds = {*offered, *library.facts(roots, _old_signatures, _old_attributes)}
+    missing = {fact for fact in promised - holds if not _holds_anyway(fact)}
+    return missing | _newly_required(promised, holds)
+
+
+def _holds_anyway(fact):
+    """Check a fact that today's list need not contain."""
+    kind, _, subject = fact.partition(" ")
+    checks = {
+        "accepts": programs.accepts,
+        "import": library.exists,
+        "page": programs.page_knows,
+        "required": lambda _: True,  # A parameter may become optional.
+    }
+    return kind in checks and checks[kind](subject)
+
+
+def _newly_required(promised, holds):
+    """Return ``optional X P`` for each parameter that old calls of X do not pass, but now must."""
+    required = [fact.split()[1:] for fact in holds - promised if fact.startswith("required ")]
+    # If an old required parameter is still accepted, but not in today's signature, it was renamed.
+    gone = [fact.split()[1:] for fact in promised - holds if fact.startswith("required ")]
+    renamed = {
+        name
+        for name, old in gone
+        if f"param {name} {old}" in holds
+        and not any(fact.startswith(f"default {name} {old}=") for fact in holds)
+    }
+    known = {fact.split()[1] for fact in promised if fact.startswith(("call ", "param "))}
+    return {f"optional {name} {new}" for name, new in required if name in known - renamed}
+
+
+def main(arguments=None):
+    parser = argparse.ArgumentParser(description="Add today's surface to a stored list.")
+    parser.add_argument("name", help="the release that the list belongs to")
+    name = parser.parse_args(arguments).name
+    before = stored().get(name, set())
+    path = STORED / name / "surface.txt"
+    path.parent.mkdir(exist_ok=True)
+    after = before | today()
+    path.write_text("".join(f"{fact}\n" for fact in sorted(after)), encoding="utf-8")
+    print(f"{path}: {len(after - before)} facts added")
+
+
+if __name__ == "__main__":
+    main()

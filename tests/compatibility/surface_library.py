@@ -1,0 +1,139 @@
+"""Describes the public Python API as facts, one a line.
+
+    name X              X exists: a class, function or constant, or a member of a class
+    import X            X is importable from the module that defines it
+    call X async        or ``plain``
+    param X P           P can be passed by keyword; ``*`` and ``**`` stand for any
+    position X N P      P is positional argument N, from 0
+    required X P        P has no default
+    default X P=V       ``...`` stands for a value without a stable text
+    caught-as X B       ``except B`` catches X
+    member X.M=V        a member of an enumeration
+
+It uses only the standard library, so the Python of any release can run it.
+"""
+
+import dis
+import enum
+import inspect
+import warnings
+from importlib import import_module
+
+_MISSING = object()
+_PLAIN = (type(None), bool, int, float, str, bytes, enum.Enum)
+
+
+def exported(modules, hidden=()):
+    """Return the full names in the modules' ``__all__``; without one, of what they define."""
+    names = []
+    for path in modules:
+        module = import_module(path)
+        defined = [
+            name
+            for name, value in vars(module).items()
+            if not name.startswith("_") and getattr(value, "__module__", None) == path
+        ]
+        listed = getattr(module, "__all__", defined)
+        names += [f"{path}.{name}" for name in listed if not isinstance(name, hidden)]
+    return names
+
+
+def resolve(name):
+    """Return what ``from module import name`` gives, deprecated or not; else ``_MISSING``."""
+    module, _, attribute = name.rpartition(".")
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore", DeprecationWarning)
+        try:
+            return getattr(import_module(module), attribute)
+        except (ImportError, AttributeError):
+            return _MISSING
+
+
+def exists(name):
+    return resolve(name) is not _MISSING
+
+
+def facts(names, old_signatures=lambda _: (), old_attributes=lambda _: ()):
+    """Yield the facts about those of the module-level ``names`` that exist.
+
+    The two functions return the deprecated signatures of a callable and attributes of a class.
+    """
+    for name in names:
+        value = resolve(name)
+        if value is _MISSING:
+            continue
+        yield f"name {name}"
+        is_defined = inspect.isclass(value) or inspect.isfunction(value)
+        if is_defined and value.__module__.startswith("raft."):  # those of raftviz are internal
+            yield f"import {value.__module__}.{value.__name__}"
+        if _is_function(value):
+            yield from _function(name, value, old_signatures)
+        elif inspect.isclass(value):
+            yield from _class(name, value, old_signatures)
+            yield from (f"name {name}.{old}" for old in old_attributes(value))
+
+
+def _is_function(value):
+    return inspect.ismethod(value) or inspect.isfunction(inspect.unwrap(value))
+
+
+def _class(name, cls, old_signatures):
+    if issubclass(cls, enum.Enum):
+        yield from (f"member {name}.{member.name}={member.value!r}" for member in cls)
+        return
+    if issubclass(cls, BaseException):
+        yield from (f"caught-as {name} {base.__name__}" for base in cls.__mro__[1:-1])
+    if inspect.isfunction(cls.__init__):
+        yield from _parameters(name, [signature(cls.__init__), *old_signatures(cls)])
+    for member in _members(cls):
+        yield f"name {name}.{member}"
+        value = getattr(cls, member, None)
+        if _is_function(value):
+            yield from _function(f"{name}.{member}", value, old_signatures)
+
+
+def _members(cls):
+    """Return the public names of a class and its bases, with the attributes of its instances."""
+    names = set()
+    for base in cls.__mro__:
+        if base.__module__.startswith("raft"):
+            names |= {*vars(base), *inspect.get_annotations(base)}
+            init = inspect.unwrap(vars(base).get("__init__", object))
+            if inspect.isfunction(init):
+                code = dis.get_instructions(init)
+                names |= {step.argval for step in code if step.opname == "STORE_ATTR"}
+    return sorted(name for name in names if not name.startswith("_"))
+
+
+def _function(name, function, old_signatures):
+    is_async = inspect.iscoroutinefunction(inspect.unwrap(function))
+    yield f"call {name} {'async' if is_async else 'plain'}"
+    yield from _parameters(name, [signature(function), *old_signatures(function)])
+
+
+def signature(function):
+    """Return the parameters of a function, without ``self``."""
+    parameters = list(inspect.signature(function).parameters.values())
+    return parameters[1:] if parameters and parameters[0].name == "self" else parameters
+
+
+def _parameters(name, signatures):
+    for parameters in signatures:
+        for position, parameter in enumerate(parameters):
+            word = parameter.name
+            if parameter.kind in (parameter.VAR_POSITIONAL, parameter.VAR_KEYWORD):
+                yield f"param {name} {'*' if parameter.kind is parameter.VAR_POSITIONAL else '**'}"
+                continue
+            if parameter.kind is not parameter.POSITIONAL_ONLY:
+                yield f"param {name} {word}"
+            if parameter.kind is not parameter.KEYWORD_ONLY:
+                yield f"position {name} {position} {word}"
+            if parameter.default is not parameter.empty:
+                yield f"default {name} {word}={text(parameter.default)}"
+            elif parameters is signatures[0]:
+                yield f"required {name} {word}"
+
+
+def text(default):
+    is_plain = isinstance(default, _PLAIN) or (isinstance(default, tuple) and not default)
+    return repr(default) if is_plain else "..."

@@ -1,0 +1,110 @@
+"""No release removes anything from the public surface of an earlier one.
+
+``golden/surface/RELEASE/surface.txt`` lists what a release offered, as found by introspection in
+that release's own environment. ``surface_library`` and ``surface_programs`` describe the facts.
+Before a release, store its surface with::
+
+    python -m tests.compatibility.surface RELEASE
+
+If this test fails, keep the old name working: add a row to ``raft.deprecated.table``.
+"""
+
+import pytest
+
+import raft
+from raft.deprecated import lookup
+from tests.compatibility import surface, surface_programs
+
+SEGMENTS = "a tuning default: the releases conflict, and logs of either segment size open"
+TRANSPORT = "raft.transport does not use the hooks of raft.core.compat yet"
+
+EXCEPTIONS = {
+    "5d39f32": {
+        "default raft.Wal segment_bytes=4194304": SEGMENTS,
+        "default raft.storage.Wal segment_bytes=4194304": SEGMENTS,
+        "call raft.transport.PeerLink.flush plain": TRANSPORT,
+        "name raft.transport.Listener.peer_messages_received": TRANSPORT,
+        "name raft.transport.PeerLink.flush": TRANSPORT,
+        "name raft.transport.PeerLink.messages_sent": TRANSPORT,
+        "optional raft.transport.Handlers.peer_attached preamble": TRANSPORT,
+        "param raft.transport.Handlers.peer_attached address": TRANSPORT,
+        "param raft.transport.Handlers.peer_attached peer": TRANSPORT,
+        "param raft.transport.PeerLink address": TRANSPORT,
+        "position raft.transport.Handlers.peer_attached 0 peer": TRANSPORT,
+        "position raft.transport.Handlers.peer_attached 1 address": TRANSPORT,
+        "position raft.transport.PeerLink 2 address": TRANSPORT,
+    },
+}
+"""The facts of a release that no longer hold, each with its reason.
+
+Two conflicts show in no list, and 9a1ba67 wins both: reading ``Step.hints`` gives ``Advice``, not
+text; and a leader declines a change of members that needs silent servers, unless it is forced.
+"""
+
+STORED = surface.stored()
+
+
+@pytest.fixture(scope="module")
+def offered():
+    return set(surface_programs.facts())
+
+
+def about(*subjects):
+    """Return the facts of 9a1ba67 about some Python names."""
+    return {fact for fact in STORED["9a1ba67"] if fact.split()[1].startswith(subjects)}
+
+
+@pytest.mark.parametrize("release", sorted({*STORED, "5d39f32", "9a1ba67"}))
+def test_everything_that_a_release_offered_is_still_there(release, offered):
+    assert sorted(surface.broken(STORED[release], offered)) == sorted(EXCEPTIONS.get(release, ()))
+
+
+def test_a_removed_method_is_reported(monkeypatch):
+    monkeypatch.delattr(raft.Core, "lease_read")
+    assert "name raft.Core.lease_read" in surface.broken(about("raft.Core"), set())
+
+
+@pytest.mark.parametrize(
+    ("changed", "reported"),
+    [
+        (lambda self, time: None, "param raft.Core.lease_read now"),
+        (lambda self, *, now: None, "position raft.Core.lease_read 0 now"),
+        (lambda self, now, margin: None, "optional raft.Core.lease_read margin"),
+    ],
+)
+def test_a_changed_signature_is_reported(monkeypatch, changed, reported):
+    monkeypatch.setattr(raft.Core, "lease_read", changed)
+    assert reported in surface.broken(about("raft.Core"), set())
+
+
+def test_an_added_optional_parameter_is_allowed(monkeypatch):
+    monkeypatch.setattr(raft.Core, "lease_read", lambda self, now=0.0, margin=0.0: None)
+    assert surface.broken(about("raft.Core"), set()) == set()
+
+
+def test_a_removed_row_of_the_deprecated_table_is_reported(monkeypatch):
+    kept = [row for row in lookup.DEPRECATED if row.old != "raft.RefusedError"]
+    monkeypatch.setattr(lookup, "DEPRECATED", kept)
+    assert surface.broken({"name raft.RefusedError"}, set()) == {"name raft.RefusedError"}
+
+
+def test_a_removed_key_is_reported(monkeypatch):
+    kept = [key for key in surface_programs.KEYS if "k" not in key.keys]
+    monkeypatch.setattr(surface_programs, "KEYS", kept)
+    keys = {fact for fact in STORED["9a1ba67"] if fact.startswith("key ")}
+    assert surface.broken(keys, set(surface_programs.facts())) == {"key KEYS k kill"}
+
+
+def test_an_unknown_command_or_page_parameter_is_reported():
+    promised = {"accepts levitate 3", "page altitude"}
+    assert surface.broken(promised, set()) == promised
+
+
+def test_storing_the_surface_only_adds(monkeypatch, tmp_path):
+    monkeypatch.setattr(surface, "STORED", tmp_path)
+    (tmp_path / "next").mkdir()
+    (tmp_path / "next" / "surface.txt").write_text("lesson removed\n")
+    surface.main(["next"])
+    stored = surface.stored()["next"]
+    assert {"lesson removed", "name raft.Member.propose", "cli raft serve --held"} <= stored
+    assert "name raft.RefusedError" not in stored
