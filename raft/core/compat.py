@@ -10,7 +10,7 @@ import sys
 from collections.abc import Callable
 from functools import wraps
 from importlib import import_module
-from importlib.machinery import ModuleSpec, PathFinder
+from importlib.machinery import ModuleSpec
 from typing import Any, TypeVar, cast
 
 _Callable = TypeVar("_Callable", bound=Callable[..., Any])
@@ -22,7 +22,7 @@ def _deprecated(module: str) -> Any:
 
 
 class MovedModuleFinder:
-    """The last entry of ``sys.meta_path``: finds the modules of ``raft`` that have moved."""
+    """Finds the moved modules of ``raft``. In ``sys.meta_path`` it follows Python's finders."""
 
     @staticmethod
     def find_spec(name: str, path: object = None, target: object = None) -> ModuleSpec | None:
@@ -38,6 +38,10 @@ class StarOnly(str):
     __slots__ = ()
 
 
+def _can_import(name: str, path: list[str]) -> bool:
+    return any(finder.find_spec(name, path) for finder in sys.meta_path)
+
+
 def old_names(module: str) -> Callable[[str], Any]:
     """Return the ``__getattr__`` of a module that has deprecated names."""
 
@@ -45,7 +49,7 @@ def old_names(module: str) -> Callable[[str], Any]:
         # ``from package import submodule`` tries the attribute before it imports the submodule.
         path = vars(sys.modules[module]).get("__path__")
         is_special = name.startswith("__") and not (path and name == "__all__")
-        if is_special or (path and PathFinder.find_spec(f"{module}.{name}", path)):
+        if is_special or (path and _can_import(f"{module}.{name}", path)):
             raise AttributeError(f"module {module!r} has no attribute {name!r}")
         return _deprecated("lookup").module_attribute(module, name)
 

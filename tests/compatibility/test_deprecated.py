@@ -141,7 +141,7 @@ def test_a_moved_module_still_runs_as_a_program():
 def test_the_core_takes_its_old_arguments():
     core = Core(Config(1, (1,)), HardState(), (), Random(1), 0.0)
     core.campaign(0.0)
-    core.persisted(core.ready().number, 0.0)
+    core.persisted(core.ready(0.0).number, 0.0)
     first = core.propose(b"new")
     with deprecated("propose(data)"):
         assert core.propose(b"x", 0.0) == first + 1

@@ -16,6 +16,7 @@ from raft.deprecated import lookup
 from tests.compatibility import surface, surface_programs
 
 SEGMENTS = "a tuning default: the releases conflict, and logs of either segment size open"
+NO_EFFECT = "it never had an effect in the page; a link with it opens, and reports it as unknown"
 TRANSPORT = "raft.transport does not use the hooks of raft.core.compat yet"
 
 EXCEPTIONS = {
@@ -34,6 +35,7 @@ EXCEPTIONS = {
         "position raft.transport.Handlers.peer_attached 1 address": TRANSPORT,
         "position raft.transport.PeerLink 2 address": TRANSPORT,
     },
+    "9a1ba67": {"page comparable": NO_EFFECT, "page json": NO_EFFECT},
 }
 """The facts of a release that no longer hold, each with its reason.
 
