@@ -22,13 +22,16 @@ def _deprecated(module: str) -> Any:
 
 
 class MovedModuleFinder:
-    """Finds the moved modules of ``raft``. In ``sys.meta_path`` it follows Python's finders."""
+    """Finds the moved modules of ``raft``. Every other finder takes precedence."""
 
-    @staticmethod
-    def find_spec(name: str, path: object = None, target: object = None) -> ModuleSpec | None:
+    @classmethod
+    def find_spec(cls, name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
         """Return the spec of a moved module, or None for any other name."""
         if not name.startswith("raft.") or name.startswith("raft.deprecated"):
             return None
+        for finder in sys.meta_path[sys.meta_path.index(cls) + 1 :]:  # those installed later
+            if spec := finder.find_spec(name, path, target):
+                return spec
         return cast("ModuleSpec | None", _deprecated("modules").find_spec(name))
 
 

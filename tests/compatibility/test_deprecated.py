@@ -7,8 +7,11 @@ import subprocess
 import sys
 from contextlib import contextmanager
 from importlib import import_module
+from importlib.machinery import ModuleSpec
+from importlib.util import find_spec
 from pathlib import Path
 from random import Random
+from types import SimpleNamespace
 
 import pytest
 
@@ -98,6 +101,14 @@ def test_one_row_moves_a_package(monkeypatch):
     with deprecated("raft.storage.wal"):
         from raft.old.log import Wal
     assert Wal is raft.Wal
+
+
+def test_a_finder_installed_later_takes_precedence(monkeypatch):
+    """The page installs one for the modules of its second archive."""
+    spec = ModuleSpec("raft.secret", None)
+    later = SimpleNamespace(find_spec=lambda name, *_: spec if name == spec.name else None)
+    monkeypatch.setattr(sys, "meta_path", [*sys.meta_path, later])
+    assert find_spec("raft.secret") is spec
 
 
 def test_unknown_names_fail_as_usual():
