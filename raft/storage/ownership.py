@@ -23,7 +23,8 @@ from raft.storage.reading import (
 )
 
 _MAGICS = {LOG_NAME: log_file.MAGIC, SNAPSHOT_NAME: snapshot_file.MAGIC}
-_SAMPLE_BYTES = 512
+_SAMPLE_BYTES = 16 * 1024
+"""Several sectors: a misdirected write can put one sector of text at the start of a file."""
 _CONTROL = re.compile(rb"[\x00-\x08\x0e-\x1a\x1c-\x1f]")
 
 
@@ -46,8 +47,8 @@ def is_own(disk: Disk, path: Path) -> bool:
 def refuse_foreign_files(disk: Disk, reading: Reading) -> None:
     """Raise StorageError if a file has a name that the server needs, but no server wrote it.
 
-    Damage can make any bytes of a server's file, but not text. And beside no log at all, a file
-    without a trace of its format is not a server's either. Raises OSError.
+    A damaged file of a server still has binary content, so a text file is foreign. In a directory
+    without a log, so is a file without a trace of its format. Raises OSError.
     """
     verified = {segment.path.name for segment in reading.segments}
     if reading.snapshot is not None:

@@ -71,6 +71,16 @@ def test_a_foreign_file_with_a_reserved_name_stops_the_start(tmp_path, name, con
     assert files(tmp_path) == before
 
 
+def test_a_sector_of_text_in_a_segment_is_damage(tmp_path):
+    with closing(Wal(tmp_path, "test", 1, segment_bytes=8192)) as wal:
+        wal.load()
+    with (tmp_path / "log-1").open("r+b") as log:
+        log.write(b"text" * 1024)
+    with opened(tmp_path) as wal:
+        assert wal.load().hard_state.recovering
+    assert (tmp_path / "damaged-log-1").exists()
+
+
 def test_another_servers_unfinished_file_stays(tmp_path):
     fill(tmp_path)
     (tmp_path / "log-2.tmp").write_bytes(b"raft-log")
