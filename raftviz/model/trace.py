@@ -106,18 +106,17 @@ class Divergence(NamedTuple):
     replayed: Change | None
 
     def __str__(self) -> str:
-        first = min(change for change in self if change is not None)
-        recorded, replayed = (_describe(change, first) for change in self)
-        return f"at {first.time:.6f} s on S{first.server}: recorded {recorded}, replayed {replayed}"
+        time = min(change.time for change in self if change is not None)
+        recorded, replayed = (_describe(change, time) for change in self)
+        return f"at {time:.6f} s: recorded {recorded}, replayed {replayed}"
 
 
-def _describe(change: Change | None, first: Change) -> str:
-    """Describe one side of a divergence, with its server and time where those differ."""
+def _describe(change: Change | None, time: float) -> str:
+    """Describe one side of a divergence, with its own time if that is later."""
     if change is None:
         return "nothing"
-    server = "" if change.server == first.server else f" on S{change.server}"
-    time = "" if change.time - first.time <= RESOLUTION else f" at {change.time:.6f} s"
-    return f"`{change.what}`{server}{time}"
+    later = f" at {change.time:.6f} s" if change.time - time > RESOLUTION else ""
+    return f"`S{change.server} {change.what}`{later}"
 
 
 class TraceCheck:

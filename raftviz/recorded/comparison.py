@@ -27,7 +27,7 @@ _ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured | ev.Ver
 """Events that describe or explain a run, but are not actions of the cluster."""
 _WORDING = {ev.ServerExited: "how", ev.OperationReturned: "detail", MessageIgnored: "reason"}
 """The field of an event that holds prose."""
-_NOT_CHOSEN = {"cluster", "rate", "in_process", "version", *OF_THE_MACHINE}
+_NOT_CHOSEN = {"cluster", "rate", "in_process", "version", "simulation", *OF_THE_MACHINE}
 """Settings that change nothing of what happens."""
 
 

@@ -20,8 +20,9 @@ from tests.raftviz.test_cli import raftviz
 
 SCRIPT = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nget x"
 DIVERGES = (
-    r"the replay diverges from the recording at 0\.\d{6} s on S\d: recorded `term 1`.*, "
-    rf"replayed `term 1`.* \(recorded by raftviz 0\.0\.1, replayed by {re.escape(__version__)}\)"
+    r"the replay diverges from the recording at 0\.\d{6} s: recorded `S\d term 1`.*, "
+    r"replayed `S\d term 1`.* "
+    rf"\(recorded by raftviz 0\.0\.1, replayed by {re.escape(__version__)}\)"
 )
 
 
@@ -136,13 +137,14 @@ def test_runs_do_not_differ_by_version_wording_or_numbering(faithful, tmp_path, 
         event = line["event"]
         event.update({key: "reworded" for key in ("how", "detail", "answer") if key in event})
         if event["type"] == "LabStarted":
-            event["version"] = version
+            event.update(version=version, simulation=0)
         if event["type"] != omitted:
             lines.append(json.dumps(line | {"sequence": len(lines) + 1}))
     other = tmp_path / "other.json"
     other.write_text("\n".join(lines))
     result = raftviz("compare", str(faithful), str(other))
     assert result.exit_code == 0, result.output
+    assert "simulation" not in result.stdout
     assert ("comparing only roles, terms and logs" in result.stdout) == (version != "0.0.1")
 
 

@@ -30,18 +30,18 @@ def test_entries_differ_by_term_kind_and_data():
     [
         ([CANDIDATE, LEADER._replace(time=0.2 + 1e-9)], "None"),
         ([CANDIDATE, LEADER, Change(1.0, 2, "term 2")], "None"),
-        ([CANDIDATE], "at 0.200000 s on S1: recorded `leader term 1`, replayed nothing"),
+        ([CANDIDATE], "at 0.200000 s: recorded `S1 leader term 1`, replayed nothing"),
         (
             [CANDIDATE, LEADER, Change(0.9, 2, "term 2")],
-            "at 0.900000 s on S2: recorded nothing, replayed `term 2`",
+            "at 0.900000 s: recorded nothing, replayed `S2 term 2`",
         ),
         (
             [CANDIDATE, LEADER._replace(time=0.3)],
-            "at 0.200000 s on S1: recorded `leader term 1`, replayed `leader term 1` at 0.300000 s",
+            "at 0.200000 s: recorded `S1 leader term 1`, replayed `S1 leader term 1` at 0.300000 s",
         ),
         (
             [CANDIDATE, LEADER._replace(server=2)],
-            "at 0.200000 s on S1: recorded `leader term 1`, replayed `leader term 1` on S2",
+            "at 0.200000 s: recorded `S1 leader term 1`, replayed `S2 leader term 1`",
         ),
     ],
 )
