@@ -96,7 +96,8 @@ async def _explore(
             await _close(lab)
     if explorer.state.ended is not None:
         print(f"the laboratory ended: {printable(explorer.state.ended)}", file=sys.stderr)
-    return explorer.return_code or 0
+    # None: Textual stopped although the user did not leave, as when its input thread crashes.
+    return 1 if explorer.return_code is None else explorer.return_code
 
 
 async def _close(lab: asyncio.Task[Lab]) -> None:

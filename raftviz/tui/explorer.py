@@ -29,6 +29,7 @@ from raftviz.simulation import SIMULATION_VERSION, version_notice
 from raftviz.trust import Trusted
 from raftviz.tui.actions import Actions
 from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep
+from raftviz.tui.keyboard import is_foreign, shortcut_of
 from raftviz.tui.keys import KEYS, LESSON_KEYS
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.main import MainScreen
@@ -59,6 +60,8 @@ FIND = re.compile(r"\s*find\s(.*)", re.IGNORECASE)
 TYPING_KEYS = ("enter", "tab", "escape")
 """The keys that do something with what stands in the line."""
 
+SWITCH_LAYOUT = "switch to a Latin keyboard layout"
+
 COPY = next(key.keys for key in KEYS if key.name == "copy")
 
 _OF_LESSONS = {key.name for key in LESSON_KEYS}
@@ -77,16 +80,14 @@ def _bindings() -> list[BindingType]:
         if key.keys
     ]
     servers = [Binding(str(n), f"point_at({n})", show=False) for n in range(1, 10)]
-    choices = [
-        Binding(f"{key},{key.upper()}", f"choose({place})", show=False)
-        for place, key in enumerate(CHOICES)
-    ]
+    choices = [Binding(key, f"choose({place})", show=False) for place, key in enumerate(CHOICES)]
     return [
         *typing,
         *named,
         *servers,
         *choices,
         Binding("ctrl+c,ctrl+q", "press('quit')", show=False, priority=True),
+        Binding("ctrl+z", "suspend_process", show=False, priority=True),
     ]
 
 
@@ -243,7 +244,8 @@ class Explorer(App[None]):
     def end(self) -> None:
         """Leave; the exit status tells whether the laboratory was there to the last."""
         self._leaving()
-        self.exit(return_code=0 if self.state.ended is None else 1)
+        # A crash has set the status already, and leaving must not turn it into success.
+        self.exit(return_code=self.return_code or (0 if self.state.ended is None else 1))
 
     async def _tick(self, pace: Pace) -> None:
         """Take in what has arrived; draw if it is time to, or if a command has been answered."""
@@ -443,12 +445,26 @@ class Explorer(App[None]):
         """
         if isinstance(event, events.InputEvent | Paste):
             self._stir()
+        if isinstance(event, Key) and not event.is_forwarded:
+            event = self._as_shortcut(event)
         if isinstance(event, Key) and event.key not in COPY and self.screen.selections:
             self.screen.clear_selection()
         if not isinstance(event, Paste):
             await super().on_event(event)
         elif len(self.screen_stack) == 1:
             await self._paste(event.text)
+
+    def _as_shortcut(self, event: Key) -> Key:
+        """Return the key that the user means, whatever the layout and the state of Caps Lock."""
+        is_text = self.state.typing and len(self.screen_stack) == 1
+        if is_text and not event.key.startswith("ctrl+"):
+            return event
+        shortcut = shortcut_of(event)
+        if is_foreign(shortcut):
+            self.state.remark = f"{shortcut.character} is not a shortcut: {SWITCH_LAYOUT}"
+        elif self.state.remark.endswith(SWITCH_LAYOUT):
+            self.state.remark = ""
+        return shortcut
 
     async def _paste(self, text: str) -> None:
         """Type a text; every line that ends in it is given. It is never taken for keys."""

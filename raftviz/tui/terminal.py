@@ -5,6 +5,7 @@ from __future__ import annotations
 import codecs
 import os
 import select
+import signal
 import sys
 import termios
 import threading
@@ -58,14 +59,26 @@ class Terminal(LinuxDriver):
         if any(state & select.POLLHUP for _, state in hang_up.poll()):
             os._exit(HUNG_UP)
 
-    def _sigcont_application(self, *arguments: object) -> None:
-        """Take the terminal back only if it was given back before (Ctrl-Z), not after SIGSTOP.
+    def _sigtstp_application(self, *arguments: object) -> None:
+        """Suspend from the event loop, not in the middle of a frame."""
+        self._loop.call_soon_threadsafe(self._suspend)
 
-        Otherwise the toolkit would write from two threads, and at the end it would restore its own
-        settings of the terminal.
+    def _sigcont_application(self, *arguments: object) -> None:
+        """Do nothing: ``_suspend`` takes the terminal back, and SIGSTOP never gave it up."""
+
+    def _suspend(self) -> None:
+        """Restore the terminal, stop the job as Ctrl-Z does, and draw again after ``fg``.
+
+        Textual sends SIGSTOP to this process alone. That hangs the terminal under a wrapper such
+        as ``uv run``, and where no shell can continue the job (``ssh -t host raftviz``). SIGTSTP
+        to the process group stops the wrapper too, and the kernel discards it without a shell.
         """
-        if self._must_signal_resume:
-            super()._sigcont_application(*arguments)
+        with self._app.suspend():
+            handler = signal.signal(signal.SIGTSTP, signal.SIG_DFL)
+            os.killpg(os.getpgrp(), signal.SIGTSTP)
+            signal.signal(signal.SIGTSTP, handler)
+            with suppress(termios.error):
+                termios.tcdrain(self.fileno)  # after `bg`, this stops the job until `fg`
 
     def write(self, data: str) -> None:
         """Write, and keep what puts the terminal in order."""

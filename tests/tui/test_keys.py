@@ -307,3 +307,13 @@ async def test_a_picture_is_saved_in_pixels_too_where_they_can_be_drawn(
             await pilot.app.workers.wait_for_complete(saving)
         pixels, lines = sorted(tmp_path.iterdir())
     assert (pixels.suffix, pixels.read_text()) == (".png", lines.read_text())
+
+
+async def test_keys_work_with_caps_lock_and_other_layouts_but_typed_text_stays() -> None:
+    lab = lab_of(replication())
+    async with explorer(lab) as pilot:
+        await press(pilot, "ก")
+        assert "ก is not a shortcut: switch to a Latin keyboard layout" in text_of(pilot)
+        await press(pilot, "K", "к", "Р", "ц", "Л", "space", "K", "enter")
+        assert "Latin" not in text_of(pilot)
+        assert lab.commands == ["kill 2", "restart 2", "heal all", "put Л K"]

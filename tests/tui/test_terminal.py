@@ -26,11 +26,13 @@ LEADER = re.compile(r"term (\d+) +★ leader S(\d)")
 class Terminal:
     """A terminal of its own in which ``raftviz`` runs."""
 
-    def __init__(self, size: tuple[int, int], *arguments: str, **environment: str) -> None:
+    def __init__(
+        self, size: tuple[int, int], *arguments: str, command: str = "", **environment: str
+    ) -> None:
         self._socket = f"raftviz-{uuid.uuid4().hex[:8]}"
         program = Path(sys.executable).with_name("raftviz")
         setting = " ".join(f"{name}={value}" for name, value in environment.items())
-        command = f"{setting} {program} {' '.join(arguments)}; echo status $?; sleep 600"
+        command = command or f"{setting} {program} {' '.join(arguments)}; echo status $?; sleep 600"
         self._tmux(
             "-f", "/dev/null", "new-session", "-d", "-x", str(size[0]), "-y", str(size[1]), command
         )
@@ -103,6 +105,30 @@ def test_its_size_is_that_of_its_terminal_whatever_a_shell_exports() -> None:
         for size in (NARROW, WIDE):
             terminal.resize(size)
             terminal.until(partial(is_filled, size))
+        terminal.press("q")
+        terminal.until(lambda screen: "status 0" in screen)
+    finally:
+        terminal.close()
+
+
+ONE_SERVER = ("--in-process", "--servers", "1")
+
+
+@pytest.mark.skipif(shutil.which("bash") is None, reason="there is no bash")
+def test_ctrl_z_suspends_the_whole_job_and_fg_resumes_it() -> None:
+    terminal = Terminal(NARROW, command="bash --norc +o history")
+    try:
+        wrapped = f"{sys.executable} -m raftviz {' '.join(ONE_SERVER)}; echo status $?"
+        terminal.press(f"sh -c '{wrapped}'", "Enter")
+        terminal.until(lambda screen: "1/1 alive" in screen)
+        terminal.press("C-z")
+        terminal.until(lambda screen: "Stopped" in screen and "alive" not in screen)
+        modes = "#{alternate_on} #{mouse_any_flag} #{cursor_flag}"
+        assert terminal._tmux("display", "-p", modes) == "0 0 1\n"
+        terminal.press("fg", "Enter")
+        terminal.until(lambda screen: "1/1 alive" in screen)
+        terminal.press("1", "k")
+        terminal.until(lambda screen: "0/1 alive" in screen)
         terminal.press("q")
         terminal.until(lambda screen: "status 0" in screen)
     finally:
