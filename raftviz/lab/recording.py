@@ -12,7 +12,9 @@ or ``PIECE_SECONDS`` old. A file that is cut off is good up to its last whole ev
 
 from __future__ import annotations
 
+import io
 import math
+import re
 import struct
 import time
 import zlib
@@ -41,14 +43,17 @@ from raftviz.lab.api import (
     events_of,
     with_logs,
 )
+from raftviz.lab.chapter_limits import MAX_CHAPTER_EVENTS, check_logs, checked_events
 from raftviz.lab.log_parts import LogPacker, abridged, completed
 from raftviz.model.events import Event, LabStarted, Warned
 from raftviz.model.timeline import Mark, MarkKind, mark_of
+from raftviz.model.validation import InvalidEventError, check_number
 from raftviz.model.view import ClusterView
 from raftviz.model.words import clock_text
 
 NAME = b"raftviz recording "
-MAGIC, WITHOUT_CHECKSUMS = NAME + b"2\n", NAME + b"1\n"
+VERSION = 2
+MAGIC, WITHOUT_CHECKSUMS = NAME + b"%d\n" % VERSION, NAME + b"1\n"
 HEAD = struct.Struct("<BIQd")
 """What follows, its bytes, and the number and time of the first event."""
 CHECKSUMS = struct.Struct("<II")
@@ -64,6 +69,10 @@ PIECE_BYTES = 64 * 1024
 PIECE_SECONDS = 0.5
 MAX_BYTES = 32 * 1024 * 1024
 """What a laboratory keeps of the past in its memory; the oldest chapters go first."""
+MAX_FILE = 512 * 1024 * 1024
+"""Bytes of a recording, which is read into memory whole: more than 20 million events."""
+MAX_RECORDS = 2_000_000
+"""An idle lab writes two a second."""
 
 
 @dataclass(slots=True)
@@ -80,6 +89,8 @@ class Chapter:
     """The long logs of that state."""
     logs_size: int = 0
     """The bytes of those parts that the chapter before does not have."""
+    from_file: bool = False
+    """Its content is untrusted: it is measured and validated when it is unpacked."""
 
     @property
     def size(self) -> int:
@@ -93,7 +104,13 @@ class Chapter:
 
     def events(self) -> Iterator[Event]:
         """Yield how things stood, and what happened. Raises RecordingError."""
-        return with_logs(events_of(self.pieces), self.logs)
+        if self.from_file:
+            check_logs(self.logs)
+        return with_logs(self.events_without_logs(), self.logs)
+
+    def events_without_logs(self) -> Iterator[Event]:
+        """Yield the same events without the long logs of the state. Raises RecordingError."""
+        return checked_events(self.pieces) if self.from_file else events_of(self.pieces)
 
 
 class Recorder:
@@ -123,6 +140,7 @@ class Recorder:
         self._unpacked: list[bytes] = []
         self._waiting = self._opening = self._since = self._events = 0
         self._piece_begun = 0.0
+        self._file_size, self._file_records = len(MAGIC), 0
         if file is not None:
             file.write(MAGIC)
             file.flush()
@@ -137,7 +155,8 @@ class Recorder:
             self.chapters[-1].marks.append(mark)
         self._events += 1
         self._since += self._add(event)
-        if self._events >= CHAPTER_EVENTS and self._since > CHAPTER_SHARE * self._opening:
+        is_due = self._events >= CHAPTER_EVENTS and self._since > CHAPTER_SHARE * self._opening
+        if is_due or self._events >= MAX_CHAPTER_EVENTS // 2:
             self._begin(event.sequence, event.virtual_time, view.as_events())
         elif self._waiting > PIECE_BYTES or time.monotonic() - self._piece_begun > PIECE_SECONDS:
             self._write_piece()
@@ -200,8 +219,15 @@ class Recorder:
         """Write something of a chapter into the file, if there still is one."""
         if self._file is None:
             return
+        data = record(kind, chapter.first, chapter.time, raw)
+        self._file_size += len(data)
+        self._file_records += 1
+        if self._file_size > MAX_FILE or self._file_records > MAX_RECORDS:
+            self._close_file()
+            self.warn("the recording ends here: a larger one could not be opened")
+            return
         try:
-            self._file.write(record(kind, chapter.first, chapter.time, raw))
+            self._file.write(data)
             self._file.flush()
         except OSError as error:
             self._close_file()
@@ -247,6 +273,7 @@ class Recorder:
         other._write_piece()
         recorded, self.chapters, self._size = self.chapters, other.chapters, other._size
         self._file, self._limit, other._file = other._file, other._limit, None
+        self._file_size, self._file_records = other._file_size, other._file_records
         for chapter in recorded:
             self._write_marks()
             self._open(chapter)
@@ -308,7 +335,7 @@ def last_cluster(chapters: list[Chapter]) -> list[Chapter]:
 def happened(chapters: Iterable[Chapter]) -> Iterator[Event]:
     """Yield all that happened, once, without how things stood then. Raises RecordingError."""
     for chapter in chapters:
-        for event in events_of(chapter.pieces):
+        for event in chapter.events_without_logs():
             if event.sequence > chapter.first:
                 yield event
 
@@ -319,15 +346,17 @@ def moment(chapters: list[Chapter], at: float | None = None) -> tuple[Past, floa
     Raises RecordingError.
     """
     known = last_cluster(chapters)
-    end = max(event.virtual_time for event in events_of(known[-1].pieces))
+    end = max(event.virtual_time for event in known[-1].events_without_logs())
     if at is None:
         at = end
     elif at > end:
         raise RecordingError(f"it ends at {clock_text(end)}")
     place = max(bisect_right(known, at, key=lambda chapter: chapter.time) - 1, 0)
-    events = (event for event in known[place].events() if event.virtual_time <= at)
+    events = tuple(event for event in known[place].events() if event.virtual_time <= at)
+    if not events:
+        raise RecordingError(f"it has no events up to {clock_text(at)}")
     marks = (mark for mark in marks_of(known) if mark.time <= at)
-    return Past(known[0].first, tuple(events), tuple(marks)), at
+    return Past(known[0].first, events, tuple(marks)), at
 
 
 def open_recording(path: Path) -> list[Chapter]:
@@ -339,6 +368,8 @@ def open_recording(path: Path) -> list[Chapter]:
         raise LabError(f"{path}: {error.strerror}") from None
     except RecordingError as error:
         raise LabError(f"{path}: {error}") from None
+    except MemoryError:
+        raise LabError(f"{path}: it does not fit into memory") from None
 
 
 def read(file: BinaryIO) -> list[Chapter]:
@@ -351,19 +382,23 @@ def read(file: BinaryIO) -> list[Chapter]:
         elif not is_whole:  # of these, a part says nothing
             break
         elif kind == MARKS:
-            chapters[-1].marks = list(_recalled(raw).marks)
+            chapters[-1].marks = _marks(raw)
         elif kind == LOGS:
             logs = _recalled(raw).logs
         else:
             whole = completed(logs, chapters[-1].logs if chapters else ())
             size, logs = sum(len(part.packed) for part in logs), ()
-            chapters.append(Chapter(first, at, [raw], logs=whole, logs_size=size))
+            chapters.append(Chapter(first, at, [raw], logs=whole, logs_size=size, from_file=True))
     # The last one may have been cut off before its first event, or before its marks.
-    while chapters and not any(events_of(chapters[-1].pieces)):
+    while chapters and not any(chapters[-1].events_without_logs()):
         chapters.pop()
     if not chapters:
         raise RecordingError("nothing is recorded in it")
     chapters[-1].marks = list(filter(None, map(mark_of, happened(chapters[-1:]))))
+    beginning = last_cluster(chapters)[0]
+    first_event = next(beginning.events_without_logs(), None)
+    if first_event is None or first_event.sequence <= beginning.first:
+        raise RecordingError("it is damaged: the beginning of its last cluster is missing")
     return chapters
 
 
@@ -375,16 +410,17 @@ def record(kind: int, first: int, at: float, raw: bytes) -> bytes:
 
 def _records(file: BinaryIO) -> Iterator[tuple[int, int, float, bytes, bool]]:
     """Yield what ``record`` was given, and whether all of it is there. Raises RecordingError."""
-    magic = file.read(len(MAGIC))
-    if not magic.startswith(NAME):
-        raise RecordingError("it is not a recording of raftviz")
-    if magic not in (MAGIC, WITHOUT_CHECKSUMS):
-        raise RecordingError("it is a recording of a newer version of raftviz")
+    magic = _magic(file)
     head_size = HEAD.size + CHECKSUMS.size * (magic == MAGIC)
     place, possible = len(magic), {BEGINS, LOGS}
+    count = 0
     while len(head := file.read(head_size)) == head_size:
         kind, size, first, at = HEAD.unpack_from(head)
-        is_sound = kind in possible and size <= MAX_CHAPTER
+        is_sound = kind in possible and size <= MAX_CHAPTER and math.isfinite(at)
+        if (count := count + 1) > MAX_RECORDS:
+            raise RecordingError(f"it has more than the limit of {MAX_RECORDS:,} records")
+        if place > MAX_FILE:  # a pipe, whose size was not known
+            raise _too_large()
         raw = file.read(size) if is_sound else b""
         if magic == MAGIC:
             of_head, of_rest = CHECKSUMS.unpack_from(head, HEAD.size)
@@ -395,6 +431,43 @@ def _records(file: BinaryIO) -> Iterator[tuple[int, int, float, bytes, bool]]:
         yield kind, first, at, raw, len(raw) == size
         place += head_size + size
         possible = {BEGINS} if kind == LOGS else {BEGINS, GOES_ON, MARKS, LOGS}
+
+
+def _magic(file: BinaryIO) -> bytes:
+    """Read the first line. Raises RecordingError for an unknown format or too large a file."""
+    magic = file.read(len(MAGIC))
+    if not magic.startswith(NAME):
+        raise RecordingError("it is not a recording of raftviz")
+    if magic not in (MAGIC, WITHOUT_CHECKSUMS):
+        version = re.match(rb"[1-9][0-9]*", magic[len(NAME) :] + file.read(8))
+        if version is None or int(version[0]) <= VERSION:
+            raise RecordingError("it is damaged in its first line: was it copied as text?")
+        raise RecordingError(
+            f"it is a recording of a newer version of raftviz (format {int(version[0])}; "
+            f"this version reads formats 1 to {VERSION}): upgrade raftviz"
+        )
+    if file.seekable():
+        if file.seek(0, io.SEEK_END) > MAX_FILE:
+            raise _too_large()
+        file.seek(len(magic))
+    return magic
+
+
+def _too_large() -> RecordingError:
+    return RecordingError(
+        f"it is larger than the limit of {MAX_FILE >> 20} MiB; "
+        f"its first part can be opened: head -c {MAX_FILE}"
+    )
+
+
+def _marks(raw: bytes) -> list[Mark]:
+    marks = list(_recalled(raw).marks)
+    try:
+        for mark in marks:
+            check_number("the time of a mark", mark.time)
+    except InvalidEventError as error:
+        raise RecordingError(f"it is damaged: {error}") from None
+    return marks
 
 
 def _recalled(raw: bytes) -> Recalled:

@@ -56,7 +56,8 @@ class Summary:
             return
         first = min(server.commit_index, self._looked_at.get(source, 0)) + 1
         self._looked_at[source] = server.commit_index
-        for index in range(first, server.commit_index + 1):
+        last = min(server.commit_index, server.last_index)
+        for index in range(max(first, server.known_from), last + 1):
             entry = server.known_entry(index)
             known = self._committed.setdefault(index, entry) if entry is not None else None
             if known != entry and known is not None and known.kind in _WRITES:

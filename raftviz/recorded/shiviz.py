@@ -40,7 +40,7 @@ def shiviz_log(events: Iterable[ev.Event]) -> Iterator[str]:
             told = json.dumps({f"S{one}": count for one, count in sorted(clock.items())})
             yield f"S{server} {told} {clock_text(event.virtual_time)} {describe(event, view)}"
         match event.what:
-            case ev.MessageSent(number):
+            case ev.MessageSent(number) if server:
                 sent[number] = clocks[server].copy()
             case ev.MessageDuplicated(number, copy) if number in sent:
                 sent[copy] = sent[number]

@@ -25,6 +25,8 @@ MAX_SHOWN = 200
 MAX_ADDRESS = 2 * 1024 * 1024
 """Characters of a link. Chromium opens none that is longer."""
 MAX_PARAMETERS = 200
+MAX_LESSON_NAME = 60
+"""Characters. In UTF-8 and with its suffix, the name still fits a file system's limit."""
 FILE = re.compile(r"\w[\w.-]*")
 STEP = re.compile(r"[0-9]{1,9}")
 
@@ -108,6 +110,8 @@ def _lesson(options: LabOptions, name: str, rate: float | None = None) -> tuple[
     from raftviz.lesson import LessonError
     from raftviz.lesson.options import with_lesson
 
+    if len(name) > MAX_LESSON_NAME:
+        raise AddressError(f"the lesson's name is over the limit of {MAX_LESSON_NAME} characters")
     try:
         return with_lesson(options, name, rate)
     except LessonError as error:

@@ -208,7 +208,8 @@ def test_a_run_is_the_same_as_its_json_and_whoever_goes_on_longer_is_named(recor
     assert status == 0
     assert "only one goes on:\n  whole.json: 00:0" in said
     whole.write_text("{}\n")
-    assert compare(whole, half) == (2, f"{whole}, line 1: it is not an event as JSON\n")
+    reason = "it is not an event as JSON: sequence is missing"
+    assert compare(whole, half) == (2, f"{whole}, line 1: {reason}\n")
 
 
 def test_a_write_that_was_committed_and_is_gone_is_lost():

@@ -113,6 +113,8 @@ def test_a_link_beyond_the_limits_is_refused() -> None:
         opened("?do=" + "%41" * 8_000_000)
     with pytest.raises(AddressError, match="201 parameters; the limit is 200"):
         opened("?" + "&".join(f"p{number}" for number in range(201)))
+    with pytest.raises(AddressError, match="name is over the limit of 60 characters"):
+        opened("?lesson=" + "x" * 300)
 
 
 def test_the_longest_script_fits_into_a_link() -> None:

@@ -1,0 +1,94 @@
+"""Unpacks the chapters of a recording from a file, within limits and with every event validated.
+
+zlib expands data up to a thousandfold, and an event takes more memory than its frame. A chapter is
+therefore measured before any of it is decoded, and is unpacked in small steps.
+"""
+
+from __future__ import annotations
+
+import zlib
+from collections import deque
+from collections.abc import Iterable, Iterator, Sequence
+
+from raft.wire.encoding import MAX_OBSERVATION, DecodeError, FrameSplitter
+from raftviz.lab.api import MAX_CHAPTER, LogPart, RecordingError, events_of
+from raftviz.lab.log_parts import PART_ENTRIES
+from raftviz.model.events import Event
+from raftviz.model.validation import MAX_CLUSTER_SIZE, EventValidator, InvalidEventError
+
+MAX_CHAPTER_EVENTS = 1_000_000
+"""A usual chapter has 2,000."""
+MAX_CHAPTER_ENTRIES = 5_000_000
+"""Log entries in the events of a chapter, and as many again in its long logs."""
+MAX_LOG_PARTS = MAX_CHAPTER_ENTRIES // PART_ENTRIES
+SMALL_LOGS = 16 * 1024 * 1024
+"""Bytes of frames that cannot hold that many entries."""
+STEP = 4096
+"""Packed bytes that are unpacked at once."""
+
+
+def checked_events(pieces: Sequence[bytes]) -> Iterator[Event]:
+    """Yield the events of a chapter. Raises RecordingError."""
+    _measure([pieces])
+    validator = EventValidator()
+    for event in _counting_entries(events_of(_steps(pieces))):
+        try:
+            validator.check(event)
+        except InvalidEventError as error:
+            raise RecordingError(f"it is damaged at event {event.sequence}: {error}") from None
+        yield event
+
+
+def check_logs(parts: Sequence[LogPart]) -> None:
+    """Raise RecordingError unless the long logs of a chapter are within the limits."""
+    if len(parts) > MAX_LOG_PARTS:
+        raise RecordingError(f"its logs have {len(parts):,} parts; the limit is {MAX_LOG_PARTS:,}")
+    for part in parts:
+        if len(part.servers) > MAX_CLUSTER_SIZE or len(set(part.servers)) < len(part.servers):
+            raise RecordingError("it is damaged: a part of a log lists too many servers")
+    if _measure([part.packed] for part in parts) > SMALL_LOGS:
+        events = (event for part in parts for event in events_of(_steps([part.packed])))
+        deque(_counting_entries(events), maxlen=0)
+
+
+def _counting_entries(events: Iterable[Event]) -> Iterator[Event]:
+    """Yield the events. Raises RecordingError as soon as they hold too many log entries."""
+    count = 0
+    try:
+        for event in events:
+            count += len(getattr(getattr(event.what, "message", event.what), "entries", ()))
+            if count > MAX_CHAPTER_ENTRIES:
+                limit = f"{MAX_CHAPTER_ENTRIES:,} log entries"
+                raise RecordingError(f"a chapter has more than the limit of {limit}")
+            yield event
+    except MemoryError:
+        raise RecordingError("a chapter does not fit into memory") from None
+
+
+def _measure(streams: Iterable[Sequence[bytes]]) -> int:
+    """Return the unpacked size of zlib streams. Raises RecordingError beyond a chapter's limits."""
+    size = count = 0
+    try:
+        for pieces in streams:
+            unpacker, splitter = zlib.decompressobj(), FrameSplitter(MAX_OBSERVATION)
+            for step in _steps(pieces):
+                if unpacker.eof:
+                    raise RecordingError("it is damaged: data follows the end of a chapter")
+                raw = unpacker.decompress(step)
+                size += len(raw)
+                count += len(splitter.feed(raw))
+                if size > MAX_CHAPTER:
+                    limit = f"{MAX_CHAPTER >> 20} MiB"
+                    raise RecordingError(f"a chapter unpacks to more than the limit of {limit}")
+                if count > MAX_CHAPTER_EVENTS:
+                    limit = f"{MAX_CHAPTER_EVENTS:,} events"
+                    raise RecordingError(f"a chapter has more than the limit of {limit}")
+    except (zlib.error, DecodeError) as error:
+        raise RecordingError(f"it is damaged: {error}") from None
+    return size
+
+
+def _steps(pieces: Iterable[bytes]) -> Iterator[bytes]:
+    for piece in pieces:
+        for start in range(0, len(piece), STEP):
+            yield piece[start : start + STEP]

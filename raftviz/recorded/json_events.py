@@ -1,0 +1,111 @@
+"""Reads a file of JSON events: the output of ``raftviz run --json``, saved by a shell or editor."""
+
+from __future__ import annotations
+
+import codecs
+import io
+from collections.abc import Iterator
+from pathlib import Path
+from typing import BinaryIO
+
+from raftviz.lab.api import RecordingError
+from raftviz.model.events import Event, LabStarted
+from raftviz.model.from_json import event_of
+from raftviz.model.validation import EventValidator
+
+MAX_FILE = 1024 * 1024 * 1024
+"""Bytes: about five million events. The file is read one line at a time."""
+MAX_LINE = 64 * 1024 * 1024
+"""Characters. One event can hold a whole log or a snapshot."""
+MAX_CONTAINERS = 1_000_000
+"""Objects and arrays in one line. Parsed, each takes many times the bytes of its text."""
+MAX_LINES = 20_000_000
+_SNIFFED = 4096
+
+
+def is_json_events(path: Path) -> bool:
+    """Return whether a file begins like JSON, in any encoding that is read. Raises OSError."""
+    with path.open("rb") as file:
+        head = file.read(_SNIFFED)
+    return head.decode(_encoding(head), "replace").lstrip().startswith(("{", "["))
+
+
+def open_json_events(path: Path) -> Iterator[Event]:
+    """Yield the events of the last cluster in a file. Raises RecordingError, which names it."""
+    try:
+        with path.open("rb") as file:
+            yield from read_json_events(file, str(path))
+    except OSError as error:
+        raise RecordingError(f"{path}: {error.strerror or error}") from None
+
+
+def read_json_events(file: BinaryIO, name: str) -> Iterator[Event]:
+    """Yield the events of the last cluster in a seekable file. Raises RecordingError, OSError."""
+    if file.seek(0, io.SEEK_END) > MAX_FILE:
+        raise RecordingError(f"{name}: it is larger than the limit of {MAX_FILE >> 30} GiB")
+    start, validator, is_empty = _last_start(file, name), EventValidator(), True
+    for number, line in _lines(file, name):
+        event = _event(line, validator, f"{name}, line {number}")
+        if number >= start:
+            is_empty = False
+            yield event
+    if is_empty:
+        raise RecordingError(f"{name}: it has no events")
+
+
+def _last_start(file: BinaryIO, name: str) -> int:
+    """Return the number of the line at which the last cluster starts."""
+    start = 0
+    for number, line in _lines(file, name):
+        if not start or LabStarted.__name__ in line:
+            event = _event(line, None if start else EventValidator(), f"{name}, line {number}")
+            if isinstance(event.what, LabStarted):
+                start = number
+    return start
+
+
+def _event(line: str, validator: EventValidator | None, where: str) -> Event:
+    if len(line) > MAX_CONTAINERS and line.count("{") + line.count("[") > MAX_CONTAINERS:
+        limit = f"{MAX_CONTAINERS:,} objects and arrays"
+        raise RecordingError(f"{where}: it has more than the limit of {limit}")
+    try:
+        event = event_of(line)
+        if validator is not None:
+            validator.check(event)
+    except ValueError as error:
+        raise RecordingError(f"{where}: {error}") from None
+    except MemoryError:
+        raise RecordingError(f"{where}: it does not fit into memory") from None
+    return event
+
+
+def _lines(file: BinaryIO, name: str) -> Iterator[tuple[int, str]]:
+    """Yield the lines that are not blank, each with its number."""
+    file.seek(0)
+    encoding = _encoding(file.read(_SNIFFED))
+    file.seek(0)
+    text = io.TextIOWrapper(file, encoding)
+    try:
+        for number, raw in enumerate(iter(lambda: text.readline(MAX_LINE + 1), ""), 1):
+            if len(raw) > MAX_LINE:
+                limit = f"{MAX_LINE:,} characters"
+                raise RecordingError(f"{name}, line {number}: it is over the limit of {limit}")
+            if number > MAX_LINES:
+                raise RecordingError(f"{name}: it has more than the limit of {MAX_LINES:,} lines")
+            # Files that were concatenated have a byte-order mark at the start of each.
+            if line := raw.lstrip("\ufeff").strip():
+                yield number, line
+    except UnicodeError:
+        raise RecordingError(f"{name}: it is not valid UTF-8 or UTF-16; save it as UTF-8") from None
+    finally:
+        if not file.closed:
+            text.detach()  # the caller owns the file
+
+
+def _encoding(head: bytes) -> str:
+    """Return the encoding of a file whose text starts with an ASCII character."""
+    if head.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return "utf-16"
+    if head[:1] == b"\0":
+        return "utf-16-be"
+    return "utf-16-le" if head[1:2] == b"\0" else "utf-8-sig"

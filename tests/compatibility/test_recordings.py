@@ -1,0 +1,91 @@
+"""Recordings and JSON events that earlier versions wrote still open, whole.
+
+Commit 4bdcea2 wrote recordings of format 1, release 9a1ba67 of format 2. Each version ran these
+commands on the scripts in ``golden/recordings``::
+
+    raftviz run failover.txt --servers 3 --seed 7 --in-process --record failover.raftviz \
+        --json > failover.jsonl
+    raftviz run load.txt --servers 2 --seed 7 --in-process --record load.raftviz
+    raftviz run faults.txt --servers 3 --seed 7 --in-process --snapshot-entries 4 \
+        --record faults.raftviz    # 9a1ba67 only
+
+Release 5d39f32 had neither ``--in-process`` nor ``--record``, and wrote only ``failover.jsonl``.
+"""
+
+import io
+import json
+from pathlib import Path
+
+import pytest
+
+from raftviz.lab.api import RecordingError
+from raftviz.lab.recording import NAME, VERSION, happened, open_recording, read
+from raftviz.model.as_json import event_json
+from raftviz.model.view import ClusterView
+from raftviz.recorded.json_events import open_json_events
+
+GOLDEN = Path(__file__).parent / "golden"
+
+
+def folded(events):
+    view = ClusterView()
+    for event in events:
+        view.apply(event)
+    return view
+
+
+def contains(new, old):
+    """Return whether a JSON value has all that an old one has; objects may have gained fields."""
+    if isinstance(old, dict):
+        return all(name in new and contains(new[name], old[name]) for name in old)
+    if isinstance(old, list):
+        return len(new) == len(old) and all(map(contains, new, old))
+    return new == old
+
+
+@pytest.mark.parametrize("version", ["5d39f32", "4bdcea2", "9a1ba67"])
+def test_every_field_of_json_events_is_read(version):
+    path = GOLDEN / "json-events" / version / "failover.jsonl"
+    events = list(open_json_events(path))
+    for event, line in zip(events, path.read_text().splitlines(), strict=True):
+        assert contains(json.loads(event_json(event)), json.loads(line))
+    view = folded(events)
+    assert view.servers[view.leader].kv == {b"x": b"1", b"y": "é".encode()}
+
+
+@pytest.mark.parametrize(("version", "number"), [("4bdcea2", 1), ("9a1ba67", 2)])
+def test_a_recording_has_the_events_that_its_version_printed(version, number):
+    path = GOLDEN / "recordings" / version / "failover.raftviz"
+    assert path.read_bytes().startswith(NAME + b"%d\n" % number)
+    printed = list(open_json_events(GOLDEN / "json-events" / version / "failover.jsonl"))
+    # The printed events begin with the state at the moment when the viewer attached.
+    attached, last = printed[0].sequence, printed[-1].sequence
+    recorded = [one for one in happened(open_recording(path)) if one.sequence <= last]
+    assert recorded[attached:] == [one for one in printed if one.sequence > attached]
+    assert folded(recorded) == folded(printed)
+
+
+@pytest.mark.parametrize(
+    ("name", "chapter_count", "event_count"),
+    [("4bdcea2/load", 3, 5224), ("9a1ba67/load", 3, 5336), ("9a1ba67/faults", 1, 1035)],
+)
+def test_every_chapter_opens_with_the_state_that_the_events_lead_to(
+    name, chapter_count, event_count
+):
+    chapters = open_recording(GOLDEN / "recordings" / f"{name}.raftviz")
+    events = list(happened(chapters))
+    assert len(chapters) == chapter_count
+    assert len(events) == event_count
+    # 4bdcea2 did not write the last event of a chapter, only the state after it.
+    missing = set(range(1, events[-1].sequence)) - {event.sequence for event in events}
+    assert missing == ({2002, 4003} if name.startswith("4bdcea2") else set())
+    view = folded(chapters[-1].events())
+    assert missing or view == folded(events)
+    assert view.sequence == events[-1].sequence
+
+
+@pytest.mark.parametrize("number", [VERSION + 1, 10 * VERSION])
+def test_a_recording_of_a_newer_format_is_refused(number):
+    body = (GOLDEN / "recordings" / "9a1ba67" / "failover.raftviz").read_bytes().partition(b"\n")[2]
+    with pytest.raises(RecordingError, match=rf"newer version of raftviz \(format {number};"):
+        read(io.BytesIO(NAME + b"%d\n" % number + body))
