@@ -180,7 +180,7 @@ def _broken(options: argparse.Namespace) -> tuple[str, ...]:
 
 
 def _secret_command(options: argparse.Namespace) -> int:
-    from raft.security.secret import read_secret, write_client_secret, write_secret
+    from raft.security import secret
 
     servers: Path = options.file
     clients = servers.parent / f"{servers.name}.client"
@@ -188,10 +188,12 @@ def _secret_command(options: argparse.Namespace) -> int:
         return _fail(options, f"{servers if servers.exists() else clients}: File exists")
     try:
         if not servers.exists():
-            write_secret(servers)
-        write_client_secret(clients, read_secret(servers))
+            secret.write_secret(servers)
+        secret.write_client_secret(clients, secret.read_secret(servers))
     except OSError as error:
         return _fail(options, f"{error.filename or servers}: {error.strerror}")
+    except secret.FileTooLargeError as error:
+        _misused(options, str(error))
     except ValueError as error:
         return _fail(options, error)
     print(f"{printable(str(servers))}: for servers, and for whoever runs them")

@@ -78,10 +78,8 @@ _EFFECTS = (*_PATHS, "programs")
 class LabOptions:
     """What a laboratory starts with. Durations are in seconds of the cluster's time.
 
-    ``rate`` is how fast that time runs (0 starts frozen, infinity: as fast as it can). ``seed``
-    fixes every server's
-    timeouts (None: drawn afresh). ``directory`` keeps the servers' data (None: thrown away).
-    Raises ValueError for what cannot work.
+    A ``rate`` of 0 starts frozen, infinity runs unpaced. Without a ``seed`` one is drawn at random.
+    ``directory`` keeps the servers' data. Raises ValueError for options that conflict.
     """
 
     servers: int = 5
@@ -172,10 +170,7 @@ class LabOptions:
 
     @classmethod
     def from_json(cls, line: str | bytes) -> LabOptions:
-        """Parse what ``to_json`` wrote. Raises ValueError.
-
-        The line is trusted: it comes from the parent process through a pipe, never from a file.
-        """
+        """Parse ``to_json``'s line, which the parent process sent. Raises ValueError."""
         try:
             plain = json.loads(line)
             for name in _PATHS:

@@ -335,7 +335,8 @@ class Actions:
         if self._state.past is None and not self._state.recorded:
             self._state.remark = "go to a moment of the past first, with , or <"
             return
-        event = self._app.travel.here
+        if not (event := self._app.travel.here):  # the recording is still loading
+            return
         self._come_back()
         self.give(f"fork event {event}")
 

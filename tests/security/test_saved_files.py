@@ -90,6 +90,7 @@ def test_the_cause_of_an_unreadable_certificate_is_named(save, pem, spoil, cause
         "certs show ca.pem",
         "certs make . --server 1",
         "certs renew .",
+        "secret ca.pem",
     ],
 )
 def test_a_huge_file_is_refused_with_the_limit(tmp_path, monkeypatch, capsys, line):

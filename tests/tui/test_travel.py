@@ -347,3 +347,12 @@ def test_the_caption_of_a_past_moment_tells_of_that_moment():
     events = stream.events(*cluster(3), (1, RoleChanged(Role.LEADER, 1, RoleReason.WON_ELECTION)))
     events += stream.events(ClockChanged(0.0, 0.0, 1.0), ServerExited(1, 81, "killed", True))
     assert Picture.after(events).caption.line.text.startswith("S1 is dead")
+
+
+async def test_a_fork_waits_for_the_recording_to_load():
+    lab = FakeLab()
+    async with explorer(lab) as pilot:
+        pilot.app.state.recorded = True
+        await pilot.press("f")
+        assert pilot.app.is_running
+        assert lab.commands == []
