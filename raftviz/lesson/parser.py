@@ -32,6 +32,8 @@ MAX_STEPS = 50
 MAX_COMMANDS = 100
 MAX_TEXT = 20_000
 """Characters of Markdown in one step."""
+MAX_BLOCKS = 500
+"""Lines, list items and table cells in one step: the screen makes a widget of each."""
 MAX_CHOICES = 5
 """Further letters have other meanings on the screen."""
 MAX_SERVERS = 9
@@ -41,6 +43,7 @@ FRONT = "+++"
 HEADING = re.compile(r"##\s")
 FENCE = "```"
 _FENCE_LINE = re.compile(r"```|\s+```[^`]*$")
+_CONTAINERS = re.compile(r"(?:\s*+(?:>|[-+*]\s|[0-9]++[.)]\s))*+")
 RULE = "---"
 _RULES = (RULE, "\u2014", "\u2014-", "\u2013-")
 """The rule as typed, and as autocorrection leaves it."""
@@ -163,9 +166,7 @@ def _block(source: Source, section: _Section) -> tuple[Table, str]:
 
 def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> Step:
     table, text = _block(source, section)
-    if len(text) > MAX_TEXT:
-        wrong = f"a step with more than {MAX_TEXT} characters of text"
-        raise source.error(section.line, wrong, "split it")
+    _refuse_long_text(source, section, text)
     narrative, explanation = _parted(text)
     settings = _settings(table, settings)
     servers = _beginning(settings).servers or 1
@@ -201,6 +202,24 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> 
     if step.goal is not None and step.task is None:
         raise table.error("goal", "has no task", 'add task = "…": what the reader should do')
     return step
+
+
+def _refuse_long_text(source: Source, section: _Section, text: str) -> None:
+    if len(text) > MAX_TEXT:
+        excess = f"{MAX_TEXT} characters of text"
+    elif sum(map(_blocks, text.split("\n\n"))) > MAX_BLOCKS:
+        excess = f"{MAX_BLOCKS} lines, list items and table cells"
+    else:
+        return
+    raise source.error(section.line, f"a step with more than {excess}", "split it")
+
+
+def _blocks(paragraph: str) -> int:
+    """Estimate from above how many blocks Markdown makes of a paragraph."""
+    lines = paragraph.split("\n")
+    columns = max(line.count("|") for line in lines) + 1
+    prefixes = (match[0] for line in lines if (match := _CONTAINERS.match(line)))
+    return len(lines) * columns + sum(len(p.replace(">", "> ").split()) for p in prefixes)
 
 
 def _parted(text: str) -> tuple[str, str]:

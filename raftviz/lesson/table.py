@@ -19,6 +19,7 @@ from raftviz.model.typography import CLOSING_QUOTES, visible
 MAX_TABLE = 64_000
 """Characters of the longest table."""
 _EXAMPLES = "lessons/README.md has examples"
+_DIGITS = re.compile("[0-9]{1,18}")
 _UNQUOTED_QUANTITY = re.compile(r"^[^=]*=\s*[0-9]++(?:,[0-9]|\s*+(?:[/%]|m?s\b|min))")
 
 
@@ -179,11 +180,15 @@ class Table:
                 raise self.error(key, f"{_shown(value)} is neither", f"write {right}")
 
     def number(self, key: str, default: int, low: int, high: int) -> int:
-        """Take a whole number from ``low`` to ``high``."""
+        """Take a whole number from ``low`` to ``high``; it may be in quotes."""
         right = f"a whole number from {low} to {high}"
-        value = self._take(key, (int,), right)
+        value = self._take(key, (int, str), right)
         if value is None:
             return default
+        if isinstance(value, str):
+            if not _DIGITS.fullmatch(value):
+                raise self.error(key, f"{_shown(value)} is of the wrong kind", f"write {right}")
+            value = int(value)
         if not low <= value <= high:
             raise self.error(key, f"{_shown(value)} is out of range", f"write {right}")
         return int(value)

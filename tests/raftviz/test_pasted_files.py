@@ -63,7 +63,12 @@ def test_a_lesson_means_the_same(how):
 
 @pytest.mark.parametrize(
     ("clean", "typed"),
-    [("title =", "Title\u00a0="), ("```toml", "``` TOML"), ("Some *text*.", "Some *text*\ufe0f.")],
+    [
+        ("title =", "Title\u00a0="),
+        ("```toml", "``` TOML"),
+        ("servers = 3", 'servers = "3"'),
+        ("Some *text*.", "Some *text*\ufe0f."),
+    ],
 )
 def test_a_lesson_accepts_other_conventions(clean, typed):
     assert lesson(WHOLE.replace(clean, typed).encode()) == lesson(WHOLE.encode())
@@ -81,9 +86,11 @@ def test_a_multiline_string_keeps_its_typography():
         ('"1/20"', "0,05", "decimal point"),
         ('"A title"', "“A title", "typographic"),
         ("Some *text*.", "> " * MAX_TEXT, f"more than {MAX_TEXT} characters"),
+        ("Some *text*.", "- - - a\n" * 200, "list items"),
+        ("Some *text*.", "|a" * 30 + "\n" + "|-" * 30 + "\na" * 30, "table cells"),
         ("seed", "“a”." * 5000 + "b", "dotted name"),
     ],
-    ids=["comma", "open quote", "long text", "long key"],
+    ids=["comma", "open quote", "long text", "list", "table", "long key"],
 )
 def test_a_refused_lesson_names_the_cause(clean, typed, cause):
     with pytest.raises(LessonError, match=cause):
