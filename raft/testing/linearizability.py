@@ -10,7 +10,7 @@ empty:
   states that led nowhere. A search that takes too long is a failure, not a success.
 
 Whose answer never came (``returned`` infinite) may have taken effect at any time, or never.
-No two writes store the same value.
+:func:`check_witness` requires that no two writes store the same value.
 """
 
 from __future__ import annotations
@@ -93,7 +93,7 @@ def check_witness(history: Sequence[RegisterOperation]) -> None:
 def check_register(history: Sequence[RegisterOperation], steps: int = STEPS) -> None:
     """Search for an order (Wing and Gong; Lowe). Raises NotLinearizable, Undecided."""
     # A write whose answer never came, and whose value nobody read, explains nothing: an order
-    # with it is one without it, too. Every write stores another value.
+    # with it is one without it, too.
     read = {operation.result for operation in history if not operation.is_write}
     history = [o for o in history if o.returned < math.inf or o.value in read]
     calls = _Calls(history)

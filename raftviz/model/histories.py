@@ -1,26 +1,17 @@
-"""Whether the answers that clients got can be explained: linearizability, judged from the stream.
+"""Checks the clients' operations in the event stream for linearizability, key by key.
 
-The order of the stream is the order in which operations were called and answered. One whose
-outcome is unknown, or that is still under way, may take effect at any time, or never.
-
-An operation during which nobody else did anything with its key shows what the key holds after it.
-What was before can then be judged once and forgotten, so that memory and verdicts stay small::
-
-    put 1 ├────┤                       ├────┤ get 2
-    put 2    ├────┤   ├────┤ get 2  ├────┤ put 3
-                      from here on the key holds 2
+The order of the stream is the order in which operations were invoked and answered. A write that is
+pending, or whose outcome is unknown, may take effect once at any later time, or never. Each
+response is checked as it arrives, so the verdict is the same during a run and at its end.
 """
 
 from __future__ import annotations
 
-import math
-from bisect import bisect_left
-from collections import Counter, defaultdict
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from raft.core.events import EntriesAppended
 from raft.printable import printable
-from raft.testing.linearizability import NotLinearizable, Undecided, check_register
+from raft.testing.linearizability import Undecided
 from raft.wire.frames import Consistency, ServerState
 from raftviz.model.events import (
     Event,
@@ -30,74 +21,86 @@ from raftviz.model.events import (
     OperationReturned,
     Outcome,
 )
+from raftviz.model.register_checker import RegisterChecker
 from raftviz.model.words import clock_text
 
 LINEARIZABILITY = "Linearizability"
 MAX_KEPT = 100_000
-"""Operations that are remembered at most."""
-MAX_JUDGED_LIVE = 1000
-"""Operations on a key of which a verdict takes a few milliseconds."""
-SHORT = 100
-"""Up to this many they are judged after every answer."""
+"""Keys plus unacknowledged operations. Beyond this, the rest of the run is undecided."""
+LIVE_STEPS = 100_000
+"""The search budget for one response. Beyond it, the key is undecided until its next write."""
+BATCH_STEPS = 2_000_000
+"""The same budget for a run without a screen."""
+PROOF_LENGTH = 6
+"""How many of a key's latest operations are kept, to be quoted with a violation."""
 NOTHING = b""
-"""What a key holds that is not there; each value has a mark before it."""
+"""The value of an absent key; every stored value has a prefix."""
 
 
 @dataclass(slots=True, eq=False)
 class ClientOperation:
-    """An operation as the judge of linearizability sees it. Times are numbers of events."""
+    """A put, get or delete."""
 
     key: bytes
     is_write: bool
     value: bytes
-    invoked: float
-    result: bytes = NOTHING
-    returned: float = math.inf
-    position: int = 0
-    """In the log: the stream does not tell it."""
-    alone: bool = True
-    """Nobody else did anything with the key from its call to its answer."""
-    called: float = 0.0
+    """What a write stores, or what a read returned."""
+    invoked: int
+    """Its position among all invocations and responses."""
+    called: float
     answered: float | None = None
-    """Both in seconds of the cluster's time."""
+    """Both in seconds of simulated time."""
+    failed: bool = False
 
     def __str__(self) -> str:
-        key, held = printable(self.key, 20), self.value if self.is_write else self.result
-        value = printable(held[1:], 20) if held else "nothing"
+        key = printable(self.key, 20)
+        value = printable(self.value[1:], 20) if self.value else "nothing"
         did = f"{key} holds {value}" if self.is_write else f"a read of {key} finds {value}"
         end = "no answer" if self.answered is None else f"answered at {clock_text(self.answered)}"
-        return f"{clock_text(self.called)}  {did} ({end})"
+        return f"{clock_text(self.called)}  {did} ({'failed' if self.failed else end})"
+
+
+@dataclass(slots=True)
+class _Key:
+    checker: RegisterChecker
+    recent: list[ClientOperation] = field(default_factory=list)
+    """The latest writes and answered reads."""
+    alone: ClientOperation | None = None
+    """The pending operation, if no other one has overlapped it."""
+
+    def remember(self, operation: ClientOperation) -> None:
+        self.recent.append(operation)
+        del self.recent[:-PROOF_LENGTH]
 
 
 class Histories:
-    """The puts, gets and deletes of one laboratory, key by key."""
+    """The puts, gets and deletes of one lab."""
 
     def __init__(self, *, keeps_long: bool = False) -> None:
-        """``keeps_long``: what is too long to be judged live is kept for ``violation``."""
-        self._keeps_long = keeps_long
+        """With ``keeps_long``, keep searching for ``BATCH_STEPS`` instead of ``LIVE_STEPS``."""
+        self._budget = BATCH_STEPS if keeps_long else LIVE_STEPS
         self.begun = self.answered = 0
         self.undecided = 0
-        """How often a history was too long or too concurrent to be judged."""
+        """How often a budget was exceeded."""
         self.proof: list[str] = []
-        """The operations of the last history that cannot be explained, in words."""
+        """The operations that led to the latest violation, as text."""
         self._begin()
 
     def _begin(self) -> None:
-        """Know nothing yet: each cluster of a laboratory begins without keys."""
-        self._unjudged: dict[bytes, None] = {}
-        """Keys of which somebody heard something since they were judged, oldest first."""
+        """Start a new cluster, which has no keys."""
+        self._keys: dict[bytes, _Key] = {}
         self._pending: dict[int, ClientOperation] = {}
-        self._by_key: defaultdict[bytes, list[ClientOperation]] = defaultdict(list)
-        self._judged: dict[bytes, int] = {}
-        """How long each history was after its last verdict."""
+        self._now = 0
         self._kept = 0
+        self._violation: str | None = None
+        self._is_reported = False
         self._has_appended = False
-        """Until then, whatever a server has in its log is of an earlier laboratory."""
+        """Until then, any entry in a server's log comes from an earlier lab."""
         self._ends = False
-        """What follows is not judged: there was too much at once, or there is data of before."""
+        """Checking has ended: at a violation, at ``MAX_KEPT``, or for data of an earlier lab."""
 
     def apply(self, event: Event) -> None:
-        """Take note of the next event."""
+        """Check the next event."""
         match event.what:
             case LabStarted():
                 self._begin()
@@ -105,121 +108,86 @@ class Histories:
                 self._ends |= not self._has_appended and bool(entries or first > 1)
             case EntriesAppended():
                 self._has_appended = True
-            case OperationInvoked(number, kind, key, value, _, consistency):
+            case OperationInvoked(consistency=consistency) as invoked:
                 self.begun += 1
-                if self._kept >= MAX_KEPT and not self._ends:
-                    self._ends = True
-                    self._pending.clear()  # a read may find what is written from now on
-                    self.undecided += 1
                 if consistency is Consistency.LINEARIZABLE and not self._ends:
-                    stored = _held(value, found=kind is OperationKind.PUT)
-                    is_write = kind is not OperationKind.GET
-                    begun = ClientOperation(key, is_write, stored, event.sequence)
-                    begun.called = event.virtual_time
-                    self._call(number, begun)
-            case OperationReturned(number, outcome, found, value):
+                    self._invoke(invoked, event.virtual_time)
+            case OperationReturned(number, outcome) as returned:
                 self.answered += outcome is Outcome.OK
-                if (operation := self._pending.pop(number, None)) is not None:
-                    self._end(operation, event, outcome, _held(value, found=found))
-                    self._unjudged[operation.key] = None
-
-    def _call(self, number: int, begun: ClientOperation) -> None:
-        for other in self._pending.values():
-            if other.key == begun.key:
-                other.alone = begun.alone = False
-        self._pending[number] = begun
-        self._by_key[begun.key].append(begun)
-        self._kept += 1
-
-    def _end(
-        self, operation: ClientOperation, event: Event, outcome: Outcome, result: bytes
-    ) -> None:
-        if outcome is Outcome.OK:
-            operation.returned, operation.result = event.sequence, result
-            operation.answered = event.virtual_time
-        elif outcome is Outcome.FAILED or not operation.is_write:
-            # It had no effect, and nobody learned anything from it.
-            self._by_key[operation.key].remove(operation)
-            self._kept -= 1
+                if (operation := self._pending.pop(number, None)) and not self._ends:
+                    self._respond(operation, returned, event.virtual_time)
 
     def violation(self) -> str | None:
-        """Judge all that happened; say in words what cannot be explained, if there is something."""
-        self.undecided = 0
-        return next(filter(None, map(self._judge, list(self._by_key))), None)
+        """Return this cluster's first violation as text, or None."""
+        return self._violation
 
     def judge_next(self) -> str | None:
-        """Judge one more key, while the cluster runs; say in words what cannot be explained.
+        """Return the violation unless an earlier call has returned it."""
+        was_reported, self._is_reported = self._is_reported, self._violation is not None
+        return None if was_reported else self._violation
 
-        A long history is judged again when it has grown by a quarter, or its clients pause. One
-        that is very long is undecided until ``violation``: nobody should wait for that.
-        """
-        if not self._unjudged:
-            return None
-        key = next(iter(self._unjudged))
-        del self._unjudged[key]
-        length = len(self._by_key[key])
-        if length > MAX_JUDGED_LIVE:
+    def _invoke(self, invoked: OperationInvoked, time: float) -> None:
+        if self._kept >= MAX_KEPT:
+            self._ends = True
             self.undecided += 1
-            if self._by_key[key][-1].alone and not self._keeps_long:
-                self._forget(key)  # from here on it can be judged again
-            return None
-        is_in_use = any(other.key == key for other in self._pending.values())
-        if is_in_use and length > SHORT and 4 * length < 5 * self._judged.get(key, 0):
-            return None
-        found = self._judge(key)
-        self._judged[key] = len(self._by_key[key])
-        return found
+            return
+        if (key := self._keys.get(invoked.key)) is None:
+            key = self._keys[invoked.key] = _Key(RegisterChecker(NOTHING, self._budget))
+            self._kept += 1
+        self._now += 1
+        self._kept += 1
+        is_write = invoked.kind is not OperationKind.GET
+        value = _held(invoked.value, found=invoked.kind is OperationKind.PUT)
+        operation = ClientOperation(invoked.key, is_write, value, self._now, time)
+        self._pending[invoked.operation_id] = operation
+        key.alone = None if key.checker.has_pending else operation
+        if is_write:
+            key.checker.write_invoked(self._now, value)
+            key.remember(operation)
+        else:
+            key.checker.read_invoked(self._now)
 
-    def _judge(self, key: bytes) -> str | None:
-        judged = [one for one in self._by_key[key] if one.is_write or one.returned < math.inf]
+    def _respond(self, operation: ClientOperation, how: OperationReturned, time: float) -> None:
+        key = self._keys[operation.key]
+        self._now += 1
+        operation.failed = how.outcome is Outcome.FAILED
+        if how.outcome is Outcome.OK:
+            operation.answered = time
+            if not operation.is_write:
+                operation.value = _held(how.value, found=how.found)
+        self._kept -= key.checker.open_operations
         try:
-            check_register(judged)
-        except NotLinearizable:
-            self.proof = list(map(str, _up_to_the_fault(judged)))
-            return f"no order of the operations on {printable(key, 80)} explains their answers"
+            self._check(key.checker, operation)
         except Undecided:
             self.undecided += 1
+        self._kept += key.checker.open_operations
+        if not key.checker.is_linearizable:
+            self._report(key, operation)
+        elif operation.answered is not None and key.alone is operation:
+            # It shows the key's value, so no proof needs the answered operations before it.
+            key.recent = [one for one in key.recent if one.answered is None]
+            key.remember(operation)
+        elif operation.answered is not None and not operation.is_write:
+            key.remember(operation)
+
+    def _check(self, checker: RegisterChecker, operation: ClientOperation) -> None:
+        invoked, value = operation.invoked, operation.value
+        if operation.answered is not None:
+            returned = checker.write_returned if operation.is_write else checker.read_returned
+            returned(invoked, value, self._now)
+        elif not operation.is_write:
+            checker.read_failed(invoked, self._now)
+        elif operation.failed:
+            checker.write_failed(invoked, value, self._now)
         else:
-            self._forget(key)
-        return None
+            checker.write_lost(invoked, value)
 
-    def _forget(self, key: bytes) -> None:
-        """Forget what was before the last moment at which it is certain what the key holds."""
-        known = self._by_key[key]
-        certain = (n for n, one in enumerate(known) if one.alone and one.returned < math.inf)
-        if not (place := max(certain, default=0)):
-            return
-        last, read = known[place], {one.result for one in known[: place + 1] if not one.is_write}
-        written = Counter(one.value for one in known[: place + 1] if one.is_write)
-        if not last.is_write:  # it is as if what it found were written now
-            last.is_write, last.value = True, last.result
-        # A write without an answer may still come, unless it was seen: nobody else wrote its value.
-        late = [
-            one
-            for one in known[:place]
-            if one.returned == math.inf
-            and (one.value == NOTHING or one.value not in read or written[one.value] > 1)
-        ]
-        self._by_key[key] = [*late, *known[place:]]
-        self._kept -= place - len(late)
-
-
-def _up_to_the_fault(history: list[ClientOperation]) -> list[ClientOperation]:
-    """Return the first read that cannot be explained, behind all that began before its end."""
-    reads = sorted((one for one in history if not one.is_write), key=lambda one: one.returned)
-
-    def is_unexplained(read: ClientOperation) -> bool:
-        try:
-            check_register(
-                [one for one in history if one.is_write or one.returned <= read.returned]
-            )
-        except (NotLinearizable, Undecided):
-            return True
-        return False
-
-    fault = reads[bisect_left(reads, True, hi=len(reads) - 1, key=is_unexplained)]
-    before = (one for one in history if one.invoked < fault.returned and one is not fault)
-    return [*before, fault]
+    def _report(self, key: _Key, culprit: ClientOperation) -> None:
+        before = [one for one in key.recent if one is not culprit and not one.failed]
+        self.proof = list(map(str, (*sorted(before, key=lambda one: one.invoked), culprit)))
+        name = printable(culprit.key, 80)
+        self._violation = f"no order of the operations on {name} explains their answers"
+        self._ends = True
 
 
 def _held(value: bytes, *, found: bool) -> bytes:

@@ -91,7 +91,7 @@ _OF_LEADERS = Property.ELECTION_SAFETY, Property.LEADER_APPEND_ONLY, Property.LE
 
 
 def unexplained(text: str, histories: Histories) -> Verdict:
-    """Return the verdict on the history of which ``histories`` has just said this."""
+    """Return the verdict for the violation that ``histories`` has reported as ``text``."""
     return Verdict(LINEARIZABILITY, "§8", text, "\n".join(histories.proof[-MAX_QUOTED:]))
 
 

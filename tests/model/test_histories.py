@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import cache
+from math import inf
 from random import Random
 
 import pytest
@@ -84,41 +86,125 @@ def test_a_new_cluster_holds_nothing():
     assert judged(asked(1, PUT, b"1"), told(1), begins, asked(1, GET), told(1)) is None
 
 
-def served(random: Random, clients: int) -> list[OperationInvoked | OperationReturned]:
-    """What clients of a register see. Some writes get no answer; some reads may be wrong."""
-    happened, under_way, value, lost = [], {}, None, []
-    for number in range(1, 40):
-        kind = random.choice((PUT, GET, DELETE))
-        happened.append(asked(number, kind, b"%d" % number if kind is PUT else b""))
-        under_way[number] = kind
-        while len(under_way) >= clients or (under_way and random.random() < 0.5):
-            done = random.choice(list(under_way))
-            kind = under_way.pop(done)
-            if lost and random.random() < 0.2:
-                value = lost.pop()  # it comes late
-            if kind is PUT and random.random() < 0.2:
-                lost.append(b"%d" % done)
+def served(random, length, clients, values=None, wrong=0.0, lost=0.2, failed=0.1):
+    """Return a random history of a register; a share of the reads and failures is ``wrong``."""
+    happened, waiting, unapplied, results, value, number = [], {}, {}, {}, None, 0
+    while number < length or (waiting and random.random() < 0.9):
+        step = random.random()
+        if step < 0.4 and number < length and len(waiting) < clients:
+            number += 1
+            kind = random.choices((PUT, GET, DELETE), (4, 5, 1))[0]
+            stored = b"%d" % (random.randrange(values) if values else number)
+            waiting[number] = unapplied[number] = asked(number, kind, stored * (kind is PUT))
+            happened.append(waiting[number])
+        elif step < 0.6 and unapplied:
+            one = unapplied.pop(random.choice(list(unapplied)))
+            if one.kind is not GET:
+                value = one.value if one.kind is PUT else None
+            results[one.operation_id] = value
+        elif step >= 0.6 and waiting:
+            done, is_wrong = random.choice(list(waiting)), random.random() < wrong
+            if random.random() < lost:
                 happened.append(told(done, outcome=Outcome.UNKNOWN))
+            elif (done in unapplied or is_wrong) and random.random() < failed:
+                unapplied.pop(done, None)
+                happened.append(told(done, outcome=Outcome.FAILED))
+            elif done in results:
+                other = random.choice((None, *results.values()))
+                happened.append(told(done, other if is_wrong else results[done]))
+            else:
                 continue
-            if kind is not GET:
-                value = b"%d" % done if kind is PUT else None
-            wrong = kind is GET and random.random() < 0.02
-            happened.append(told(done, b"%d" % random.randint(1, number) if wrong else value))
+            del waiting[done]
     return happened
 
 
-@pytest.mark.parametrize("clients", [1, 2, 3])
-def test_a_verdict_on_the_way_is_that_on_the_whole(clients):
-    verdicts = set()
-    for seed in range(60):
-        happened = served(Random(seed), clients)
-        histories, found = Histories(), None
-        for number, what in enumerate(happened, 1):
-            histories.apply(Event(number, 0.0, 0.0, ServerId(0), what))
-            found = found or histories.judge_next()
-        assert found == judged(*happened), seed
-        verdicts.add(found)
-    assert len(verdicts) == 2, "some are right and some are wrong"
+def is_linearizable(happened):
+    """The oracle: try every order of the operations that respects real time."""
+    ends = {
+        w.operation_id: (n, w) for n, w in enumerate(happened) if isinstance(w, OperationReturned)
+    }
+    operations = set()
+    for begin, what in enumerate(happened):
+        if isinstance(what, OperationInvoked):
+            end, answer = ends.get(what.operation_id, (0, told(0, outcome=Outcome.UNKNOWN)))
+            stored = what.value if what.kind is PUT else None
+            if answer.outcome is Outcome.OK and what.kind is GET:
+                operations.add((begin, end, False, answer.value if answer.found else None))
+            elif what.kind is not GET and answer.outcome is not Outcome.FAILED:
+                operations.add((begin, end if answer.outcome is Outcome.OK else inf, True, stored))
+
+    @cache
+    def completes(left, held):
+        first_end = min((end for _, end, _, _ in left), default=inf)
+        return first_end == inf or any(
+            completes(left - {(begin, end, is_write, value)}, value)
+            for begin, end, is_write, value in left
+            if begin < first_end and (is_write or value == held)
+        )
+
+    return completes(frozenset(operations), None)
+
+
+def live(happened):
+    """Return the checker, and the number of events after which it reported a violation."""
+    histories, reports = Histories(), []
+    for number, what in enumerate(happened, 1):
+        histories.apply(Event(number, 0.0, 0.0, ServerId(0), what))
+        if histories.judge_next():
+            reports.append(number)
+    return histories, reports
+
+
+@pytest.mark.parametrize("count", [600, pytest.param(100_000, marks=pytest.mark.slow)])
+def test_live_and_final_verdicts_are_those_of_the_oracle(count):
+    violations = 0
+    for seed in range(count):
+        random = Random(seed)
+        length, clients = random.randint(4, 22), random.randint(1, 6)
+        values, lost = random.choice((1, 2, 3, None)), random.choice((0.0, 0.1, 0.25))
+        happened = served(random, length, clients, values, wrong=0.3, lost=lost)
+        histories, reports = live(happened)
+        assert not histories.undecided, seed
+        assert bool(reports) == bool(judged(*happened)) != is_linearizable(happened), seed
+        for number in reports:  # at the first event that makes it certain
+            assert is_linearizable(happened[: number - 1]), seed
+            assert not is_linearizable(happened[:number]), seed
+        violations += len(reports)
+    assert 0.1 < violations / count < 0.9
+
+
+def test_an_unanswered_put_takes_effect_once_even_if_another_put_has_its_value():
+    puts = asked(1, PUT, b"a"), told(1, outcome=Outcome.UNKNOWN), asked(2, PUT, b"a"), told(2)
+    overlap = asked(3, GET), asked(4, PUT, b"b"), told(3, b"a"), told(4)
+    once = asked(5, GET), told(5, b"a"), asked(6, PUT, b"c"), told(6)
+    happened = (*puts, *overlap, *once, asked(7, GET), told(7, b"a"))
+    assert live(happened)[1] == [len(happened)]
+
+
+def test_a_history_without_a_pause_is_decided_in_constant_memory():
+    happened = [asked(0, PUT, b"0")]
+    for number in range(1, 1200):
+        happened += asked(number, PUT, b"%d" % number), told(number - 1)
+    histories, reports = live((*happened, asked(1200, GET), told(1200, b"7")))
+    assert reports == [len(happened) + 2]
+    assert (histories.undecided, histories._kept) == (0, 2)
+
+
+def test_a_lost_put_is_forgotten_once_it_has_taken_effect():
+    happened = []
+    for number in range(0, 200, 2):
+        value = b"%d" % (number % 3)
+        happened += asked(number, PUT, value), told(number, outcome=Outcome.UNKNOWN)
+        happened += asked(number + 1, GET), told(number + 1, value)
+    histories, reports = live(happened)
+    assert (reports, histories._kept) == ([], 1)
+
+
+def test_an_exceeded_budget_never_causes_a_false_violation(monkeypatch):
+    monkeypatch.setattr("raftviz.model.histories.LIVE_STEPS", 6)
+    runs = [live(served(Random(seed), 40, 5, 3)) for seed in range(40)]
+    assert any(histories.undecided for histories, _ in runs)
+    assert not any(reports for _, reports in runs)
 
 
 def test_a_late_put_is_not_forgotten_because_another_one_put_the_same():

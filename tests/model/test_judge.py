@@ -60,16 +60,16 @@ def test_data_that_was_kept_from_an_earlier_laboratory_raises_nothing():
 
 
 def test_undecided_is_called_undecided(monkeypatch):
-    monkeypatch.setattr(histories, "MAX_JUDGED_LIVE", 1)
+    monkeypatch.setattr(histories, "LIVE_STEPS", 0)
     (verdict,) = verdicts(*cluster(3, leader=1, term=1), *WRITE, *read(b""), *read(b""))
     assert verdict_text(verdict).startswith("Linearizability is undecided: ")
 
 
-def test_a_key_is_judged_again_after_a_history_that_was_too_long(monkeypatch):
-    monkeypatch.setattr(histories, "MAX_JUDGED_LIVE", 2)
+def test_a_key_is_judged_again_after_its_budget_was_exceeded(monkeypatch):
+    monkeypatch.setattr(histories, "LIVE_STEPS", 1)
     asked, answered = read(b"1")
     together = WRITE[0], asked, WRITE[1], answered
-    found = verdicts(*cluster(3), *together, *read(b"1"), *read(b""))
+    found = verdicts(*cluster(3), *together, *WRITE, *read(b""))
     assert [verdict.violated for verdict in found] == [False, True]
 
 

@@ -1,0 +1,257 @@
+"""An exact, incremental linearizability checker for one register.
+
+The checker keeps no history. It keeps every state that some linearization of the history so far
+ends in, and advances these states at each response (Lowe's just-in-time linearization). The
+history is linearizable as long as one state remains. Three rules keep the states few:
+
+* A write takes effect only when a response requires it: either now, or *hidden*, that is, just
+  before the latest write, which overwrites it at once.
+* A read that needs an unacknowledged write does not choose one. It records a *debt*: some write
+  of this value, invoked by this time, has taken effect. Each debt needs a write of its own, so no
+  write takes effect twice.
+* A state is dropped if another one allows every future that it allows.
+
+Times are positions in the history: positive, distinct and increasing.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from typing import NamedTuple
+
+from raft.testing.linearizability import Undecided
+
+Debt = tuple[bytes, int]
+"""A value, and the time by which an unacknowledged write of it was invoked."""
+
+
+class _State(NamedTuple):
+    """The end of a linearization. Times are rounded down to invocations, so that states merge."""
+
+    value: bytes | None
+    """None after the checker gave up: any value."""
+    written: int
+    """When the latest write took effect."""
+    overwritten: dict[bytes | None, int]
+    """Until when the register held each earlier value that a pending read may return."""
+    debts: tuple[Debt, ...]
+    """In ascending order."""
+
+    def explains(self, result: bytes, invoked: int) -> bool:
+        """Return whether the register has held ``result`` at some time since ``invoked``."""
+        return any(
+            self.value == value or self.overwritten.get(value, 0) >= invoked
+            for value in (result, None)
+        )
+
+    def dominates(self, other: _State) -> bool:
+        """Return whether this state allows all that ``other``, of the same value, allows."""
+        debts = iter(other.debts)
+        return (
+            self.written >= other.written
+            and all(debt in debts for debt in self.debts)  # a subsequence
+            and all(self.overwritten.get(old, 0) >= end for old, end in other.overwritten.items())
+        )
+
+
+class RegisterChecker:
+    """Checks the operations on one register; each is identified by the time of its invocation.
+
+    A method that takes a response raises Undecided if it needs more than ``budget`` steps. The
+    checker then assumes nothing about the register's value until the next write, and continues.
+    """
+
+    def __init__(self, initial: bytes, budget: int) -> None:
+        self._budget = budget
+        self._states = [_State(initial, 0, {}, ())]
+        self._reads: list[int] = []
+        """The pending reads."""
+        self._writes: dict[bytes, list[int]] = {}
+        """The unacknowledged writes by value: pending, or with an unknown outcome."""
+        self._open: list[int] = []
+        """All of these reads and writes."""
+        self._lost: set[int] = set()
+        """The writes with an unknown outcome."""
+
+    @property
+    def is_linearizable(self) -> bool:
+        """Whether some order of the operations explains all responses so far."""
+        return bool(self._states)
+
+    @property
+    def open_operations(self) -> int:
+        """The number of operations that can still take effect."""
+        return len(self._open)
+
+    @property
+    def has_pending(self) -> bool:
+        """Whether a client still waits for a response."""
+        return len(self._open) > len(self._lost)
+
+    def read_invoked(self, now: int) -> None:
+        """Record the invocation of a read."""
+        self._reads.append(now)
+        self._open.append(now)
+
+    def write_invoked(self, now: int, value: bytes) -> None:
+        """Record the invocation of a write."""
+        self._writes.setdefault(value, []).append(now)
+        self._open.append(now)
+
+    def read_returned(self, invoked: int, result: bytes, now: int) -> None:
+        """Keep the states in which the read can return ``result``."""
+        self._close_read(invoked)
+        following = (
+            after
+            for state in self._states
+            for after in self._after_read(state, invoked, result, now)
+        )
+        self._advance(map(self._rounded, following), result, now)
+
+    def read_failed(self, invoked: int, now: int) -> None:
+        """Forget a read without a result."""
+        self._close_read(invoked)
+        self._advance(map(self._rounded, self._states), None, now)
+
+    def write_returned(self, invoked: int, value: bytes, now: int) -> None:
+        """Keep the states in which the write has taken effect exactly once."""
+        self._close_write(invoked, value)
+        following = (
+            after
+            for state in self._states
+            for after in self._after_write(state, invoked, value, now)
+        )
+        self._advance(following, value, now)
+
+    def write_failed(self, invoked: int, value: bytes, now: int) -> None:
+        """Keep the states that do not need this write, which had no effect."""
+        self._close_write(invoked, value)
+        self._advance(self._states, value, now)
+
+    def write_lost(self, invoked: int, value: bytes) -> None:
+        """Record that the write gets no response: it may take effect at any time, or never."""
+        self._lost.add(invoked)
+        self._settle(value)
+
+    def _close_read(self, invoked: int) -> None:
+        _remove(self._reads, invoked)
+        _remove(self._open, invoked)
+
+    def _close_write(self, invoked: int, value: bytes) -> None:
+        _remove(self._writes[value], invoked)
+        _remove(self._open, invoked)
+        if not self._writes[value]:
+            del self._writes[value]
+
+    # --- From one state to the next ------------------------------------------------------------
+
+    def _after_read(self, state: _State, invoked: int, result: bytes, now: int) -> Iterator[_State]:
+        if state.explains(result, invoked):
+            yield state
+            return
+        yield _owing(self._written(state, result, now), (result, now))
+        if state.written >= invoked:
+            yield _owing(self._hidden(state, result), (result, state.written))
+
+    def _after_write(self, state: _State, invoked: int, value: bytes, now: int) -> Iterator[_State]:
+        yield self._written(state, value, now)
+        if state.written >= invoked:
+            yield self._hidden(state, value)
+        # Of the debts that this write can pay, the earliest is the hardest for any other write.
+        for index, (owed, time) in enumerate(state.debts):
+            if owed == value and time >= invoked:
+                yield state._replace(debts=state.debts[:index] + state.debts[index + 1 :])
+                break
+
+    def _written(self, state: _State, value: bytes, now: int) -> _State:
+        """Return the state after a write that takes effect now."""
+        overwritten = {**state.overwritten, state.value: self._reads[-1]} if self._reads else {}
+        overwritten.pop(value, None)
+        return _State(value, now, overwritten, state.debts)
+
+    def _hidden(self, state: _State, value: bytes) -> _State:
+        """Return the state after a write that took effect just before the latest one."""
+        end = _latest(self._reads, state.written)
+        if not end or value == state.value:
+            return state
+        return _State(state.value, state.written, {**state.overwritten, value: end}, state.debts)
+
+    def _rounded(self, state: _State) -> _State:
+        """Return the state without what only a read that has ended could return."""
+        if not state.overwritten:
+            return state
+        ends = ((old, _latest(self._reads, end)) for old, end in state.overwritten.items())
+        return state._replace(overwritten={old: end for old, end in ends if end})
+
+    # --- Keeping the states few ----------------------------------------------------------------
+
+    def _advance(self, following: Iterable[_State], value: bytes | None, now: int) -> None:
+        """Keep the best of ``following``, in which the debts or writes of ``value`` changed."""
+        steps = 0
+        by_value: dict[bytes | None, list[_State]] = {}
+        for candidate in following:
+            debts = candidate.debts and self._payable(candidate.debts, value)
+            if debts is None:
+                continue
+            rivals = by_value.setdefault(candidate.value, [])
+            steps += (1 + len(rivals)) * (1 + len(candidate.overwritten) + len(candidate.debts))
+            if steps > self._budget:
+                self._states = [_State(None, now, {}, ())]
+                raise Undecided(f"one response needs more than {self._budget:,} steps")
+            written = _latest(self._open, candidate.written)
+            state = _State(candidate.value, written, candidate.overwritten, debts)
+            if not any(rival.dominates(state) for rival in rivals):
+                rivals[:] = [*(rival for rival in rivals if not state.dominates(rival)), state]
+        self._states = [state for rivals in by_value.values() for state in rivals]
+        if self._lost and value is not None:
+            self._settle(value)
+
+    def _payable(self, debts: tuple[Debt, ...], value: bytes | None) -> tuple[Debt, ...] | None:
+        """Return the debts with rounded times, or None if those of ``value`` lack writes."""
+        rounded, needed = [], 0
+        for owed, time in debts:
+            if owed != value:
+                rounded.append((owed, time))
+                continue
+            needed += 1
+            writes = self._writes.get(owed, ())
+            if bisect_right(writes, time) < needed:
+                return None
+            rounded.append((owed, _latest(writes, time)))
+        return tuple(rounded)
+
+    def _settle(self, value: bytes) -> None:
+        """Forget each lost write of ``value`` that has taken effect in every state."""
+        while self._states and (debt := self._certain_debt(value)) is not None:
+            lost = _latest(self._writes[value], debt[1])
+            self._close_write(lost, value)
+            self._lost.remove(lost)
+            self._states = [
+                state._replace(debts=tuple((Counter(state.debts) - Counter([debt])).elements()))
+                for state in self._states
+            ]
+
+    def _certain_debt(self, value: bytes) -> Debt | None:
+        """Return a debt of ``value`` that all states have and only lost writes can pay."""
+        for debt in self._states[0].debts:
+            if debt[0] == value and all(debt in state.debts for state in self._states):
+                writes = self._writes[value]
+                if self._lost.issuperset(writes[: bisect_right(writes, debt[1])]):
+                    return debt
+        return None
+
+
+def _owing(state: _State, debt: Debt) -> _State:
+    return state._replace(debts=tuple(sorted((*state.debts, debt))))
+
+
+def _latest(times: Sequence[int], limit: int) -> int:
+    """Return the latest of the ascending ``times`` up to ``limit``, or 0."""
+    index = bisect_right(times, limit)
+    return times[index - 1] if index else 0
+
+
+def _remove(times: list[int], time: int) -> None:
+    del times[bisect_right(times, time) - 1]
