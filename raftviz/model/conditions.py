@@ -1,4 +1,4 @@
-"""Conditions on the cluster, for ``expect``, ``wait`` and the goals of lessons (design §9).
+"""Conditions on the cluster, for ``expect``, ``wait`` and the goals of lessons.
 
 A condition is an expression of CEL, the Common Expression Language, over the values that
 ``variables`` lists. It is compiled and evaluated by that language alone, never as Python.
@@ -14,8 +14,12 @@ from typing import Any, NoReturn
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.commands.reader import blanked
-from raftviz.model.each_server import MISSING, EachServer
-from raftviz.model.expressions import Program, compiled
+from raftviz.model.cel_operations import MISSING
+from raftviz.model.cel_parser import MAX_LENGTH as MAX_LENGTH
+from raftviz.model.cel_parser import ParseError
+from raftviz.model.expressions import Program
+from raftviz.model.spelling import CALLABLES, respelled
+from raftviz.model.typography import normalize
 from raftviz.model.values import (
     ENTRY_FIELDS,
     MESSAGE_FIELDS,
@@ -30,34 +34,8 @@ from raftviz.model.values import (
 from raftviz.model.values import variables as variables
 from raftviz.model.view import ClusterView, ServerView
 
-MAX_LENGTH = 1000
-MAX_NESTING = 3
-"""Macros (all, exists, map, filter …) inside macros: each multiplies the work."""
 SHOWN = 160
 """Characters of the longest value that ``explain`` shows."""
-
-_FUNCTIONS = (
-    "size",
-    "contains",
-    "startsWith",
-    "endsWith",
-    "matches",
-    "has",
-    "all",
-    "exists",
-    "exists_one",
-    "map",
-    "filter",
-    "int",
-    "uint",
-    "double",
-    "string",
-    "bytes",
-    "duration",
-    "timestamp",
-    "type",
-    "dyn",
-)
 
 
 class ConditionError(Exception):
@@ -77,17 +55,18 @@ class Condition:
 
     def __init__(self, text: str) -> None:
         self.text = text
-        _check_shape(text)
-        self._program = _compile(text)
-        self._code = blanked(text)
+        if len(text) > MAX_LENGTH:
+            raise ConditionError(MAX_LENGTH + 1, f"a condition has at most {MAX_LENGTH} characters")
+        self._source = respelled(normalize(text))
+        """The text in plain CEL, column for column."""
+        self._program = _compile(self._source)
+        self._code = blanked(self._source)
         self._bound = _bound_names(self._code)
-        self._each_server: EachServer | None = None
-        self._names = [name for name in self._program.variables() if name not in self._bound]
-        asked = {"id", "role", "term", *_WORD.findall(text)}
+        self._names = self._program.variables
+        asked = {"id", "role", "term", *_WORD.findall(self._source)}
         # Only what is asked of servers is made: a condition is judged after every event. The
         # values of ``start`` are whole, and so must be what is compared with them.
         self._fields = [name for name in SERVER_FIELDS if name in asked or "start" in self._names]
-        self._of_start = set(_OF_START.findall(self._code))
         self._check_names()
         self._check_functions()
         self._check_fields()
@@ -96,7 +75,7 @@ class Condition:
         return self.text
 
     def holds(self, view: ClusterView, extra: Mapping[str, Any] | None = None) -> bool:
-        """Tell whether the condition holds for this cluster.
+        """Return whether the condition holds for this cluster.
 
         It does not hold if it needs something that is not there, such as a key that nobody has
         put yet. ``extra`` has further values by name (``start``). Raises ConditionError if the
@@ -107,23 +86,14 @@ class Condition:
         try:
             result = self._program.execute(values)
         except MISSING:  # a key not yet put, an entry not yet there
-            return self._holds_of_others(values)
-        except (TypeError, RuntimeError) as error:
-            if _NO_NUMBER_YET.match(str(error)):
-                return False
-            raise ConditionError(1, _evaluation_words(str(error))) from None
+            return False
+        except TypeError:
+            raise ConditionError(1, _MISMATCH) from None
+        except RuntimeError as error:
+            raise ConditionError(1, printable(str(error), 120)) from None
         if not isinstance(result, int):  # True and False are whole numbers, too
             raise ConditionError(1, f"this is neither true nor false but {shown(result)}")
         return result != 0
-
-    def _holds_of_others(self, values: dict[str, Any]) -> bool:
-        """Judge again, without those servers that lack something."""
-        if self._each_server is None:
-            self._each_server = EachServer(self.text)
-        try:
-            return bool(self._each_server.evaluate(values))
-        except (*MISSING, TypeError, RuntimeError):
-            return False
 
     def explain(self, view: ClusterView, extra: Mapping[str, Any] | None = None) -> str:
         """Return what it looked at and what it saw there, as ``leader = 0, term = 3``."""
@@ -135,7 +105,7 @@ class Condition:
         """Return the parts of the text that name a value of the cluster, each once."""
         found = {
             match[0]: None
-            for match in _PATH.finditer(self.text)
+            for match in _PATH.finditer(self._source)
             if self._code[match.start()] != " " and match[1] in self._names
         }
         return list(found)
@@ -146,7 +116,7 @@ class Condition:
         values: dict[str, Any] = {}
         for name in self._names:
             if name in extra:
-                values[name] = self._needed(extra[name])
+                values[name] = extra[name]
             elif name == "servers":
                 values[name] = [server_values(one, view, fields) for one in view.servers.values()]
             elif name in VALUES:
@@ -156,12 +126,6 @@ class Condition:
             else:
                 values[name] = server_values(self._named_server(name, view), view, fields)
         return values
-
-    def _needed(self, start: Mapping[str, Any]) -> Mapping[str, Any]:
-        """Leave out of ``start`` what this condition does not ask for: to hand over all is slow."""
-        if "" in self._of_start:
-            return start
-        return {name: value for name, value in start.items() if name in self._of_start}
 
     def _named_server(self, name: str, view: ClusterView) -> ServerView:
         server = view.servers.get(ServerId(int(name[1:])))
@@ -178,9 +142,9 @@ class Condition:
                 self._fail(name, _unknown(name, [*NAMES, "s1"]))
 
     def _check_functions(self) -> None:
-        for name in self._program.functions():
-            if name.isidentifier() and name[0] != "_" and name not in _FUNCTIONS:
-                self._fail(name, _unknown(name, _FUNCTIONS))
+        for name in self._program.functions:
+            if name not in CALLABLES:
+                self._fail(name, _unknown(name, CALLABLES))
 
     def _check_fields(self) -> None:
         for match in _FIELD.finditer(self._code):
@@ -214,13 +178,11 @@ _WORD = re.compile(r"\w+")
 _MACRO = r"\.\s*(?:all|exists|exists_one|map|filter)\s*\("
 _BOUND = re.compile(r"(\w*)\s*" + _MACRO + r"\s*([A-Za-z_]\w*)\s*,")
 _FIELD = re.compile(r"\.\s*([A-Za-z_]\w*)\b(?!\s*\()")
-_OF_START = re.compile(r"\bstart\b(?:\s*\.\s*([A-Za-z_]\w*))?")
 _OWNER = re.compile(r"(\.?)\s*([A-Za-z_]\w*)\s*$")
 _PATH = re.compile(
     r"""(?<![\w.])([A-Za-z_]\w*)(?!\w*\s*\()"""
     r"""(?:\.[A-Za-z_]\w*(?!\w*\s*\()|\["[^"]*"\]|\['[^']*'\]|\[\d+\])*"""
 )
-_NESTED = re.compile(rf"({_MACRO})|(\()|(\))")
 _ELEMENTS = {
     "servers": tuple(SERVER_FIELDS),
     "operations": tuple(OPERATION_FIELDS),
@@ -239,93 +201,35 @@ def _bound_names(code: str) -> dict[str, tuple[str, ...]]:
     return bound
 
 
-def _check_shape(text: str) -> None:
-    if len(text) > MAX_LENGTH:
-        raise ConditionError(MAX_LENGTH + 1, f"a condition has at most {MAX_LENGTH} characters")
-    code = blanked(text)
-    if quote := re.search("['\"]", code):
-        raise ConditionError(quote.start() + 1, f"this {quote[0]} is never closed")
-    open_macros = [False]
-    for match in _NESTED.finditer(code):
-        if match[3]:
-            open_macros = open_macros[:-1] or [False]
-        else:
-            open_macros.append(match[1] is not None)
-        if sum(open_macros) > MAX_NESTING:
-            reason = f"at most {MAX_NESTING} of all, exists, map … stand inside each other"
-            raise ConditionError(match.start() + 1, reason)
-
-
 def _compile(text: str) -> Program:
     try:
-        return compiled(text)
-    except ValueError as error:
-        raise _syntax_error(text, str(error)) from None
+        # A server that lacks a key or an entry must not hide the servers that have it.
+        return Program(text, tolerant=("servers",))
+    except ParseError as error:
+        raise ConditionError(error.column, str(error)) from None
 
 
-def _syntax_error(text: str, message: str) -> ConditionError:
-    match = _FIRST_ERROR.search(message)
-    if match is None:
-        return ConditionError(1, "this is not an expression of CEL")
-    lines_before = text.split("\n")[: int(match[1]) - 1]
-    column = sum(len(line) + 1 for line in lines_before) + int(match[2])
-    return ConditionError(column, _syntax_words(match[3]))
-
-
-_FIRST_ERROR = re.compile(r"<input>:(\d+):(\d+): (?:Syntax error: )?(.*)")
-
-
-def _syntax_words(message: str) -> str:
-    """Say in plain words what the parser found wrong."""
-    found = re.search(r"(?:error at:|input) '(.*?)'(?: expecting|$)", message)
-    word = found[1].strip() if found else ""
-    if word == "<EOF>":
-        return "the condition ends too early"
-    if word[:1] in ("'", '"'):
-        return f"this text in quotes has a wrong escape: {_brief(word)}"
-    if word in _MEANT:
-        return f"write {_MEANT[word]}, not {word}"
-    if missing := re.match(r"missing '(.*?)' at", message):
-        return f"{missing[1]} is missing here"
-    if "Recursion limit" in message:
-        return "too many brackets stand inside each other"
-    return f"{_brief(word)} does not belong here" if word else _brief(message)
-
-
-_MEANT = {"=": "==", "&": "&&", "|": "||", "and": "&&", "or": "||", "not": "!"}
-
-
-_NO_NUMBER_YET = re.compile(r"Function '(u?int|double)' error")
-
-
-def _evaluation_words(message: str) -> str:
-    if "No such overload" in message or "Unsupported operation" in message:
-        return (
-            "these values do not fit together: && and || need true or false (leader != 0), "
-            "< and + need two numbers of one kind (time > 1.5, term > 1)"
-        )
-    return _brief(message)
-
-
-def _brief(text: str) -> str:
-    return printable(text.split("\n")[0], 80)
+_MISMATCH = (
+    "these values do not fit together: && and || need true or false (leader != 0), "
+    "< and + need two numbers of one kind (time > 1.5, term > 1)"
+)
 
 
 def _unknown(name: str, known: Sequence[str]) -> str:
     name = printable(name, 30)
     if not known:
         return f"a number or list has no {name}"
-    near = difflib.get_close_matches(name, known, 1)
+    near = difflib.get_close_matches(name.lower(), known, 1)
     hint = f"did you mean {near[0]}?" if near else "help conditions lists what there is"
     return f"there is no {name}: {hint}"
 
 
 def _seen(path: str, values: Mapping[str, Any]) -> str:
     try:
-        value = _compile(path).execute(dict(values))
+        value = _compile(path).execute(values)
     except (KeyError, IndexError):
         return " is not there"
-    except TypeError:
+    except (TypeError, ConditionError):
         return " cannot be asked for"
     return f" = {printable(shown(value), SHOWN)}"
 
@@ -340,7 +244,7 @@ def complete_condition(text: str, servers: Sequence[ServerId]) -> list[str]:
     match = _BEGUN.search(text)
     if match is None or text.count('"') % 2 or text.count("'") % 2:
         return []
-    owner, begun = match[1], match[2]
+    owner, begun = match[1] and match[1].lower(), match[2].lower()
     if owner is None:
         words = [*NAMES, *(f"s{server}" for server in servers)]
     elif SERVER_NAME.fullmatch(owner):

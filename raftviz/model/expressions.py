@@ -1,42 +1,40 @@
-"""Compiles expressions of CEL, the Common Expression Language."""
+"""Compiles expressions of CEL, the Common Expression Language (https://cel.dev).
+
+Terminal and page use this one evaluator, so an expression has the same meaning in both. The CEL
+libraries need native code, which the page cannot load; the tests compare the evaluator with one.
+It has no protocol buffers, optional values or extensions. It iterates over a map in insertion
+order, and it limits the length, depth and cost of an expression.
+"""
 
 from __future__ import annotations
 
-import functools
-import sys
-from collections.abc import Callable, Mapping
-from types import ModuleType
-from typing import Any, Protocol, cast
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from raftviz.model.cel_evaluation import Scope
+from raftviz.model.cel_parser import Parser
 
 
-class Program(Protocol):
-    """A compiled expression."""
+class Program:
+    """A compiled expression. Raises ParseError, a ValueError, for a text that is not one.
 
-    def execute(self, values: Mapping[str, Any], /) -> Any:
-        """Return its value, for the values that names have."""
+    CEL fails on a whole list at the first element that lacks a key or an index. On a variable
+    named in ``tolerant``, the macros ``exists``, ``exists_one`` and ``filter`` skip that element.
+    """
 
-    def variables(self) -> list[str]:
-        """Return the names that it mentions, also those that it binds itself."""
+    def __init__(self, text: str, tolerant: Collection[str] = ()) -> None:
+        parser = Parser(text, tolerant)
+        self._evaluate = parser.parse()
+        self.variables = list(parser.variables)
+        """The names that it needs values for."""
+        self.functions = list(parser.functions)
+        """The functions and methods that it calls."""
 
-    def functions(self) -> list[str]:
-        """Return the functions that it calls."""
-
-
-@functools.cache
-def _compiler() -> Callable[[str], Program]:
-    """Return what compiles: the package, or our own where that cannot be, as in a web page."""
-    # The package loads its command line, and with that four packages for terminals: ten times as
-    # much as all the rest. An empty module in its place is enough.
-    sys.modules.setdefault("cel.cli", ModuleType("cel.cli"))
-    try:
-        import cel  # not before somebody states a condition
-    except ImportError:
-        from raftviz.model.cel_in_python import Program as OwnProgram
-
-        return OwnProgram
-    return cast(Callable[[str], Program], cel.compile)
+    def execute(self, values: Mapping[str, Any]) -> Any:
+        """Return its value. Raises one of ``cel_operations.MISSING``, TypeError or RuntimeError."""
+        return self._evaluate(Scope(values))
 
 
 def compiled(text: str) -> Program:
-    """Compile an expression. Raises ValueError."""
-    return _compiler()(text)
+    """Compile an expression of plain CEL. Raises ValueError."""
+    return Program(text)

@@ -1,7 +1,5 @@
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -20,7 +18,7 @@ from raft.core.messages import (
 )
 from raft.machine.kv import Put, encode_command
 from raft.wire.frames import ServerState
-from raftviz.model import cel_in_python, expressions
+from raftviz.model import cel_budget
 from raftviz.model.conditions import MAX_LENGTH, Condition, ConditionError, variables
 from raftviz.model.events import (
     ClockChanged,
@@ -68,15 +66,6 @@ def folded(*told: Told) -> ClusterView:
 VIEW = folded(*TOLD)
 
 
-@pytest.fixture(params=["the package", "our own"], autouse=True)
-def _language(request: pytest.FixtureRequest) -> Iterator[None]:
-    """Judge every condition by the package, and by what stands for it in a web page."""
-    with pytest.MonkeyPatch.context() as patch:
-        if request.param == "our own":
-            patch.setattr(expressions, "_compiler", lambda: cel_in_python.Program)
-        yield
-
-
 @pytest.mark.parametrize(
     "text",
     [
@@ -109,6 +98,15 @@ def _language(request: pytest.FixtureRequest) -> Iterator[None]:
         'messages.exists(m, m.kind == "append" && m.src == 2 && m.dst == 3 && m.entries == 1)',
         'messages.exists(m, m.kind == "vote_refused" && m.term == 3)',
         "has(s1.kv.x)",
+        'duration("1s") > duration("10ms") && string(1234567.0) == "1234567"',
+        'duration(string(time) + "s") == duration("7s 500 ms")',
+        "S1.term == 3 && s1.TERM == 3 && Leader == 2 && Start.S1.Term == 2",
+        "SERVERS.Exists(S, s.Alive == True && S.id IN [2]) && Last.Kind.STARTSWITH('g')",
+        "servers.all(S1, S1.id == 1 || S1.id != s1.id)",
+        "S1.KV.x == '9' && !has(s1.kv.X) && S1.KV.Size() == 1 && 'Term' != 'term'",
+        "term\u00a0≥\u202f3 && term ≤ 3 && leader ≠ 1 && term \u2212 1 == 2",
+        "s2.role == \u201cleader\u201d && s1.kv[\u2018x\u2019] == \u201e9\u201c",
+        "'≤\u00a0\u201cS1\u201d' == '\\u2264\\u00a0\\u201c\\x531\\u201d'",
         "start.term == 2",
         "start.s1.term < s1.term",
         "7",
@@ -150,6 +148,7 @@ def test_what_is_not_there_does_not_hold(text: str) -> None:
         ('!servers.exists(s, s.kv.x == "8)")', True),
         ('servers.exists(s, servers.exists(o, o.id > s.id && o.kv.x == "9"))', True),
         ('servers.all(s, s.kv.x == "9")', False),
+        ('["9"].all(v, servers.exists(s, s.kv.x == v))', True),
         ('servers.exists(s, s.kv.x == "8") || leader == 1', False),
         ("operations.exists(o, servers.exists(s, s.kv.x == o.value))", False),
     ],
@@ -192,6 +191,10 @@ WRONG = [
     ("sise(servers) == 5", 1, "did you mean size?"),
     ("leader = 2", 8, "write ==, not ="),
     ("leader == 2 and true", 13, "write &&, not and"),
+    ("term\u00a0≥ 1 && S1.Role ≠ \u201ca\u201d && S1.TRM", 33, "did you mean term?"),
+    ("term ≤ 1 AND true", 10, "write &&, not AND"),
+    ("servers.all(s, true, true)", 13, "all takes a name and an expression"),
+    (r"'\UFFFFFFFF' == ''", 1, "wrong escape"),
     ("leader ==", 10, "the condition ends too early"),
     ("", 1, "the condition ends too early"),
     ("(leader == 1", 13, ") is missing here"),
@@ -241,6 +244,49 @@ def test_what_cannot_be_judged_is_said(text: str, column: int, reason: str) -> N
         Condition(text).holds(VIEW)
     assert reason in caught.value.reason
     assert caught.value.column == column
+
+
+@pytest.mark.parametrize("key", ["Term", "S1", "TRUE"])
+def test_a_key_keeps_its_case(key: str) -> None:
+    put = Entry(Term(3), EntryKind.COMMAND, encode_command(Put(key.encode(), b"9")))
+    view = folded(*cluster(3, leader=2, term=3, log=[put]))
+    assert Condition(f"S1.Kv.{key} == '9' && (s1.kv).size() == 1").holds(view)
+    assert Condition(f"S1.Kv.{key} == '8'").explain(view) == f's1.kv.{key} = "9"'
+
+
+HUNDRED = f"[{'0,' * 100}]"
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        f"{HUNDRED}.all(a, {HUNDRED}.all(b, {HUNDRED}.all(c, true))) || true",
+        f"servers.exists(s, {HUNDRED}.all(a, {HUNDRED}.all(b, a == b && b == a && s.alive)))",
+        "['ab']" + ".map(a, a + a)" * 60 + " == []",
+        "[1]" + ".map(a, [a, a])" * 60,
+    ],
+    ids=["loops", "per server", "long string", "shared lists"],
+)
+def test_an_expensive_condition_is_refused(text: str, monkeypatch) -> None:
+    monkeypatch.setattr(cel_budget, "MAX_STEPS", 20_000)
+    with pytest.raises(ConditionError, match="more than 20,000 steps"):
+        Condition(text).holds(VIEW)
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "!" * 996 + "true",
+        "1" + "+1" * 499,
+        "0<1?1:" * 166 + "1",
+        "dyn(" * 95 + "1" + ")" * 95,
+        "[" * 90 + "1" + "]" * 90 + "[0]" * 90,
+        "'" + "a" * 60 + "!'.matches('^(a+)+$') == false",
+    ],
+    ids=["signs", "sum", "conditionals", "calls", "lists", "backtracking"],
+)
+def test_a_deep_condition_within_the_limits_is_evaluated(text: str) -> None:
+    assert Condition(text).holds(VIEW)
 
 
 @given(st.text(max_size=30) | st.text(alphabet="s1.lead()[]'\"=&|!+,<> ", max_size=30))
