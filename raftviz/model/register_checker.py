@@ -16,13 +16,14 @@ Times are positions in the history: positive, distinct and increasing.
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_right, insort
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import NamedTuple
+from typing import NamedTuple, TypeVar
 
 from raft.testing.linearizability import Undecided
 
+_K = TypeVar("_K")
 Debt = tuple[bytes, int]
 """A value, and the time by which an unacknowledged write of it was invoked."""
 
@@ -64,10 +65,14 @@ class RegisterChecker:
     """
 
     def __init__(self, initial: bytes, budget: int) -> None:
+        self.steps = 0
+        """What the latest response cost."""
         self._budget = budget
         self._states = [_State(initial, 0, {}, ())]
         self._reads: list[int] = []
         """The pending reads."""
+        self._readers: dict[bytes | None, list[int]] = {}
+        """The same by the result that ``foresee`` announced; None: not announced."""
         self._writes: dict[bytes, list[int]] = {}
         """The unacknowledged writes by value: pending, or with an unknown outcome."""
         self._open: list[int] = []
@@ -90,10 +95,25 @@ class RegisterChecker:
         """Whether a client still waits for a response."""
         return len(self._open) > len(self._lost)
 
+    @property
+    def foresees_all_reads(self) -> bool:
+        """Whether ``foresee`` has announced the results of all pending reads."""
+        return None not in self._readers
+
     def read_invoked(self, now: int) -> None:
         """Record the invocation of a read."""
         self._reads.append(now)
+        self._readers.setdefault(None, []).append(now)
         self._open.append(now)
+
+    def foresee(self, invoked: int, result: bytes | None) -> None:
+        """Announce a pending read's result, or None if it fails. This must precede its response.
+
+        The earlier it comes, the fewer states differ only in what that read might return.
+        """
+        _remove_from(self._readers, None, invoked)
+        if result is not None:
+            insort(self._readers.setdefault(result, []), invoked)
 
     def write_invoked(self, now: int, value: bytes) -> None:
         """Record the invocation of a write."""
@@ -103,17 +123,18 @@ class RegisterChecker:
     def read_returned(self, invoked: int, result: bytes, now: int) -> None:
         """Keep the states in which the read can return ``result``."""
         self._close_read(invoked)
+        _remove_from(self._readers, result, invoked)
         following = (
             after
             for state in self._states
             for after in self._after_read(state, invoked, result, now)
         )
-        self._advance(map(self._rounded, following), result, now)
+        self._advance(following, result, now)
 
     def read_failed(self, invoked: int, now: int) -> None:
         """Forget a read without a result."""
         self._close_read(invoked)
-        self._advance(map(self._rounded, self._states), None, now)
+        self._advance(self._states, None, now)
 
     def write_returned(self, invoked: int, value: bytes, now: int) -> None:
         """Keep the states in which the write has taken effect exactly once."""
@@ -140,10 +161,8 @@ class RegisterChecker:
         _remove(self._open, invoked)
 
     def _close_write(self, invoked: int, value: bytes) -> None:
-        _remove(self._writes[value], invoked)
+        _remove_from(self._writes, value, invoked)
         _remove(self._open, invoked)
-        if not self._writes[value]:
-            del self._writes[value]
 
     # --- From one state to the next ------------------------------------------------------------
 
@@ -167,37 +186,46 @@ class RegisterChecker:
 
     def _written(self, state: _State, value: bytes, now: int) -> _State:
         """Return the state after a write that takes effect now."""
-        overwritten = {**state.overwritten, state.value: self._reads[-1]} if self._reads else {}
-        overwritten.pop(value, None)
+        overwritten = {old: end for old, end in state.overwritten.items() if old != value}
+        if state.value != value and (end := self._latest_reader(state.value, now)):
+            overwritten[state.value] = end
         return _State(value, now, overwritten, state.debts)
 
     def _hidden(self, state: _State, value: bytes) -> _State:
         """Return the state after a write that took effect just before the latest one."""
-        end = _latest(self._reads, state.written)
+        end = self._latest_reader(value, state.written)
         if not end or value == state.value:
             return state
         return _State(state.value, state.written, {**state.overwritten, value: end}, state.debts)
 
     def _rounded(self, state: _State) -> _State:
-        """Return the state without what only a read that has ended could return."""
+        """Return the state without the earlier values that no pending read can return."""
         if not state.overwritten:
             return state
-        ends = ((old, _latest(self._reads, end)) for old, end in state.overwritten.items())
+        ends = ((old, self._latest_reader(old, end)) for old, end in state.overwritten.items())
         return state._replace(overwritten={old: end for old, end in ends if end})
+
+    def _latest_reader(self, value: bytes | None, limit: int) -> int:
+        """Return the latest pending read up to ``limit`` that may return ``value``, or 0."""
+        if value is None:
+            return _latest(self._reads, limit)
+        readers = self._readers
+        return max(_latest(readers.get(value, ()), limit), _latest(readers.get(None, ()), limit))
 
     # --- Keeping the states few ----------------------------------------------------------------
 
     def _advance(self, following: Iterable[_State], value: bytes | None, now: int) -> None:
         """Keep the best of ``following``, in which the debts or writes of ``value`` changed."""
-        steps = 0
+        self.steps = 0
         by_value: dict[bytes | None, list[_State]] = {}
-        for candidate in following:
+        for candidate in map(self._rounded, following):
             debts = candidate.debts and self._payable(candidate.debts, value)
             if debts is None:
                 continue
             rivals = by_value.setdefault(candidate.value, [])
-            steps += (1 + len(rivals)) * (1 + len(candidate.overwritten) + len(candidate.debts))
-            if steps > self._budget:
+            size = 1 + len(candidate.overwritten) + len(candidate.debts)
+            self.steps += (1 + len(rivals)) * size
+            if self.steps > self._budget:
                 self._states = [_State(None, now, {}, ())]
                 raise Undecided(f"one response needs more than {self._budget:,} steps")
             written = _latest(self._open, candidate.written)
@@ -255,3 +283,9 @@ def _latest(times: Sequence[int], limit: int) -> int:
 
 def _remove(times: list[int], time: int) -> None:
     del times[bisect_right(times, time) - 1]
+
+
+def _remove_from(groups: dict[_K, list[int]], key: _K, time: int) -> None:
+    _remove(groups[key], time)
+    if not groups[key]:
+        del groups[key]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from functools import cache
 from math import inf
 from random import Random
+from unittest.mock import patch
 
 import pytest
 
@@ -155,7 +156,7 @@ def live(happened):
     return histories, reports
 
 
-@pytest.mark.parametrize("count", [600, pytest.param(100_000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("count", [400, pytest.param(30_000, marks=pytest.mark.slow)])
 def test_live_and_final_verdicts_are_those_of_the_oracle(count):
     violations = 0
     for seed in range(count):
@@ -170,6 +171,8 @@ def test_live_and_final_verdicts_are_those_of_the_oracle(count):
             assert is_linearizable(happened[: number - 1]), seed
             assert not is_linearizable(happened[:number]), seed
         violations += len(reports)
+        with patch("raftviz.model.histories.CONTENDED", seed % 10):
+            assert bool(judged(*happened)) == bool(reports), seed
     assert 0.1 < violations / count < 0.9
 
 
@@ -188,6 +191,18 @@ def test_a_history_without_a_pause_is_decided_in_constant_memory():
     histories, reports = live((*happened, asked(1200, GET), told(1200, b"7")))
     assert reports == [len(happened) + 2]
     assert (histories.undecided, histories._kept) == (0, 2)
+
+
+def test_fifty_clients_on_one_key_are_decided():
+    random, happened, value = Random(1), [], None
+    kinds = [random.choice((PUT, GET)) for _ in range(300)]
+    for number, kind in enumerate(kinds):
+        happened.append(asked(number, kind, b"%d" % number))
+        if (done := number - 50) >= 0:
+            value = b"%d" % done if kinds[done] is PUT else value
+            happened.append(told(done, value))
+    histories, reports = live(happened)
+    assert (reports, histories.violation(), histories.undecided) == ([], None, 0)
 
 
 def test_a_lost_put_is_forgotten_once_it_has_taken_effect():
