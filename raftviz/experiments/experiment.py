@@ -25,6 +25,7 @@ from raftviz.text_file import KIB, TextError, read_text
 
 MAX_BYTES = 64 * KIB
 MAX_TRIALS = 100_000
+MAX_X = 1e15
 MAX_SERIES = 1000
 """The most points of a figure: lines times values of x."""
 SUFFIX = ".toml"
@@ -121,15 +122,15 @@ def load(name: str) -> Experiment:
 
 def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
     """Read an experiment; its reference is in the folder. Raises LessonError."""
-    rows = tuple(text.split("\n"))
+    rows = _without_code_fence(text.split("\n"))
     table = Source(name, rows).toml(1, len(rows))
     against = printable(table.text("against") or "")
     xs = table.numbers("x")
     if bool(xs) != bool(against):
         right = 'write both: x = [1, 2, 5] and against = "what x is"'
         raise table.error("x" if xs else "against", "one of x and against is missing", right)
-    if unfit := [x for x in xs if not 0 <= x < math.inf]:
-        raise table.error("x", f"{unfit[0]} cannot stand in the figure", "write numbers from 0 on")
+    if unfit := [x for x in xs if not 0 <= x <= MAX_X]:
+        raise table.error("x", f"{unfit[0]} cannot stand in the figure", f"write 0 to {MAX_X:g}")
     if table.text("counts") and not xs:
         right = "write x and against, which the figure shows it against"
         raise table.error("counts", "there is nothing to show it against", right)
@@ -157,6 +158,15 @@ def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
     if not series:
         raise table.error("lines", "there are none", "write [[lines]] with a name and settings")
     return Experiment(name, title, measure, trials, tuple(series), against, reference, assumed)
+
+
+def _without_code_fence(rows: list[str]) -> tuple[str, ...]:
+    """Blank the Markdown fence around an experiment that was copied from a README or a chat."""
+    filled = [index for index, row in enumerate(rows) if row.strip()]
+    fences = {
+        index for index in filled[:1] + filled[-1:] if re.match(r"\s*```\w*\s*$", rows[index])
+    }
+    return tuple("" if index in fences else row for index, row in enumerate(rows))
 
 
 def number_text(number: float) -> str:

@@ -22,7 +22,7 @@ HEADER_WITHIN = 50
 DELIMITERS = ",;\t|"
 
 _WIDE_ENCODINGS = ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be")
-_LINE = re.compile(r"[^\r\n]+(?:\r\n|[\r\n])?|\r\n|[\r\n]")
+_LINE = re.compile(rf"[^\r\n]{{1,{MAX_ROW + 1}}}(?:\r\n|[\r\n])?|\r\n|[\r\n]")
 _FORMULA_START = tuple("=+-@＝＋－＠")
 _NUMBERS = {
     mark: re.compile(

@@ -206,6 +206,22 @@ def test_an_experiment_saved_on_windows_is_the_same(tmp_path, encoding):
     assert load(str(tmp_path / "mine.toml")) == parse("mine", text)
 
 
+def test_an_experiment_copied_with_its_code_fence_is_the_same():
+    assert parse("mine", f"```toml{FAILOVER}```\n") == parse("mine", FAILOVER)
+
+
+def test_an_experiment_pasted_from_a_slide_measures_the_same(tmp_path):
+    clean = WRITES.replace('"2 * x"', '"2 * x - 1"\npause = "5ms"')
+    pasted = re.sub(r'"(.*?)"', r"“\1”", clean).replace("x - 1", "x – 1").replace("5ms", "5 ms")
+    pasted = re.sub(r"(?m)^(?!name|title|against).*", lambda m: m[0].replace(" ", "\xa0"), pasted)
+    outputs = []
+    for text in (clean, pasted):
+        result, _ = run(tmp_path, text, "--trials", "1", "--line", "1")
+        outputs.append((result.exit_code, result.output))
+        (tmp_path / "t.csv").unlink()
+    assert outputs[1] == outputs[0] == (0, outputs[0][1])
+
+
 @pytest.mark.parametrize(
     "text",
     [
@@ -257,6 +273,7 @@ def test_a_series_without_results_has_dashes_in_their_place():
         (FAILOVER, "title", 'counts = "true"\ntitle', 2, "nothing to show it against"),
         (WRITES, "[5, 20]", '[5, "20"]', 4, "'20' is not a number"),
         (WRITES, "[5, 20]", "[5, -20]", 4, "-20.0 cannot stand in the figure"),
+        (WRITES, "[5, 20]", "[1e308]", 4, "1e+308 cannot stand in the figure"),
         (WRITES, "[5, 20]", "[nan]", 4, "nan cannot stand in the figure"),
         pytest.param(WRITES, "5, 20", "1," * 1001, 4, "more than 1000 points", id="points"),
         (WRITES, "2 * x", "10 - x", 11, "`10 - x` is negative, or has no end"),
