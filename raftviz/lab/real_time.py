@@ -166,6 +166,14 @@ class RealTimeServer(ServerProcess):
             self._heard.append(Resting(0.0))
             self._rests()
 
+    async def begin(self) -> None:
+        """Wait until it listens, and until simulated time, which stood meanwhile, has caught up.
+
+        Otherwise the time that its start took would count against the first handshake with it.
+        """
+        await super().begin()
+        await asyncio.sleep(self._pacer.clock.now() - self._pacer.machine.time())
+
     def _give(self, said: Sequence[Said]) -> None:
         if self._place is None:
             self._begin_turn()

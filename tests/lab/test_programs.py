@@ -177,3 +177,10 @@ def test_in_real_time_too_it_is_said_what_a_wrong_program_does():
         "S5 died by itself: its first line must say where it listens",
     ):
         assert said in played.output
+
+
+@pytest.mark.slow
+def test_a_real_time_program_may_take_longer_to_start_than_a_handshake_may_take():
+    late = f"sh -c 'sleep 3.5; exec {SERVE} \"$@\"' sh"
+    played = play("wait leader != 0 within 30s", "--servers", "1", "--real-time", all=late)
+    assert played.exit_code == 0, played.output
