@@ -57,3 +57,29 @@ def step(
     return function(
         self, title, narrative, solution=solution, leader=leader, task=task, **fields, **newer
     )
+
+
+def peer_link(function: Function, self: Any, identity: Any, dst: int, address: str) -> Any:
+    """Pass the peer's only address by position."""
+    return function(self, identity, dst, address)
+
+
+def messages_sent(link: Any) -> Any:
+    """Count the messages that were written, or that wait for an open connection."""
+    return link._written + (len(link._queue) if link.connected else 0)
+
+
+class _OldHandlers:
+    def __init__(self, handlers: Any) -> None:
+        self._handlers = handlers
+
+    def peer_attached(self, preamble: Any) -> None:
+        self._handlers.peer_attached(preamble.src, preamble.address)
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._handlers, name)
+
+
+def listener(function: Function, self: Any, identity: Any, handlers: Any, members: int = 0) -> Any:
+    """Wrap handlers whose ``peer_attached`` takes an id and an address."""
+    return function(self, identity, _OldHandlers(handlers), members)

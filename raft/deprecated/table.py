@@ -9,9 +9,12 @@ from raft.deprecated import adapters
 from raft.deprecated.rows import Attribute, Keyword, Module, Name, Row, Signature, Usage
 
 _CORE = "raft.core.core.Core"
+_LINK = "raft.transport.peer_link.PeerLink"
+_LISTENER = "raft.transport.listener.Listener"
 _NETWORK = "raft.testing.network.Network"
 _SERVER = "raft.server.server.Server"
 _SERVER_CONFIG = "raft.server.server.ServerConfig"
+_SUBJECT = "raft.security.certificate.Subject"
 _STEP = "raftviz.lesson.lesson.Step"
 
 DEPRECATED: tuple[Row, ...] = (
@@ -57,11 +60,26 @@ DEPRECATED: tuple[Row, ...] = (
     Name("raft.wire.decode", "raft.wire.encoding.decode", "raft.deprecated.adapters.decode"),
     Name("raft.wire.load_schema", "raft.wire.schema.load_schema"),
     Attribute(f"{_SERVER_CONFIG}.attended", f"{_SERVER_CONFIG}.held"),
+    Attribute(f"{_SUBJECT}.role", f"{_SUBJECT}.holder"),
+    Attribute(f"{_LINK}.flush", f"{_LINK}.send(at_once=True)", lambda link: link._pump),
+    Attribute(f"{_LINK}.messages_sent", f"the results of {_LINK}.send", adapters.messages_sent),
+    Attribute(
+        f"{_LISTENER}.peer_messages_received",
+        "a count in Handlers.peer_message",
+        lambda listener: listener._received,
+    ),
     Keyword("attended", "held", _SERVER_CONFIG),
     Keyword("commands", "datas", f"{_CORE}.propose_all"),
     Keyword("size", "start", _NETWORK),
     Signature("data, now", "data", f"{_CORE}.propose", adapters.propose),
     Signature("context, now", "context", f"{_CORE}.read_index", adapters.read_index),
+    Signature("identity, dst, address=...", "identity, dst, address", _LINK, adapters.peer_link),
+    Signature(
+        "handlers with peer_attached(peer, address)",
+        "handlers with peer_attached(preamble)",
+        _LISTENER,
+        adapters.listener,
+    ),
     Signature("peer, address", "preamble", f"{_SERVER}.peer_attached", adapters.peer_attached),
     Signature(
         "title, narrative, scene, goal, ..., hints=(str, ...)",

@@ -21,6 +21,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.parse import quote, unquote
 
+from raft.core.compat import old_attributes
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.security.saved_text import decode_saved_text
@@ -51,6 +52,7 @@ class Holder(enum.StrEnum):
     """Signs all other certificates, and is used for nothing else."""
 
 
+@old_attributes
 @dataclass(frozen=True, slots=True)
 class Subject:
     """The owner of a certificate: a server by its id, others by a name."""

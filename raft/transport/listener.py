@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 import logging
 from collections import Counter
 from functools import partial
 from typing import Protocol, get_args
 
 from raft.clock import machine_time
+from raft.core.compat import old_arguments, old_attributes
 from raft.core.log import ImpossibleMessage
 from raft.core.messages import Message, ServerId
 from raft.security.certificate import Certificate
@@ -105,6 +107,19 @@ def _place(address: str, secret: bytes | Certificate) -> tuple[str, int]:
     return host if isinstance(secret, Certificate) else require_loopback(host), port
 
 
+def _has_old_handlers(*args: object, **kwargs: object) -> bool:
+    """Return whether the handlers' ``peer_attached`` takes an id and an address."""
+    methods = (getattr(given, "peer_attached", None) for given in (*args, *kwargs.values()))
+    for method in filter(None, methods):
+        try:
+            inspect.signature(method).bind("preamble")
+        except TypeError:
+            return True
+    return False
+
+
+@old_arguments(when=_has_old_handlers)
+@old_attributes
 class Listener:
     """The one TCP port of a server: handshakes, limits, and who may send which frames.
 
@@ -115,6 +130,7 @@ class Listener:
         self._identity = identity
         self._members = members
         self._handlers = handlers
+        self._received = 0
         self._server: asyncio.Server | None = None
         self._closed = False
         self._unproven: dict[Connection, asyncio.TimerHandle] = {}
@@ -252,6 +268,7 @@ class Listener:
                 f"server {connection.peer} sent a message from {frame.src} to {frame.dst}"
             )
         else:
+            self._received += 1
             try:
                 self._handlers.peer_message(frame)
             except ImpossibleMessage as impossible:

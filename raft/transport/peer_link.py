@@ -9,6 +9,7 @@ from collections import deque
 from collections.abc import Callable, Sequence
 
 from raft.clock import machine_chance
+from raft.core.compat import old_arguments, old_attributes
 from raft.core.messages import Message, ServerId
 from raft.security.handshake import HandshakeError, Identity
 from raft.transport.addresses import parse_address
@@ -29,6 +30,8 @@ _BATCH = 64 * 1024
 _log = logging.getLogger(__name__)
 
 
+@old_arguments()
+@old_attributes
 class PeerLink:
     """The connection to one peer, opened again whenever it is lost, until ``close``.
 
@@ -59,6 +62,7 @@ class PeerLink:
         self._queue: deque[bytes] = deque()
         self._queue_size = 0
         self._pump_scheduled = False
+        self._written = 0
         self._awake = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
 
@@ -210,6 +214,7 @@ class PeerLink:
                 size += len(batch[-1])
             self._connection.write(batch)
             self._queue_size -= size
+            self._written += len(batch)
 
 
 def report_bug(task: asyncio.Task[None]) -> None:

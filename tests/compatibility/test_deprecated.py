@@ -1,5 +1,6 @@
 """Programs written for earlier releases run, and each deprecated use warns at its own line."""
 
+import asyncio
 import dataclasses
 import json
 import pkgutil
@@ -22,6 +23,7 @@ from raft.deprecated import lookup, modules
 from raft.deprecated.rows import Attribute, Call, Module, Name
 from raft.deprecated.table import DEPRECATED
 from raft.testing import Network
+from raft.transport import Identity, Listener, PeerLink
 from raft.wire.encoding import encode
 from raftviz.lesson import Advice, Step
 
@@ -192,6 +194,34 @@ async def test_a_server_takes_a_peer_by_id_and_address(monkeypatch):
     with deprecated("preamble"):
         server.peer_attached(2, "127.0.0.1:1")
     assert attached == [(2, "127.0.0.1:1")]
+
+
+async def test_the_transport_serves_old_handlers_and_counts_messages():
+    attached, received = [], asyncio.Queue()
+    handlers = SimpleNamespace(
+        peer_attached=lambda peer, address: attached.append(peer),
+        peer_message=received.put_nowait,
+        peer_lost=lambda peer: None,
+        connection_lost=lambda connection: None,
+    )
+    with deprecated("peer_attached(preamble)"):
+        listener = Listener(Identity("c", 1, b"s" * 32), handlers)
+    address = await listener.start("127.0.0.1:0")
+    with deprecated("dst, address)"):
+        link = PeerLink(Identity("c", 2, b"s" * 32), 1, address=address)
+    link.start()
+    try:
+        link.send(message := raft.core.TimeoutNow(2, 1, 3))
+        with deprecated("at_once"):
+            link.flush()
+        assert await asyncio.wait_for(received.get(), 30) == message
+        with deprecated("send"):
+            assert (attached, link.messages_sent, listener.peer_messages_received) == ([2], 1, 1)
+    finally:
+        link.close()
+        listener.close()
+        while len(asyncio.all_tasks()) > 1:
+            await asyncio.sleep(0)
 
 
 def test_a_network_takes_a_size():

@@ -17,23 +17,18 @@ from tests.compatibility import surface, surface_programs
 
 SEGMENTS = "a tuning default: the releases conflict, and logs of either segment size open"
 NO_EFFECT = "it never had an effect in the page; a link with it opens, and reports it as unknown"
-TRANSPORT = "raft.transport does not use the hooks of raft.core.compat yet"
+PROTOCOL = "users implement this protocol, and Listener accepts either form"
 
 EXCEPTIONS = {
     "5d39f32": {
         "default raft.Wal segment_bytes=4194304": SEGMENTS,
         "default raft.storage.Wal segment_bytes=4194304": SEGMENTS,
-        "call raft.transport.PeerLink.flush plain": TRANSPORT,
-        "name raft.transport.Listener.peer_messages_received": TRANSPORT,
-        "name raft.transport.PeerLink.flush": TRANSPORT,
-        "name raft.transport.PeerLink.messages_sent": TRANSPORT,
-        "optional raft.transport.Handlers.peer_attached preamble": TRANSPORT,
-        "param raft.transport.Handlers.peer_attached address": TRANSPORT,
-        "param raft.transport.Handlers.peer_attached peer": TRANSPORT,
-        "param raft.transport.PeerLink address": TRANSPORT,
-        "position raft.transport.Handlers.peer_attached 0 peer": TRANSPORT,
-        "position raft.transport.Handlers.peer_attached 1 address": TRANSPORT,
-        "position raft.transport.PeerLink 2 address": TRANSPORT,
+        "call raft.transport.PeerLink.flush plain": "instances have it; test_deprecated calls it",
+        "optional raft.transport.Handlers.peer_attached preamble": PROTOCOL,
+        "param raft.transport.Handlers.peer_attached address": PROTOCOL,
+        "param raft.transport.Handlers.peer_attached peer": PROTOCOL,
+        "position raft.transport.Handlers.peer_attached 0 peer": PROTOCOL,
+        "position raft.transport.Handlers.peer_attached 1 address": PROTOCOL,
     },
     "9a1ba67": {"page comparable": NO_EFFECT, "page json": NO_EFFECT},
 }
