@@ -2,9 +2,11 @@
 
 import io
 import zlib
+from contextlib import suppress
 from functools import cache
 
 import pytest
+from capnp import KjException
 
 from raftviz.lab.api import Recalled, RecordingError, encode_frame
 from raftviz.lab.log_parts import LogPacker
@@ -102,7 +104,9 @@ def damage_records(_, rng):
 
 
 def change_events(_, rng):
-    return file_of(records_of(mutate_events(rng.choice(streams()), rng)))
+    while True:
+        with suppress(KjException):  # the encoder refuses an integer that its field cannot hold
+            return file_of(records_of(mutate_events(rng.choice(streams()), rng)))
 
 
 MUTATIONS = (damage_bytes, damage_frames, damage_frames, damage_records, change_events)
