@@ -185,7 +185,6 @@ class Headless:
         while events := await self._lab.next_events():
             for event in events:
                 self._hear(event)
-            self.histories.judge_next()  # so that it can forget
             self._heard.set()
 
     def _judge_answers(self) -> None:

@@ -278,7 +278,6 @@ def test_headless_code_loads_nothing_for_terminals() -> None:
         "    return await Headless(lab, lines, Transcript(io.StringIO())).play()\n"
         "assert asyncio.run(play()) == 0\n"
         "import raftviz.cli, raftviz.script\n"
-        "assert 'cel' in sys.modules\n"
-        "assert not {'textual', 'prompt_toolkit', 'typer'} & set(sys.modules)\n"
+        "assert not {'textual', 'prompt_toolkit', 'typer', 'cel'} & set(sys.modules)\n"
     )
     subprocess.run([sys.executable, "-W", "error", "-c", code], check=True)
