@@ -305,28 +305,9 @@ def _compare(context: click.Context, one: Path, other: Path, names: tuple[str, s
 
 def _events(file: Path) -> Iterator[Event]:
     """Yield what happened in the last cluster of a recording, or of lines of JSON."""
-    with file.open("rb") as stream:
-        if stream.read(1) != b"{":
-            return _last(file)
-    return _from_json(file)
+    from raftviz.recorded.json_events import is_json_events, open_json_events
 
-
-def _from_json(file: Path) -> Iterator[Event]:
-    from raftviz.lab.api import RecordingError
-    from raftviz.model.events import LabStarted
-    from raftviz.model.from_json import event_of
-
-    events: list[Event] = []
-    with file.open("rb") as stream:
-        for number, line in enumerate(stream, 1):
-            try:
-                event = event_of(line)
-            except ValueError as error:
-                raise RecordingError(f"{file}, line {number}: {error}") from None
-            if isinstance(event.what, LabStarted):
-                events.clear()
-            events.append(event)
-    yield from events
+    return open_json_events(file) if is_json_events(file) else _last(file)
 
 
 def _write(lines: Iterable[str], output: Path | None) -> None:

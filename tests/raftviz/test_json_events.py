@@ -10,10 +10,12 @@ from raftviz.recorded import json_events
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.json_events import is_json_events, open_json_events
 from raftviz.recorded.shiviz import shiviz_log
+from tests.raftviz.test_cli import raftviz
 
 GOLDEN = Path(__file__).parents[1] / "compatibility" / "golden" / "json-events" / "9a1ba67"
 LINES = (GOLDEN / "failover.jsonl").read_text().splitlines()
 CLEAN = "".join(f"{line}\n" for line in LINES[:20])
+FAILOVER = Path(__file__).parents[1] / "compatibility/golden/recordings/9a1ba67/failover.raftviz"
 EVENTS = [event_of(line) for line in LINES[:20]]
 
 
@@ -84,3 +86,19 @@ def test_a_commit_index_far_beyond_the_log_does_not_hang_compare():
 
 def test_a_message_from_server_0_is_left_out_of_shiviz():
     assert not any(line.startswith("S0") for line in shiviz_log(changed('"src":1', '"src":0')))
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_compare_reads_what_a_windows_shell_saved(tmp_path, encoding):
+    printed = raftviz("export", str(FAILOVER), "--to", "json").stdout
+    (path := tmp_path / "run.json").write_text(printed, encoding=encoding, newline="\r\n")
+    result = raftviz("compare", str(path), str(FAILOVER))
+    assert result.exit_code == 0, result.output
+
+
+def test_compare_applies_the_limits(tmp_path, monkeypatch):
+    (path := tmp_path / "run.json").write_text("{" + " " * 200 + "}")
+    monkeypatch.setattr(json_events, "MAX_LINE", 100)
+    result = raftviz("compare", str(path), str(path))
+    assert result.exit_code == 2
+    assert "line 1: it is over the limit of 100 characters" in result.output
