@@ -25,6 +25,7 @@ from raftviz.commands.language import (
 )
 from raftviz.commands.reader import MAX_ECHO
 from raftviz.lab.api import LabOptions, RecordingError
+from raftviz.lab.legacy_commands import with_current_commands
 from raftviz.lab.recording import Chapter, happened, last_cluster
 from raftviz.lab.verification import RecordedTrace
 from raftviz.model import events as ev
@@ -90,7 +91,7 @@ class Retelling:
         changes: list[Change] = []
         options, now, leader, release = LabOptions(), 0.0, 0, ""
         programs: tuple[ev.Program, ...] = ()
-        for count, event in enumerate(events):
+        for count, event in enumerate(with_current_commands(events)):
             now = event.virtual_time
             if (change := change_of(event)) is not None:
                 changes.append(change)

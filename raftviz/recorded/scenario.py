@@ -18,6 +18,7 @@ from raftviz.commands.language import (
 from raftviz.commands.reader import format_duration
 from raftviz.commands.time import Advance, Run, Step, StepUntil
 from raftviz.lab.api import RecordingError
+from raftviz.lab.legacy_commands import with_current_commands
 from raftviz.lab.retelling import options_of
 from raftviz.model import events as ev
 from raftviz.script import MAX_BYTES, first_line
@@ -31,7 +32,7 @@ def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
 
     A command that was refused is left out: it changed nothing, and would end the script.
     """
-    lines = list(_lines(events))
+    lines = list(_lines(with_current_commands(events)))
     if sum(len(line.encode()) + 1 for line in lines) > MAX_BYTES:
         raise RecordingError(f"its commands exceed the {MAX_BYTES} bytes that a script may have")
     yield from lines
