@@ -39,6 +39,8 @@ def _lines(known: list[Event]) -> Iterator[str]:
         commands.insert(0, "freeze")
     if began.programs:
         raise RecordingError("it ran with --program, and no lesson starts other programs")
+    if len(options.broken) > 1:
+        raise RecordingError("a lesson can start with one broken rule at most")
     if options.servers > MAX_SERVERS:
         raise RecordingError(f"a lesson has at most {MAX_SERVERS} servers, not {options.servers}")
     if len(commands) >= MAX_COMMANDS:

@@ -325,3 +325,10 @@ def test_a_moment_can_be_a_picture_in_pixels(recording, tmp_path, monkeypatch):
     monkeypatch.setitem(sys.modules, "resvg_py", None)
     without = raftviz("export", str(recording), "--to", "png", "--output", str(file))
     assert (without.exit_code, "raftviz[png]" in without.stderr) == (2, True)
+
+
+def test_a_run_that_starts_with_two_broken_rules_is_no_lesson(tmp_path):
+    path = record(tmp_path / "run", "wait 1ms", broken=("vote-twice", "half-is-a-quorum"))
+    result = raftviz("export", str(path), "--to", "lesson")
+    assert result.exit_code == 2
+    assert "one broken rule at most" in result.stderr
