@@ -238,6 +238,9 @@ def compare(
             except (LabError, RecordingError, ValueError) as error:
                 click.echo(printable(str(error)), err=True)
                 context.exit(UNUSABLE)
+            except OSError as error:  # status 1 would say that the runs differ
+                click.echo(printable(f"{error.filename or other}: {error.strerror}"), err=True)
+                context.exit(UNUSABLE)
         assert other is not None
         _compare(context, one, other, (name, other.name if change is None else change))
 

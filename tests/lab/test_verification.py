@@ -155,3 +155,9 @@ def test_runs_of_two_releases_differ_if_their_traces_do(diverging, tmp_path):
     result = raftviz("compare", str(diverging), str(new))
     assert result.exit_code == 1
     assert result.stdout.count("enters term 1") == 2
+
+
+def test_a_file_that_cannot_be_written_is_not_reported_as_a_difference(faithful, tmp_path):
+    kept = tmp_path / "missing" / "changed.raftviz"
+    result = raftviz("compare", str(faithful), "--if", "with pre-vote", "--record", str(kept))
+    assert (result.exit_code, result.output) == (2, f"{kept}: No such file or directory\n")
