@@ -27,6 +27,7 @@ from raft.core.messages import AppendEntries, EntryKind, InstallSnapshot, Messag
 from raft.machine.batch import needs_batches
 from raft.printable import printable
 from raft.security.handshake import Identity
+from raft.server.aliases import are_aliases, may_be_aliases
 from raft.server.discovery import find_leader
 from raft.server.route import Route
 from raft.transport import PeerLink, parse_address
@@ -69,6 +70,7 @@ class Links:
         self._discovered: set[ServerId] = set()
         """The leader that the running discovery found last, which may not be a member yet."""
         self._links: dict[ServerId, PeerLink] = {}
+        self._lookups: dict[ServerId, asyncio.Task[None]] = {}
         self._identity: Identity | None = None
         self._outdated: set[ServerId] = set()
         """Servers that cannot read batches, and for which that was logged."""
@@ -84,6 +86,8 @@ class Links:
         self._identity = None
         if self._discovery is not None:
             self._discovery.cancel()
+        for lookup in self._lookups.values():
+            lookup.cancel()
         for link in self._links.values():
             link.close()
 
@@ -137,6 +141,7 @@ class Links:
         self._open(peer)
         if (link := self._links.get(peer)) is not None:
             link.wake()
+            self._check_for_alias(peer)
 
     def address(self, server: ServerId) -> str:
         """Return a server's address: the one in its Preamble, or else in the configuration."""
@@ -202,6 +207,8 @@ class Links:
 
     def _close(self, peer: ServerId) -> None:
         self._links.pop(peer).close()
+        if (lookup := self._lookups.pop(peer, None)) is not None:
+            lookup.cancel()
 
     def _route(self, peer: ServerId) -> Route:
         """Return the route to a peer, updated from the configuration."""
@@ -220,6 +227,23 @@ class Links:
                 printable(address, 200),
             )
         self._open(peer)
+        self._check_for_alias(peer)
+
+    def _check_for_alias(self, peer: ServerId) -> None:
+        """Find out whether a link that seems to go through a relay goes to the peer itself."""
+        route = self._routes[peer]
+        address, announced = self._links[peer].address, route.announced
+        if address != route.preferred or not may_be_aliases(address, announced):
+            return
+
+        async def look_up() -> None:
+            if await are_aliases(address, announced):
+                route.resolved(address, announced)
+                self._open(peer)
+
+        if peer not in self._lookups or self._lookups[peer].done():
+            self._lookups[peer] = asyncio.create_task(look_up())
+            self._lookups[peer].add_done_callback(report_bug)
 
     def _needs_discovery(self) -> bool:
         """Return whether there may be a leader that cannot find this server."""

@@ -12,7 +12,9 @@ has answered                               alone, until the peer announces a dif
 is one that the peer itself has announced  after the announced address
 =========================================  ======================================================
 
-So cutting a relay cuts the link. A wrong address does no harm: the server there must authenticate.
+An address counts as announced also if it resolved to the same place as the announced one while it
+answered. So a peer that keeps its DNS name is followed, and cutting a relay cuts the link. A wrong
+address does no harm: the server there must authenticate.
 """
 
 from __future__ import annotations
@@ -34,14 +36,14 @@ class Route:
     """From another server, which named this peer as its leader."""
     _relay: str = ""
     """The assigned address, once it has answered and unless the peer has announced it."""
-    _vacated: set[str] = field(default_factory=set)
-    """Assigned addresses that the peer announced before it moved."""
+    _direct: set[str] = field(default_factory=set)
+    """Assigned addresses that are no relays: the peer announced them, or an alias of them."""
 
     @property
     def preferred(self) -> str:
         """The address that is or may be a relay: the link uses it whenever it answers."""
         assigned = self._relay or self.given or self.configured
-        return "" if assigned == self.announced or assigned in self._vacated else assigned
+        return "" if assigned == self.announced or assigned in self._direct else assigned
 
     @property
     def addresses(self) -> list[str]:
@@ -62,6 +64,12 @@ class Route:
         if address == self.preferred:
             self._relay = address
 
+    def resolved(self, alias: str, announced: str) -> None:
+        """Record that the assigned address ``alias`` leads to the same place as ``announced``."""
+        if (alias, announced) == (self._relay, self.announced):
+            self._relay = ""
+            self._direct.add(alias)
+
     def announce(self, address: str, connected_at: str) -> bool:
         """Record the address in the peer's Preamble. Return whether the link must be reopened.
 
@@ -72,7 +80,7 @@ class Route:
             return False
         self._relay = self.reported = ""
         if before:
-            self._vacated = {before, *self._vacated} & {self.given, self.configured}
+            self._direct = {before, *self._direct} & {self.given, self.configured}
             return True
         if connected_at:
             self.reached(connected_at)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import socket
 from dataclasses import replace
 from typing import ClassVar
 
@@ -302,3 +304,41 @@ def test_no_batch_waits_for_a_server_that_has_not_said_yet_what_it_can_read() ->
     facts = (ServerId(1), ServerId(2), Term(1), Index(1), Term(1))
     made.send(AppendEntries(*facts, (batch,), Index(1)))
     assert link.sent == []
+
+
+@pytest.mark.parametrize("dialed_first", [True, False], ids=["dialed first", "called first"])
+@pytest.mark.parametrize(
+    ("resolved", "dialed"),
+    [
+        ("127.0.0.2", ["two.test:7002", "127.0.0.2:7002", "127.0.0.1:7002"]),
+        ("127.0.0.3", ["127.0.0.2:7002"]),
+        (None, ["127.0.0.2:7002"]),
+    ],
+    ids=["the peer itself", "a relay", "unknown name"],
+)
+async def test_an_announced_name_is_followed_unless_the_given_address_is_a_relay(
+    resolved: str | None, dialed: list[str], dialed_first: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A peer that moves and keeps its name announces nothing new."""
+
+    async def getaddrinfo(host: str, port: int, **hints: int) -> list[tuple[object, ...]]:
+        if (found := resolved if host == "two.test" else host) is None:
+            raise socket.gaierror
+        return [(socket.AF_INET, socket.SOCK_STREAM, 0, "", (found, port))]
+
+    monkeypatch.setattr(asyncio.get_running_loop(), "getaddrinfo", getaddrinfo)
+    made = Links(ServerId(1), {ServerId(2): "127.0.0.2:7002"})
+    made.follow(members(1, 2, 3), committed=True)
+    made.start(ME)
+    if not dialed_first:
+        made.attached(ServerId(2), "two.test:7002")
+    Link.open[2].address = "127.0.0.2:7002"
+    Link.open[2].on_connected("127.0.0.2:7002")
+    if dialed_first:
+        made.attached(ServerId(2), "two.test:7002")
+    await asyncio.gather(*asyncio.all_tasks() - {asyncio.current_task()})
+    Link.open[2].address = ""
+    made.lost(ServerId(2))
+    made.attached(ServerId(2), "two.test:7002")
+    assert Link.open[2].addresses == dialed
+    made.close()
