@@ -120,20 +120,47 @@ async def test_embedded_servers(tmp_path: Path) -> None:
             assert decode_answer(answer) == Done()
 
 
+async def leader_with_its_links(cluster: RealCluster) -> tuple[ServerId, set[tuple[int, int]]]:
+    """Return a leader that all servers follow, and the ports of its connections to them.
+
+    These connections have carried messages, so their handshakes are over. No election ends them.
+    """
+
+    async def find() -> tuple[ServerId, set[tuple[int, int]]] | None:
+        leaders = [status.leader for status in (await cluster.statuses()).values()]
+        if not leaders or leaders[0] is None or leaders != [leaders[0]] * len(cluster.addresses):
+            return None
+        return leaders[0], links_of(cluster, leaders[0])
+
+    return await eventually(find, "all servers follow one leader")
+
+
+def links_of(cluster: RealCluster, server: ServerId) -> set[tuple[int, int]]:
+    """Return the local and remote port of each connection that a server has opened to a peer."""
+    ports = {parse_address(address)[1] for address in cluster.addresses.values()}
+    return {
+        (connection.laddr.port, connection.raddr.port)
+        for connection in psutil.Process(cluster.processes[server].pid).net_connections("tcp")
+        if connection.status == psutil.CONN_ESTABLISHED and connection.raddr.port in ports
+    }
+
+
 async def test_it_survives_the_renewal_of_all_certificates(tmp_path: Path) -> None:
     async with await EncryptedCluster.make(tmp_path) as cluster:
         await cluster.put(b"x", b"1")
-        leader = await cluster.leader()
+        leader, links = await leader_with_its_links(cluster)
+        assert len(links) == 2
         renewed = await run("certs", "renew", str(cluster.certs), "--days", "700")
         assert renewed.status == 0, renewed.err
         assert await cluster.get(b"x") == b"1"
-        assert (await cluster.leader()).term == leader.term, "open connections stay"
+        await leader_with_its_links(cluster)  # Each server accepts a call, and reads its new file.
+        assert links_of(cluster, leader) == links, "open connections stay"
         # Now every connection is made anew, between old processes that never were restarted.
-        await cluster.kill(leader.server)
+        await cluster.kill(leader)
         await cluster.put(b"x", b"2")
-        await cluster.start(leader.server)
+        await cluster.start(leader)
         assert (await cluster.command("get", "x")).out == b"2"
-        for server in set(cluster.addresses) - {leader.server}:
+        for server in set(cluster.addresses) - {leader}:
             assert "the certificate is now one until" in cluster.log(server)
         alice = str(cluster.certs / "client-alice.pem")
         assert (await run("certs", "renew", str(cluster.certs), alice, "--days", "20")).status == 0

@@ -6,6 +6,7 @@ import asyncio
 import re
 import signal
 from collections import Counter
+from collections.abc import AsyncIterator
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -278,28 +279,65 @@ async def test_a_learner_has_the_log_and_no_vote(cluster: RealCluster) -> None:
 # --- Leadership ------------------------------------------------------------------------------
 
 
-async def test_leadership_goes_where_it_is_sent(cluster: RealCluster) -> None:
-    before = await cluster.leader()
-    target = others(cluster, before.server)[0]
-    assert await cluster.raft.transfer_leadership(target) == target
-    after = await cluster.leader()
+class SteadyCluster(RealCluster):
+    """S2 leads, and however slow the machine is, no timeout changes that.
+
+    Only S1 has a short election timeout, to elect the first leader. After it has handed over to S2,
+    the others refuse its pre-votes for an hour.
+    """
+
+    has_short_timeout = True
+
+    def _own(self, server: ServerId) -> list[str]:
+        if server == 1 and self.has_short_timeout:
+            return ["--no-check-quorum"]
+        return ["--election-timeout", "3600s..7200s"]
+
+    async def __aenter__(self) -> SteadyCluster:
+        await super().__aenter__()
+        while (await self.leader()).server != 2:
+            with suppress(GivenUpError):
+                await self.raft.transfer_leadership(ServerId(2), timeout=PATIENCE)
+        return self
+
+
+@pytest.fixture
+async def steady(tmp_path: Path) -> AsyncIterator[RealCluster]:
+    """Three servers, none of which times out: only a transfer starts an election."""
+    async with SteadyCluster(tmp_path) as cluster:
+        cluster.has_short_timeout = False
+        await cluster.kill(ServerId(1))
+        await cluster.start(ServerId(1))
+
+        async def all_follow() -> bool:
+            return [status.leader for status in (await cluster.statuses()).values()] == [2, 2, 2]
+
+        await eventually(all_follow, "S1 follows S2 again")
+        yield cluster
+
+
+async def test_leadership_goes_where_it_is_sent(steady: RealCluster) -> None:
+    before = await steady.leader()
+    target = others(steady, before.server)[0]
+    assert await steady.raft.transfer_leadership(target) == target
+    after = await steady.leader()
     assert (after.server, after.term) == (target, before.term + 1)
-    assert await cluster.raft.transfer_leadership(target) == target, "it leads already"
-    assert (await cluster.leader()).term == after.term
-    best = await cluster.raft.transfer_leadership()
+    assert await steady.raft.transfer_leadership(target) == target, "it leads already"
+    assert (await steady.leader()).term == after.term
+    best = await steady.raft.transfer_leadership()
     assert best != target
 
 
-async def test_a_leader_that_is_told_to_stop_hands_over_first(cluster: RealCluster) -> None:
-    await cluster.put(b"x", b"1")
-    before = await cluster.leader()
-    writing = asyncio.ensure_future(cluster.put(b"x", b"2"))
-    assert await cluster.stop(before.server, signal.SIGTERM) == 0
+async def test_a_leader_that_is_told_to_stop_hands_over_first(steady: RealCluster) -> None:
+    await steady.put(b"x", b"1")
+    before = await steady.leader()
+    writing = asyncio.ensure_future(steady.put(b"x", b"2"))
+    assert await steady.stop(before.server, signal.SIGTERM) == 0
     await writing
-    after = await cluster.leader()
+    after = await steady.leader()
     assert after.term == before.term + 1, "the others did not have to find out by themselves"
-    assert f"leadership goes to server {after.server}" in cluster.log(before.server)
-    assert await cluster.get(b"x") == b"2"
+    assert f"leadership goes to server {after.server}" in steady.log(before.server)
+    assert await steady.get(b"x") == b"2"
 
 
 async def test_a_last_server_that_is_told_to_stop_just_stops(cluster: RealCluster) -> None:
@@ -314,9 +352,9 @@ async def test_a_server_that_was_cut_off_does_not_unseat_the_leader(
     tmp_path: Path, careful: bool
 ) -> None:
     """With pre-votes; without them it comes back with a term that ends the leader's."""
-    options = [] if careful else ["--no-pre-vote", "--no-check-quorum"]
-    cluster = RealCluster(tmp_path, 3, options)
-    one, two, far = cluster.founders
+    careless = ["--no-pre-vote", "--no-check-quorum"]
+    cluster = SteadyCluster(tmp_path) if careful else RealCluster(tmp_path, 3, careless)
+    far, one, two = cluster.founders
     relays = {}
     for src, dst in [(one, far), (two, far), (far, one), (far, two)]:
         relays[src, dst] = Relay(cluster.addresses[dst])
