@@ -119,4 +119,5 @@ __getattr__, __dir__ = exports(
 )
 
 __all__ += map(StarOnly, ("RefusedError", "RejectedError"))
-sys.meta_path.append(MovedModuleFinder)
+if MovedModuleFinder not in sys.meta_path:  # It is there already after a reload.
+    sys.meta_path.append(MovedModuleFinder)

@@ -29,10 +29,9 @@ class MovedModuleFinder:
         """Return the spec of a moved module, or None for any other name."""
         if not name.startswith("raft.") or name.startswith("raft.deprecated"):
             return None
-        for finder in sys.meta_path[sys.meta_path.index(cls) + 1 :]:  # those installed later
-            if spec := finder.find_spec(name, path, target):
-                return spec
-        return cast("ModuleSpec | None", _deprecated("modules").find_spec(name))
+        installed_later = sys.meta_path[sys.meta_path.index(cls) + 1 :]
+        spec = _find_spec(installed_later, name, path, target)
+        return spec or cast("ModuleSpec | None", _deprecated("modules").find_spec(name))
 
 
 class StarOnly(str):
@@ -41,8 +40,10 @@ class StarOnly(str):
     __slots__ = ()
 
 
-def _can_import(name: str, path: list[str]) -> bool:
-    return any(finder.find_spec(name, path) for finder in sys.meta_path)
+def _find_spec(finders: list[Any], name: str, path: Any, target: Any = None) -> ModuleSpec | None:
+    # Python 3.11 still accepts finders that have only ``find_module``.
+    specs = (one.find_spec(name, path, target) for one in finders if hasattr(one, "find_spec"))
+    return next(filter(None, specs), None)
 
 
 def old_names(module: str) -> Callable[[str], Any]:
@@ -52,7 +53,7 @@ def old_names(module: str) -> Callable[[str], Any]:
         # ``from package import submodule`` tries the attribute before it imports the submodule.
         path = vars(sys.modules[module]).get("__path__")
         is_special = name.startswith("__") and not (path and name == "__all__")
-        if is_special or (path and _can_import(f"{module}.{name}", path)):
+        if is_special or (path and _find_spec(sys.meta_path, f"{module}.{name}", path)):
             raise AttributeError(f"module {module!r} has no attribute {name!r}")
         return _deprecated("lookup").module_attribute(module, name)
 

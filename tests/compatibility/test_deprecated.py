@@ -7,7 +7,7 @@ import pkgutil
 import subprocess
 import sys
 from contextlib import contextmanager
-from importlib import import_module
+from importlib import import_module, reload
 from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
 from pathlib import Path
@@ -293,3 +293,19 @@ def test_an_attended_server_listens_until_its_input_ends(tmp_path):
     assert run.returncode == 0, run.stderr
     assert json.loads(run.stdout)["address"].startswith("127.0.0.1:")
     assert "DeprecationWarning: raft serve --attended is deprecated" in run.stderr
+
+
+def test_old_names_survive_a_reload_of_the_package(monkeypatch):
+    monkeypatch.setattr(sys, "meta_path", sys.meta_path.copy())
+    reload(raft)
+    with pytest.warns(DeprecationWarning, match="raft.AccessDeniedError"):
+        assert raft.RefusedError is raft.AccessDeniedError
+
+
+@pytest.mark.filterwarnings("ignore::ImportWarning")
+def test_old_names_work_beside_a_finder_without_find_spec(monkeypatch):
+    """Python 3.11 still accepts such finders."""
+    legacy = SimpleNamespace(find_module=lambda name, path: None)
+    monkeypatch.setattr(sys, "meta_path", [*sys.meta_path, legacy])
+    with pytest.warns(DeprecationWarning, match="raft.AccessDeniedError"):
+        assert raft.RefusedError is raft.AccessDeniedError
