@@ -11,6 +11,9 @@ import pytest
 from raft.cli.streams import PLAIN, PLAIN_CELLS
 
 ROOT = Path(__file__).parents[2]
+TABLES_OF_INPUT = {"printable.py", "typography.py", "keyboard.py"}
+ONLY_IN_INPUT = set("\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’➔➜⟶🡪")
+"""Characters that the readers of commands and files recognize, and that nothing draws."""
 
 
 def texts(path: Path) -> str:
@@ -29,8 +32,9 @@ def texts(path: Path) -> str:
 def test_all_that_we_draw_with_has_a_plain_form():
     files = [*(ROOT / "raft").rglob("*.py"), *(ROOT / "raftviz").rglob("*.py")]
     files += (ROOT / "lessons").glob("*.md")
-    files.remove(ROOT / "raft/printable.py")  # it names characters that are never shown
+    files = [path for path in files if path.name not in TABLES_OF_INPUT]
     drawn = {character for path in files for character in texts(path) if not character.isascii()}
+    drawn -= ONLY_IN_INPUT
     assert drawn > set("→★")
     assert not {character for character in drawn if character.encode("ascii", PLAIN_CELLS) == b"?"}
 

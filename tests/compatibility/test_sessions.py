@@ -127,7 +127,7 @@ def test_a_later_simulation_version_warns_and_runs(words, later_release):
     assert WARNING in result.stderr
 
 
-@pytest.mark.parametrize("link", [MOMENT, f"?lesson={GOLDEN / 'lesson.md'}"], ids=["run", "lesson"])
+@pytest.mark.parametrize("link", [MOMENT, "?lesson=elections"], ids=["run", "lesson"])
 async def test_the_explorer_of_a_later_simulation_version_warns(link, later_release):
     app = Explorer(promise(FakeLab()), simulation=opened(link).options.simulation)
     async with app.run_test():
