@@ -23,7 +23,7 @@ from raftviz.lab.network.fabric import Fabric
 from raftviz.lab.stream import Stream
 from raftviz.model.events import ClockChanged, Happening, LabStarted
 from tests.bench.machine import asked, describe, quantile
-from tests.lab.test_fabric import PROOF, WELCOME, End, ServerEnd, preamble
+from tests.raftviz.lab.test_fabric import PROOF, WELCOME, End, ServerEnd, preamble
 
 LATENCY_MESSAGES = 1000
 THROUGHPUT_MESSAGES = 60_000

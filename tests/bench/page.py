@@ -15,8 +15,8 @@ import psutil
 from raftviz.web.build import build
 from tests.bench.idle import seconds_used
 from tests.bench.machine import asked, describe
-from tests.web.browser import ChromiumPage, browser
-from tests.web.host import served
+from tests.raftviz.web.browser import ChromiumPage, browser
+from tests.raftviz.web.host import served
 
 VISITS = 3
 SECONDS = 5

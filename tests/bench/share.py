@@ -20,7 +20,7 @@ from raftviz.share.place import Place
 from tests.bench.idle import seconds_used
 from tests.bench.machine import asked, describe
 from tests.bench.terminal import Explorer
-from tests.share.guest import line_to
+from tests.raftviz.share.guest import line_to
 
 SECONDS = 15.0
 

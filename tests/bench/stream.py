@@ -37,8 +37,8 @@ from raftviz.lab.stream import Stream
 from raftviz.lab.viewers import Viewers
 from raftviz.model.events import LabStarted
 from tests.bench.machine import asked, describe
-from tests.client.scripted import CLUSTER, SECRET, Scripted, silent
 from tests.fake_lab import server_state, spawned
+from tests.raft.client.scripted import CLUSTER, SECRET, Scripted, silent
 
 SERVERS = 5
 EVENTS = 100_000

@@ -144,7 +144,7 @@ def test_current_code_does_not_load_the_table():
 
 
 def test_a_moved_module_still_runs_as_a_program():
-    transcript = min((Path(__file__).parents[1] / "transcripts").glob("*.txt"))
+    transcript = min((Path(__file__).parents[1] / "raft" / "transcripts").glob("*.txt"))
     command = [sys.executable, "-m", "raft.testing.transcript", str(transcript)]
     run = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60)
     assert "as written" in run.stdout

@@ -31,7 +31,7 @@ from raftviz.web.address import opened
 from raftviz.web.lab import PageLab
 from tests.fake_lab import FakeLab
 from tests.raftviz.test_cli import raftviz
-from tests.tui.harness import promise
+from tests.raftviz.tui.harness import promise
 
 GOLDEN = Path(__file__).parent / "golden" / "sessions" / "9a1ba67"
 TRACE = (GOLDEN / "trace.txt").read_text().splitlines()

@@ -11,7 +11,7 @@ from raftviz.model.events import CommandBegun, Event
 from raftviz.recorded.lesson import lesson
 from raftviz.recorded.scenario import scenario
 from raftviz.script import read_script
-from tests.commands.test_conventions import DATA
+from tests.raftviz.commands.test_conventions import DATA
 
 
 def run_of(*commands, at=0.0):

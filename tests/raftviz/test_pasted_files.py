@@ -10,7 +10,7 @@ from raftviz.lesson.parser import MAX_TEXT
 from raftviz.script import MAX_CHECKED, ScriptError, options, read_script
 from raftviz.story import tell
 from raftviz.text_file import text_of
-from tests.lesson.test_parser import WHOLE
+from tests.raftviz.lesson.test_parser import WHOLE
 
 SCRIPT = """\
 #!/usr/bin/env -S raftviz run --servers 3 --delay 20ms

@@ -25,7 +25,7 @@ from raftviz.recorded.lesson import lesson as as_lesson
 from raftviz.trust import Trusted
 from tests.fake_lab import Stream, cluster
 from tests.raftviz.test_cli import raftviz
-from tests.tui.scenes import put
+from tests.raftviz.tui.scenes import put
 
 STORY = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nput x 2\nwait 300ms"
 

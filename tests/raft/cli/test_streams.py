@@ -1,0 +1,62 @@
+"""Output where characters are missing: everything is drawn with plain ones, in its place."""
+
+import ast
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from raft.cli.streams import PLAIN, PLAIN_CELLS
+from tests.paths import ROOT
+
+TABLES_OF_INPUT = {"printable.py", "typography.py", "keyboard.py"}
+ONLY_IN_INPUT = set("\ufffd\ufeff\xa0\uf0e0≠⩽⩾µμ’➔➜⟶🡪")
+"""Characters that the readers of commands and files recognize, and that nothing draws."""
+
+
+def texts(path: Path) -> str:
+    """All that a module can print: its strings but for docstrings. Of other files all."""
+    text = path.read_text(encoding="utf-8")
+    if path.suffix != ".py":
+        return text
+    tree = ast.parse(text)
+    docstrings = {id(node.value) for node in ast.walk(tree) if isinstance(node, ast.Expr)}
+    strings = (node for node in ast.walk(tree) if isinstance(node, ast.Constant))
+    return "".join(
+        node.value for node in strings if isinstance(node.value, str) and id(node) not in docstrings
+    )
+
+
+def test_all_that_we_draw_with_has_a_plain_form():
+    files = [*(ROOT / "raft").rglob("*.py"), *(ROOT / "raftviz").rglob("*.py")]
+    files += (ROOT / "lessons").glob("*.md")
+    files = [path for path in files if path.name not in TABLES_OF_INPUT]
+    drawn = {character for path in files for character in texts(path) if not character.isascii()}
+    drawn -= ONLY_IN_INPUT
+    assert drawn > set("→★")
+    assert not {character for character in drawn if character.encode("ascii", PLAIN_CELLS) == b"?"}
+
+
+def test_a_picture_keeps_its_columns_and_a_text_what_it_says():
+    text = "╭─│⣿⠉⣀⠀█ → é 猫e\u0301"
+    assert text.encode("ascii", PLAIN_CELLS) == b"+-|:'. # > ? ??e"
+    assert text.encode("ascii", PLAIN) == rb"+-|:'. # > \xe9 \u732be\u0301"
+    assert "→ é".encode("latin-1", PLAIN) == b"> \xe9"
+
+
+@pytest.mark.parametrize("program", ["raft", "raftviz"])
+def test_a_program_starts_whatever_became_of_its_streams(program):
+    command = f'"{sys.executable}" -m {program} --help >&- <&-'
+    ended = subprocess.run(["sh", "-c", command], capture_output=True, text=True, cwd=ROOT)
+    assert (ended.returncode, ended.stderr) == (0, "")
+
+
+@pytest.mark.skipif(not os.path.exists("/dev/full"), reason="this system has no disk that is full")
+@pytest.mark.parametrize("command", ["commands", "run --json --in-process -"])
+def test_a_full_disk_behind_the_output_is_told_in_words(command):
+    shell = f'echo wait 1s | "{sys.executable}" -m raftviz {command} >/dev/full'
+    ended = subprocess.run(["sh", "-c", shell], capture_output=True, text=True, cwd=ROOT)
+    assert ended.returncode == 1
+    assert ended.stderr == "raftviz: standard output: No space left on device\n"

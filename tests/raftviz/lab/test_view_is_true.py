@@ -1,0 +1,76 @@
+"""Whatever is done to a laboratory, its view shows each server as it is."""
+
+import asyncio
+import random
+from dataclasses import replace
+
+import pytest
+
+from raft.core.events import Role
+from raftviz.lab.local import run_here
+from raftviz.model.invariants import Invariants
+from raftviz.model.view import ClusterView
+from tests.cases import few
+from tests.raftviz.lab.test_every_command_ends import OPTIONS, any_command
+
+CLIENTS = ("put x 1", "put y 2", "load 50/s", "restart all", "resume all")
+"""Besides, so that there is something to see."""
+
+
+class Judged:
+    """A laboratory in this process, and the fold of all that it told."""
+
+    def __init__(self, lab):
+        self.lab = lab
+        self.view, self.invariants = ClusterView(), Invariants()
+        self.cluster = lab._desk.carry_out.__self__._run.dispatcher.result()._servers._cluster
+
+    async def do(self, text):
+        await self.lab.command(text)
+        for event in await self.lab.next_events():
+            self.invariants.apply(event, self.view)
+            self.view.apply(event)
+
+    def servers(self):
+        """Yield each server that runs: as the view shows it, and as it is."""
+        for server, running in self.cluster._running.items():
+            if not running.process.paused:
+                yield self.view.servers[server], running.process._running.core
+
+
+def seen(view):
+    progress = {known.follower: known.match_index for known in view.progress.values()}
+    mine = view.term, view.voted_for, view.role, view.leader, view.commit_index
+    return *mine, view.last_index, view.last_term, view.configuration.voters, progress
+
+
+def true(core):
+    leads = core.role is Role.LEADER
+    known = core.progress.items() if leads else ()
+    progress = {peer: one.match_index for peer, one in known if peer != core.config.server}
+    mine = core.term, core.voted_for, core.role, core.leader, core.commit_index
+    log = core.log
+    return *mine, log.last_index, log.last_term, core.configuration.voters, progress
+
+
+@pytest.mark.parametrize("seed", few(range(1, 61), 6))
+def test_the_view_shows_each_server_as_it_is(seed):
+    chance = random.Random(seed)
+
+    async def play(lab):
+        judged = Judged(lab)
+        given = set()
+        for number in range(1, 26):
+            text = chance.choice((any_command(chance), chance.choice(CLIENTS)))
+            if text.startswith("break"):
+                continue  # without a rule, Raft's promises may be broken, too
+            given.add(asyncio.ensure_future(lab.command(text)))
+            await asyncio.wait(given, timeout=chance.choice((0, 0.01, 0.3, 3)))
+            if number % 5 == 0:
+                await judged.do("freeze")
+                for view, core in judged.servers():
+                    assert seen(view) == true(core)
+                await judged.do("thaw")
+        assert judged.invariants.broken == {}
+
+    asyncio.run(run_here(replace(OPTIONS, seed=seed), play))

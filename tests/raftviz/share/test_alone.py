@@ -1,0 +1,173 @@
+"""Guests who look around alone: they get the whole explorer, and in it the teacher's cluster."""
+
+from __future__ import annotations
+
+import asyncio
+import gzip
+import zlib
+from collections.abc import AsyncIterator
+from contextlib import suppress
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from textual.pilot import Pilot
+from websockets.exceptions import InvalidStatus
+
+from raft.core.events import Role, RoleChanged, RoleReason
+from raft.core.messages import Term
+from raft.transport import parse_address
+from raftviz.lab.api import encode_event
+from raftviz.model.events import StepTaught
+from raftviz.model.view import ClusterView
+from raftviz.share import files
+from raftviz.share.files import NEEDED, Files
+from raftviz.share.place import Place, ShareError, listen
+from raftviz.share.room import ALONE, Room
+from raftviz.tui import sharing
+from raftviz.web import watched
+from raftviz.web.watched import WatchedLab
+from tests.fake_lab import FakeLab, Stream, cluster
+from tests.raftviz.share.guest import line_to
+from tests.raftviz.tui.harness import explorer, show
+
+TEXT = "what a page has in it, " * 40_000
+
+
+@pytest.fixture
+def folder(tmp_path: Path) -> Path:
+    for name in NEEDED:
+        (tmp_path / name).write_text(f"{name}: {TEXT}")
+    return tmp_path
+
+
+@pytest.fixture
+async def room(folder: Path) -> AsyncIterator[Room]:
+    room = await Room.open(listen("127.0.0.1"), Files(folder))
+    yield room
+    await room.close()
+
+
+async def until_led(pilot: Pilot[None], line, lab: WatchedLab, leader: int) -> ClusterView:
+    """Draw, and let a guest hear, until a server leads; return what the guest sees."""
+    view = ClusterView()
+    async with asyncio.timeout(30):
+        while view.leader != leader:
+            await show(pilot)
+            with suppress(TimeoutError):
+                data = await asyncio.wait_for(line.recv(), 0.1)
+                if isinstance(data, bytes):
+                    assert b"Let them guess." not in zlib.decompress(data)
+                    assert lab.hear(data)
+                    while lab._waiting:
+                        for event in await lab.next_events():
+                            view.apply(event)
+    return view
+
+
+async def test_a_guest_looks_around_alone_in_the_same_cluster(
+    folder: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sharing, "CHAPTER", 1)
+    lab = FakeLab(*cluster(5, leader=2, term=3))
+    lab.feed(StepTaught("A lesson", "step 1", "Let them guess."))  # for whoever teaches, only
+    async with explorer(lab) as pilot:
+        room = await pilot.app.sharing.begin("127.0.0.1", str(folder))
+        before = pilot.app.state.view.sequence
+        lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
+        lab.feed((4, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
+        await show(pilot)
+        heard = WatchedLab()
+        async with line_to(room.place, ALONE) as line:
+            seen = await until_led(pilot, line, heard, 4)
+            assert seen.servers == pilot.app.state.view.servers
+            past = await heard.recall(before)  # when the guest was not there yet
+            assert past.events[0].sequence == before
+        for term in (5, 6):
+            lab.feed((1, RoleChanged(Role.LEADER, Term(term), RoleReason.WON_ELECTION)))
+            await show(pilot)
+        async with line_to(room.place, ALONE) as line:  # the network was lost for a moment
+            again = await until_led(pilot, line, heard, 1)
+            assert again.servers == pilot.app.state.view.servers
+        assert not (await heard.command("kill 1")).ok
+        assert ALONE in await link_in(await pilot.app.sharing.begin("127.0.0.1"))
+
+
+def test_time_stands_still_when_the_teacher_has_gone(monkeypatch: pytest.MonkeyPatch) -> None:
+    real = SimpleNamespace(monotonic=lambda: 0.0)
+    monkeypatch.setattr(watched, "time", real)
+    heard, told = WatchedLab(), Stream().events(*cluster(3))
+    packed = zlib.compress(b"".join(map(encode_event, told)))
+    heard.hear(packed)
+    heard.lose()
+    real.monotonic = lambda: 60.0
+    assert heard.now() == told[-1].monotonic_time
+    heard.hear(packed)  # the line is back
+    real.monotonic = lambda: 120.0
+    assert heard.now() > told[-1].monotonic_time
+
+
+async def link_in(room: Room) -> str:
+    """Return what the light page has behind its link."""
+    _, page = await fetch(room.place, f"/{room.place.secret}")
+    return page.decode().partition('id="alone" ')[2].partition(">")[0]
+
+
+async def fetch(place: Place, path: str) -> tuple[bytes, bytes]:
+    """Return the head and the body of an answer."""
+    reader, writer = await asyncio.open_connection(*parse_address(place.address))
+    writer.write(f"GET {path} HTTP/1.1\r\nHost: {place.address}\r\n\r\n".encode())
+    head, _, body = (await reader.read()).partition(b"\r\n\r\n")
+    writer.close()
+    return head, body
+
+
+async def test_the_explorer_comes_from_the_room_itself(room: Room) -> None:
+    secret = room.place.secret
+    assert f'href="/{secret}/{ALONE}?watch"' in await link_in(room)
+    for path, name in ((f"{ALONE}?watch", "index.html"), (f"{ALONE}python.zip", "python.zip")):
+        head, body = await fetch(room.place, f"/{secret}/{path}")
+        assert gzip.decompress(body).decode() == f"{name}: {TEXT}"
+        assert b"Content-Encoding: gzip" in head
+    for path in (f"/{ALONE}", f"/{secret}/{ALONE}../x", f"/{secret}/{ALONE}x", f"/{secret}/x"):
+        head, _ = await fetch(room.place, path)
+        assert b" 404 " in head
+
+
+async def test_a_file_that_was_away_for_a_moment_can_be_had_again(room: Room, folder: Path) -> None:
+    path, file = f"/{room.place.secret}/{ALONE}page.mjs", folder / "page.mjs"
+    file.rename(folder / "away")
+    assert b" 500 " in (await fetch(room.place, path))[0]
+    (folder / "away").rename(file)
+    assert b" 200 " in (await fetch(room.place, path))[0]
+
+
+async def test_who_does_not_take_a_file_keeps_nobody_from_it(
+    room: Room, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(files, "PATIENCE", 0.05)
+    monkeypatch.setattr(files, "_pack", lambda path: b"x" * 10_000_000)
+    host = parse_address(room.place.address)
+    lines = [await asyncio.open_connection(*host, limit=1) for _ in range(2 * files.AT_ONCE)]
+    ask = f"GET /{room.place.secret}/{ALONE} HTTP/1.1\r\nHost: {room.place.address}\r\n\r\n"
+    for _, writer in lines:
+        writer.write(ask.encode())
+    _, body = await fetch(room.place, f"/{room.place.secret}/{ALONE}")
+    for _, writer in lines:
+        writer.transport.abort()
+    assert body == b""  # there is no head in what was sent
+
+
+def test_a_folder_without_the_page_is_told_with_what_makes_it(tmp_path: Path) -> None:
+    with pytest.raises(ShareError, match=r"the explorer's page is not in .*; raftviz page"):
+        Files(tmp_path)
+    with pytest.raises(ShareError, match=r"cannot read .*: No such file"):
+        Files(tmp_path / "x")
+
+
+async def test_without_the_page_nobody_is_led_to_it() -> None:
+    room = await Room.open(listen("127.0.0.1"))
+    assert "hidden" in await link_in(room)
+    with pytest.raises(InvalidStatus, match="404"):
+        await line_to(room.place, ALONE)
+    await room.close()

@@ -1,0 +1,149 @@
+"""A whole class before one laboratory: 200 telephones by script, and two browsers."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import AsyncIterator, Callable
+from contextlib import AsyncExitStack, asynccontextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from raftviz.share.place import Place
+from tests.bench.terminal import Explorer
+from tests.raftviz.share.guest import Guest, guest
+from tests.raftviz.share.test_room import GARBAGE, send
+from tests.raftviz.web.browser import CHROMIUM, browser
+from tests.raftviz.web.firefox import FIREFOX, firefox
+
+GUESTS = 200
+LOOKS = 4_000
+"""How often somebody looks whether it is time to go on, twenty times a second."""
+NEXT = "\x1b[6~"  # Page Down
+VERDICT = "document.querySelector('#ask p').textContent"
+
+
+@asynccontextmanager
+async def teacher(*arguments: str) -> AsyncIterator[Explorer]:
+    """Run the explorer on a terminal that somebody looks at."""
+    explorer = Explorer(*arguments)
+    looks = True
+
+    def look() -> None:
+        while looks:
+            explorer.read(0.1)
+
+    looking = asyncio.create_task(asyncio.to_thread(look))
+    try:
+        yield explorer
+    finally:
+        looks = False
+        await looking
+        await asyncio.to_thread(explorer.close)
+
+
+async def until(holds: Callable[[], object]) -> None:
+    async with asyncio.timeout(LOOKS / 20):
+        while not holds():
+            await asyncio.sleep(0.05)
+
+
+def when(condition: str, then: str) -> str:
+    """Return what a page is asked for as soon as a condition holds in it, or after a while."""
+    return f"""new Promise((done) => {{
+        let left = {LOOKS};
+        const look = () => {condition} || !left-- ? done({then}) : setTimeout(look, 50);
+        look();
+    }})"""
+
+
+def take_part(page: Any) -> tuple[str, list[str]]:
+    """Vote for the second answer; return what the page says in the end, and all errors."""
+    buttons = "document.querySelectorAll('button')"
+    page.evaluate(when(f"{buttons}.length", f"{buttons}[1].click()"))
+    return page.evaluate(when(f"{VERDICT}.includes('thought so')", VERDICT)), page.errors
+
+
+def in_chromium(link: str, profile: Path) -> tuple[str, list[str]]:
+    with browser(profile) as page:
+        page.ask("Page.navigate", url=link)
+        return take_part(page)
+
+
+def in_firefox(link: str, profile: Path) -> tuple[str, list[str]]:
+    with firefox(profile) as page:
+        page.open(link)
+        return take_part(page)
+
+
+async def listen(one: Guest) -> None:
+    while True:
+        await one.hear()
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(None in (CHROMIUM, FIREFOX), reason="needs Chromium and Firefox")
+async def test_a_class_predicts_and_five_processes_tell_the_truth(tmp_path: Path) -> None:
+    profiles = tmp_path / "chromium", tmp_path / "firefox"
+    profiles[1].mkdir()
+    async with (
+        teacher("lesson", "elections", "--class", "--share", "127.0.0.1") as explorer,
+        AsyncExitStack() as stack,
+        asyncio.TaskGroup() as tasks,
+    ):
+        await until(lambda: "http://" in explorer.shown)
+        link = re.search(r"http://(\S+)/(\w+)", explorer.shown)
+        assert link
+        place = Place((), link[1], link[2])
+        pages = [
+            tasks.create_task(asyncio.to_thread(visit, link[0], profile))
+            for visit, profile in zip((in_chromium, in_firefox), profiles, strict=True)
+        ]
+        guests = [await stack.enter_async_context(guest(place)) for _ in range(GUESTS)]
+        listening = [tasks.create_task(listen(one)) for one in guests]
+        explorer.press("q")
+        await until(lambda: f"{GUESTS + 2} watching" in explorer.shown)
+
+        explorer.press(NEXT)
+        await until(lambda: "What keeps a follower" in guests[0].text)
+        explorer.press(NEXT)
+        await until(lambda: all(one.ask for one in guests))
+        for number, one in enumerate(guests):
+            await one.vote(number % 2)
+        await until(lambda: f"{GUESTS + 2} of {GUESTS + 2} have voted" in explorer.shown)
+        assert "answer" not in guests[0].ask
+        explorer.press(NEXT)
+        await until(lambda: "██" in guests[0].text)
+        explorer.press(NEXT)
+        await until(lambda: all("answer" in one.ask for one in guests))
+        assert guests[0].ask["answer"] == 1
+        assert guests[0].ask["votes"] == [GUESTS // 2, GUESTS // 2 + 2, 0]
+        for page in pages:
+            said, errors = await page
+            right = f"{GUESTS // 2 + 2} of {GUESTS + 2} thought so."
+            assert said.endswith(f"You were right.\n{right}")
+            assert errors == []
+        explorer.press("k")  # and then the cluster shows it
+        await until(lambda: "wins term 2" in guests[0].text)
+        for task in listening:
+            task.cancel()
+
+
+@pytest.mark.slow
+async def test_the_cluster_goes_on_under_a_flood_of_garbage() -> None:
+    async with teacher("share", "--rate", "1") as explorer:
+        await until(lambda: "http://" in explorer.shown)
+        link = re.search(r"http://(\S+)/(\w+)", explorer.shown)
+        assert link
+        place = Place((), link[1], link[2])
+        async with guest(place) as watching:
+            listening = asyncio.create_task(listen(watching))
+            explorer.press("q")
+            for _ in range(100_000 // len(GARBAGE) + 1):
+                await asyncio.gather(*(send(place, garbage) for garbage in GARBAGE))
+            assert re.search("5/5 alive +term 1 ", watching.text)
+            explorer.press("k")
+            await until(lambda: re.search("4/5 alive +term [2-9] +★", watching.text))
+            listening.cancel()

@@ -1,0 +1,118 @@
+"""Guests give commands over TLS alone, only while the teacher wants it, and only to the cluster."""
+
+import asyncio
+import json
+from contextlib import suppress
+
+import pytest
+from websockets.exceptions import ConnectionClosed
+
+from raftviz.share import commands, tls
+from raftviz.share import room as room_module
+from raftviz.share.place import ShareError, listen
+from raftviz.share.room import Room
+from raftviz.trust import Trusted
+from tests.fake_lab import FakeLab, cluster
+from tests.raftviz.share.guest import line_to
+from tests.raftviz.share.test_page import RED
+from tests.raftviz.tui.harness import explorer, show, text_of
+from tests.raftviz.web.browser import CHROMIUM, browser
+
+
+@pytest.fixture
+async def encrypted():
+    room = await Room.open(listen("127.0.0.1", tls.self_signed("127.0.0.1")))
+    yield room
+    await room.close()
+
+
+async def give(line, text):
+    await line.send(f":{text}")
+    async for told in line:
+        if isinstance(told, str) and "answer" in json.loads(told):
+            return json.loads(told)["answer"]
+    return None
+
+
+async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch):
+    monkeypatch.setattr(commands, "PAUSE", 0)
+    lab = FakeLab(*cluster(3, leader=1, term=1))
+    async with explorer(lab) as pilot:
+        app = pilot.app
+        await app.sharing.begin("127.0.0.1")
+        app.actions.give_typed(Trusted("share commands"))
+        assert "need an encrypted room" in app.state.said.answer.text
+        room = await app.sharing.begin("127.0.0.1", tls="")
+        assert room.place.link.startswith("https://")
+        async with line_to(room.place) as line:
+            assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
+            app.actions.give_typed(Trusted("share commands"))
+            await show(pilot)
+            assert "commands on" in text_of(pilot)
+            assert await give(line, "kill 2") == "done"
+            for text in ("quit", "save x", "begin", "fork now", "share off", "rate max", "add 9"):
+                assert "for the teacher" in await give(line, text)
+            assert await give(line, "kill 3\nbegin") == "expected one line of text"
+            app.actions.give_typed(Trusted("share commands off"))
+            assert await give(line, "kill 3") == commands.NOT_HANDED_OVER
+    assert lab.commands == ["kill 2"]
+
+
+async def test_without_tls_a_command_ends_the_connection(room):
+    lab = FakeLab()
+    room.commands.obey = lab.command
+    async with line_to(room.place) as line:
+        with suppress(ConnectionClosed):
+            assert await give(line, "kill 1") is None
+    assert lab.commands == []
+
+
+async def test_a_room_gives_one_command_at_a_time(encrypted, monkeypatch):
+    monkeypatch.setattr(commands, "PAUSE", 3600)
+    encrypted.commands.obey = FakeLab().command
+    async with line_to(encrypted.place) as one, line_to(encrypted.place) as other:
+        assert await give(one, "kill 1") == "done"
+        assert "somebody else was faster" in await give(other, "kill 2")
+
+
+async def test_handshakes_that_never_end_make_room_for_guests(encrypted, monkeypatch):
+    monkeypatch.setattr(room_module, "MAX_CONNECTIONS", 2)
+    where = encrypted.place.sockets[0].getsockname()
+    strangers = [await asyncio.open_connection(*where) for _ in range(3)]
+    strangers[2][1].write(b"GET / HTTP/1.1\r\n\r\n")
+    for reader, _ in strangers[::2]:
+        with suppress(ConnectionError):
+            assert b"raftviz" not in await reader.read()
+    async with line_to(encrypted.place) as line:
+        assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
+    for _, writer in strangers:
+        writer.close()
+
+
+def test_a_file_without_a_certificate_is_refused_in_words(tmp_path):
+    with pytest.raises(ShareError, match="No such file"):
+        tls.from_file(tmp_path / "room.pem")
+    (tmp_path / "room.pem").write_text("hello")
+    with pytest.raises(ShareError, match="expected a certificate and its key"):
+        tls.from_file(tmp_path / "room.pem")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")
+async def test_a_browser_gives_a_command(encrypted, tmp_path):
+    def visit():
+        with browser(tmp_path) as page:
+            page.ask("Security.setIgnoreCertificateErrors", ignore=True)
+            page.open(encrypted.place.link)
+            page.until("document.querySelector('#command:not([hidden])')")
+            page.evaluate("typed.value = 'kill leader'; typed.form.requestSubmit()")
+            page.until("answered.textContent === '✓ done'")
+
+    lab = FakeLab()
+    encrypted.commands.obey = lab.command
+    visiting = asyncio.create_task(asyncio.to_thread(visit))
+    while not visiting.done():
+        encrypted.show(lambda: RED, "")
+        await asyncio.wait({visiting}, timeout=0.1)
+    visiting.result()
+    assert lab.commands == ["kill leader"]

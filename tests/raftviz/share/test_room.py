@@ -1,0 +1,256 @@
+"""Who is let into a room, what they get, and that nothing they send does any harm."""
+
+import asyncio
+import json
+import random
+from collections.abc import Callable
+from contextlib import AsyncExitStack, suppress
+from dataclasses import replace
+
+import pytest
+from websockets.exceptions import InvalidStatus
+
+from raft.transport import parse_address
+from raftviz.share.arrivals import AT_ONCE, MAX_ADDRESSES, Arrivals
+from raftviz.share.place import Place, ShareError, listen
+from raftviz.share.poll import Poll
+from raftviz.share.room import Room
+from raftviz.share.visitor import MAX_HEARD
+from tests.raftviz.share.guest import Guest, guest, line_to
+
+ENTER = (
+    b"GET /{secret} HTTP/1.1\r\nHost: {host}\r\nOrigin: http://{host}\r\nConnection: Upgrade\r\n"
+    b"Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
+    b"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
+)
+POLL = Poll("Who leads then?", ("nobody", "another", "the same"))
+
+
+def change(text: str) -> str:
+    return json.dumps({"known": 1, "looks": [], "runs": [0, 0, 0, text]})
+
+
+def picture(text: str) -> str:
+    head = {"size": [len(text), 1], "ground": ["", ""], "parts": []}
+    return json.dumps({**head, "known": 0, "looks": [["", "", 0]], "runs": [0, 0, 0, text]})
+
+
+async def until(holds: Callable[[], bool]) -> None:
+    async with asyncio.timeout(10):
+        while not holds():
+            await asyncio.sleep(0)
+
+
+async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: Room) -> None:
+    room.ballot.ask(POLL)
+    cookies = ["guest=" + digit * 16 for digit in "123"]
+    async with AsyncExitStack() as stack:
+        guests = [
+            await stack.enter_async_context(guest(room.place, cookie))
+            for cookie in [*cookies, cookies[0]]  # the first one has opened the link twice
+        ]
+        await until(lambda: room.guests == 4)
+        room.show(lambda: picture("abcd"), None)
+        for one in guests:
+            await one.hear()
+            await one.hear()
+            assert one.ask == {"number": 1, "text": POLL.question, "choices": list(POLL.choices)}
+        for one, choice in zip(guests, (1, 1, 0, 1), strict=True):
+            await one.vote(choice)
+        await until(lambda: room.ballot.votes == (1, 2, 0))
+        await guests[1].vote(2)  # who changes his mind has still one vote
+        await until(lambda: room.ballot.votes == (1, 1, 1))
+
+        room.ballot.ask(replace(POLL, answer=1))
+        await guests[2].vote(1)  # too late
+        room.show(lambda: picture("abcd"), "")
+        await guests[0].hear()
+        assert guests[0].ask["votes"] == [1, 1, 1]
+        assert guests[0].ask["answer"] == 1
+        room.ballot.ask(Poll("And now?", ("yes", "no")))
+        assert room.ballot.votes == (0, 0)
+
+
+@pytest.mark.slow
+async def test_a_class_of_two_hundred_votes(room: Room) -> None:
+    room.ballot.ask(POLL)
+    async with AsyncExitStack() as stack:
+        guests = [await stack.enter_async_context(guest(room.place)) for _ in range(200)]
+        await until(lambda: room.guests == 200)
+        room.show(lambda: picture("abcd"), None)
+        for number, one in enumerate(guests):
+            await one.hear()
+            await one.hear()
+            await one.vote(number % 3)
+        await until(lambda: room.ballot.votes == (67, 67, 66))
+
+
+async def test_who_votes_under_ever_new_names_keeps_nobody_from_voting(
+    room: Room, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("raftviz.share.poll.MAX_GUESTS", 3)
+    room.ballot.ask(POLL)
+    for count, choice in enumerate((2, 1, 1), 1):
+        async with line_to(room.place) as line:
+            await line.send(f"1 {choice}")
+            await until(lambda count=count: sum(room.ballot.votes) == count)
+    await until(lambda: room.guests == 0)
+    async with line_to(room.place) as line:
+        await line.send("1 0")
+        await until(lambda: room.ballot.votes[0] == 1)
+    assert room.ballot.votes == (1, 1, 1), "the early vote of somebody who has left stays"
+
+
+async def test_strangers_are_refused(room: Room) -> None:
+    async def ask(path: str, host: str) -> bytes:
+        reader, writer = await asyncio.open_connection("127.0.0.1", port)
+        writer.write(f"GET {path} HTTP/1.1\r\nHost: {host}\r\n\r\n".encode())
+        answer = await reader.read()
+        writer.close()
+        return answer
+
+    place = room.place
+    port = int(place.address.rpartition(":")[2])
+    assert b" 200 " in (page := await ask(f"/{place.secret}", place.address))
+    assert len(page) < 50_000
+    for path in ("/", f"/{place.secret[:-1]}", f"/{place.secret}/x", "/%00"):
+        assert b" 404 " in (answer := await ask(path, place.address))
+        assert place.secret.encode() not in answer
+    # Somebody's name that leads to this machine: another page could read ours under it.
+    assert b" 421 " in await ask(f"/{place.secret}", f"rebound.example:{port}")
+    for origin in ("http://example.org", "null"):
+        with pytest.raises(InvalidStatus, match="403"):
+            await line_to(place, origin=origin)
+    assert room.guests == 0
+
+
+async def test_who_does_not_read_misses_pictures_and_nobody_waits_for_it(room: Room) -> None:
+    chance = random.Random(1)
+    pictures = [chance.randbytes(30_000).hex() for _ in range(30)]
+    async with guest(room.place, max_queue=1) as slow, guest(room.place) as quick:
+        await until(lambda: room.guests == 2)
+        room.show(lambda: picture(pictures[0]), None)
+        await quick.hear()
+        await quick.hear()
+        for text in pictures:
+            room.show(lambda text=text: picture(text), change(text))  # type: ignore[misc]
+            await quick.hear()
+            assert quick.text == text
+        while slow.text != pictures[-1]:
+            room.show(lambda: picture(pictures[-1]), "")
+            with suppress(TimeoutError):
+                await asyncio.wait_for(slow.hear(), 0.01)
+        assert (quick.pictures, slow.pictures) == (1, 2)
+        assert slow.heard < quick.heard / 2
+
+
+async def test_who_says_nothing_makes_room_for_a_guest(
+    room: Room, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("raftviz.share.room.MAX_CONNECTIONS", 10)
+    async with guest(room.place):
+        silent = [
+            await asyncio.open_connection(*parse_address(room.place.address)) for _ in "x" * 30
+        ]
+        async with guest(room.place):
+            await until(lambda: room.guests == 2)
+        for reader, _ in silent[:20]:
+            assert await reader.read() == b""
+        for _, writer in silent:
+            writer.close()
+
+
+def test_a_flood_from_one_address_keeps_nobody_else_out() -> None:
+    arrivals = Arrivals()
+    allowed = [arrivals.allow("192.0.2.1") for _ in range(5 * AT_ONCE)]
+    assert all(allowed[:AT_ONCE])
+    assert not all(allowed)
+    assert arrivals.allow("192.0.2.2")
+    for number in range(2 * MAX_ADDRESSES):
+        arrivals.allow(str(number))
+    assert len(arrivals._left) == MAX_ADDRESSES
+
+
+GARBAGE = (
+    b"",
+    b"\0" * 100,
+    b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03",  # somebody speaks TLS
+    b"GET / HTTP/1.1\r\n\r\n",
+    b"POST /{secret} HTTP/1.1\r\nHost: {host}\r\nContent-Length: 99999999\r\n\r\n",
+    b"GET /{secret} HTTP/1.1\r\nHost: {host}\r\nHost: {host}\r\n\r\n",
+    b"GET /{secret} HTTP/1.1\r\nHost: {host}\r\nCookie: guest=\xff\r\nUpgrade: x\r\n\r\n",
+    b"GET /{secret} HTTP/1.1\r\nHost: {host}\r\nUpgrade: websocket\r\nOrigin: http://{host}\r\n\r\n",
+    b"GET /" + b"x" * 10_000,
+    b"GET / HTTP/1.1\r\n" + b"a: b\r\n" * 1000,
+    ENTER,
+    ENTER + b"\x81\x85\0\0\0\x009 \xff9\n",  # text that is none
+    ENTER + b"\x81\x83\0\0\0\x001 9",  # a choice that there is not
+    ENTER + b"\x81\xff\x7f\xff\xff\xff\xff\xff\xff\xff" + b"x" * 100,
+    ENTER + b"\x89\x80\0\0\0\0" * (MAX_HEARD // 3),  # pings without an end
+)
+
+
+async def hear_until(one: Guest, text: str) -> None:
+    while one.text != text:
+        await one.hear()
+
+
+async def send(place: Place, garbage: bytes) -> None:
+    """Send something and wait for whatever comes of it, but not for long."""
+    filled = garbage.replace(b"{secret}", place.secret.encode())
+    with suppress(OSError):
+        reader, writer = await asyncio.open_connection(*parse_address(place.address))
+        writer.write(filled.replace(b"{host}", place.address.encode()))
+        with suppress(TimeoutError, OSError):
+            await asyncio.wait_for(reader.read(), 0.001)
+        writer.transport.abort()
+
+
+@pytest.mark.parametrize("count", [300, pytest.param(100_000, marks=pytest.mark.slow)])
+async def test_garbage_leaves_everything_running(
+    room: Room, count: int, capfd: pytest.CaptureFixture[str]
+) -> None:
+    chance = random.Random(count)
+    room.ballot.ask(POLL)
+    async with guest(room.place) as watching:
+        await until(lambda: room.guests == 1)
+        last = f"{count - 20:06}"
+        watches = asyncio.create_task(hear_until(watching, last))
+        for at in range(0, count, 20):
+            await asyncio.gather(
+                *(send(room.place, _spoiled(chance.choice(GARBAGE), chance)) for _ in range(20))
+            )
+            room.show(lambda: picture("000000"), change(f"{at:06}"))
+        while not watches.done():
+            room.show(lambda: picture(last), change(last))
+            await asyncio.wait({watches}, timeout=0.1)
+        await watches
+        await watching.vote(1)
+        await until(lambda: room.ballot.votes[1] > 0)
+        assert room.ballot.votes[2] == 0
+    await until(lambda: room.guests == 0)
+    assert capfd.readouterr() == ("", "")
+
+
+def _spoiled(text: bytes, chance: random.Random) -> bytes:
+    """Return some of it as it is, and the rest with a byte that is another."""
+    if not text or chance.random() < 0.5:
+        return text
+    at = chance.randrange(len(text))
+    return text[:at] + bytes([chance.randrange(256)]) + text[at + 1 :]
+
+
+@pytest.mark.parametrize(
+    ("address", "why"),
+    [
+        ("192.0.2.77", "cannot listen at 192.0.2.77: Cannot assign requested address"),
+        ("elections", "cannot listen at elections: "),
+        ("a b", "'a b' is not an address"),
+        ("1.2.3.4:99999", "'1.2.3.4:99999' is not an address"),
+    ],
+)
+def test_an_address_that_will_not_do_is_told_with_one_that_will(address: str, why: str) -> None:
+    with pytest.raises(ShareError) as told:
+        listen(address)
+    assert str(told.value).startswith(why)
+    assert "this machine has" in str(told.value)

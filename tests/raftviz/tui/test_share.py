@@ -1,0 +1,88 @@
+"""The screen shown to a room: guests see what the teacher sees, and are asked what the class is."""
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+
+from textual.pilot import Pilot
+
+from raft.core.events import Role, RoleChanged, RoleReason
+from raft.core.messages import Term
+from raftviz.model.events import StepTaught
+from tests.fake_lab import FakeLab, cluster
+from tests.raftviz.share.guest import Guest, guest
+from tests.raftviz.tui.harness import WIDE, explorer, show, text_of
+from tests.raftviz.tui.test_class import TAUGHT
+from tests.raftviz.tui.test_lesson_panel import QUESTION, press, settle, whole_cluster
+
+
+async def until(pilot: Pilot[None], one: Guest, holds: Callable[[], object]) -> None:
+    """Draw, and let a guest hear, until something holds."""
+    async with asyncio.timeout(30):
+        while not holds():
+            await show(pilot)
+            with suppress(TimeoutError):
+                await asyncio.wait_for(one.hear(), 0.1)
+
+
+async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
+    lab = FakeLab(*cluster(5, leader=2, term=3))
+    lab.feed(StepTaught("A lesson", "step 1", "Let them guess."))  # for whoever teaches, only
+    async with explorer(lab) as pilot:
+        assert "Let them guess." in text_of(pilot)
+        sharing = pilot.app.sharing
+        await pilot.press(*":share", "enter")
+        while "http://" not in text_of(pilot):
+            await pilot.pause()
+        assert sharing.room.place.link in text_of(pilot)
+        async with guest(sharing.room.place) as one:
+            # The link, too: who sits far behind can scan it from a neighbour's screen.
+            await until(pilot, one, lambda: one.text == text_of(pilot) and "http://" in one.text)
+            await pilot.press("escape")
+            await until(pilot, one, lambda: one.text == text_of(pilot) and "leader S2" in one.text)
+            whole = one.pictures
+            lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
+            lab.feed((4, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
+            await until(pilot, one, lambda: one.text == text_of(pilot) and "leader S4" in one.text)
+            assert one.pictures == whole
+            assert "Let them guess." not in one.text
+        await pilot.press(*":share off", "enter")
+        while "nobody else sees this screen" not in text_of(pilot):
+            await show(pilot)
+        assert sharing.room is None
+        assert "Let them guess." in text_of(pilot)
+
+
+async def test_the_room_votes_before_it_learns_the_answer() -> None:
+    async with explorer(whole_cluster(), WIDE, TAUGHT, in_class=True) as pilot:
+        room = await pilot.app.sharing.begin("127.0.0.1")
+        await settle(pilot)
+        async with guest(room.place) as one, guest(room.place) as other:
+            await press(pilot, "n")
+            await until(pilot, one, lambda: QUESTION.text in one.text)
+            assert one.ask is None, "the choices are not there yet"
+            await press(pilot, "n")
+            await until(pilot, one, lambda: one.ask)
+            assert "answer" not in one.ask
+            await one.vote(0)
+            await until(pilot, one, lambda: "1 of 2 have voted." in one.text)
+            assert "██" not in one.text.split(QUESTION.text)[1]
+            await press(pilot, "n")
+            await until(pilot, one, lambda: "██" in one.text.split(QUESTION.text)[1])
+            assert "✓" not in one.text.split(QUESTION.text)[1]
+            await press(pilot, "n")
+            await until(pilot, other, lambda: other.ask and "answer" in other.ask)
+            assert (other.ask["answer"], other.ask["votes"]) == (1, [1, 0, 0])
+            assert "✓ B another" in text_of(pilot)
+            await press(pilot, "n")
+            await until(pilot, other, lambda: other.ask is None)
+
+
+async def test_a_room_can_be_opened_anew_at_the_same_port() -> None:
+    async with explorer(FakeLab(*cluster(3, leader=1, term=1))) as pilot:
+        sharing = pilot.app.sharing
+        first = (await sharing.begin("127.0.0.1")).place
+        async with guest(first):
+            again = (await sharing.begin(first.address)).place
+        assert again.address == first.address
+        assert again.secret != first.secret

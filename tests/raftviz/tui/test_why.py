@@ -1,0 +1,66 @@
+"""One key says why a server decided as it did: the rule, its lines, what they ran on."""
+
+from __future__ import annotations
+
+import pytest
+
+from raft.core.events import Role, RoleChanged, RoleReason, RuleApplied, RuleValue, VoteCast
+from raft.core.messages import Granted, LogBehind, Term
+from tests.fake_lab import FakeLab, cluster
+from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, lab_of, show, text_of
+
+VALUES = tuple(
+    map(RuleValue, ("last_term", "last_index", "own_last_term", "own_last_index"), "1724")
+)
+
+
+def told(*happened: tuple[int, object]) -> FakeLab:
+    return lab_of((1.0, one) for one in [*cluster(3, leader=1, term=2), *happened])
+
+
+@pytest.mark.parametrize("size", [WIDE, MIDDLE, NARROW])
+async def test_a_refused_vote_and_one_by_a_broken_rule(size: tuple[int, int]) -> None:
+    lab = told(
+        (2, RuleApplied("is_log_up_to_date", VALUES, "False")),
+        (2, VoteCast(3, 3, LogBehind(4, 2))),
+        (1, RuleApplied("is_log_up_to_date", VALUES, "True", "LogNotCompared", "False")),
+        (1, VoteCast(3, 3, Granted())),
+    )
+    async with explorer(lab, size) as pilot:
+        await pilot.press("y")
+        await show(pilot)
+        shown = text_of(pilot)
+        assert "S1 votes for S3 in term 3" in shown
+        assert "(§5.4.1)" in shown
+        wrong, right = shown.index("✗ broken on purpose: log-not-compared"), shown.index("✓ is_log")
+        assert wrong < shown.index("→  True") < right < shown.index("(1, 7) >= (2, 4)  →  False")
+        await pilot.press("up")
+        assert "S2 refuses its vote to S3 in term 3" in text_of(pilot)
+        assert "return (last_term, last_index) >= (own_last_term, own_last_index)" in text_of(pilot)
+        assert "broken on purpose" not in text_of(pilot)
+        await pilot.press("3")
+        await show(pilot)
+        assert "S3 has decided nothing" in text_of(pilot)
+        await pilot.press("escape")
+        assert "S3 has decided nothing" not in text_of(pilot)
+
+
+async def test_who_wins_by_a_broken_rule_is_not_explained_by_one_that_trusted_it() -> None:
+    half = RuleApplied("quorum", (RuleValue("cluster_size", "3"),), "1", "HalfIsAQuorum", "2")
+    enough = RuleApplied("is_quorum", (RuleValue("agreeing", "S3"),), "True")
+    won = RoleChanged(Role.LEADER, Term(3), RoleReason.WON_ELECTION)
+    async with explorer(told((3, half), (3, enough), (3, won), (3, half)), MIDDLE) as pilot:
+        await pilot.press("y")
+        await show(pilot)
+        assert "S3 wins term 3" in text_of(pilot)
+        assert "3 // 2  →  1" in text_of(pilot)
+        assert "majority(3)  →  2" in text_of(pilot)
+
+
+async def test_what_is_not_known_here_is_shown_as_it_was_told() -> None:
+    lab = told((2, RuleApplied("may_\x1b[2Jx", (RuleValue("a", "[b]\n"),), "no", "Odd", "yes")))
+    async with explorer(lab, NARROW) as pilot:
+        await pilot.press("y")
+        await show(pilot)
+        assert "its text is not in this installation" in text_of(pilot)
+        assert "\x1b" not in text_of(pilot)

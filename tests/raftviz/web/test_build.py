@@ -1,0 +1,139 @@
+"""Building the page, without Pyodide: which files it replaces, and how it fails."""
+
+import socket
+from importlib.util import find_spec
+from itertools import count
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from click.testing import CliRunner
+
+from raftviz.cli import main
+from raftviz.web import build as building
+from raftviz.web import pack, start
+from raftviz.web.build import LOCK, MADE, PARTS, BuildError, build
+from tests.paths import ROOT
+
+LEGACY_INDEX = ROOT / "tests" / "compatibility/golden/page/9a1ba67/index.html"
+
+
+@pytest.fixture
+def site(tmp_path, monkeypatch):
+    """Return an empty folder. Each build into it compiles to different bytes, as real ones do."""
+    parts, builds = tmp_path / "parts", count()
+    for part in (*PARTS, LOCK):
+        (parts / part).parent.mkdir(parents=True, exist_ok=True)
+        (parts / part).write_text('{"info": {}}')
+    monkeypatch.setattr(building, "_parts", lambda: parts)
+    monkeypatch.setattr(building, "_compile", lambda _: dict.fromkeys(MADE, b"%d" % next(builds)))
+    (tmp_path / "site").mkdir()
+    return tmp_path / "site"
+
+
+def contents(folder):
+    return {path.name: path.read_bytes() for path in folder.iterdir()}
+
+
+@pytest.mark.parametrize("name", ["index.html", "page.css", "still.svg"])
+@pytest.mark.parametrize("is_rebuild", [False, True])
+def test_a_file_of_the_user_is_not_replaced(site, name, is_rebuild):
+    if is_rebuild:
+        build(site)
+    (site / name).write_text("mine")
+    before = contents(site)
+    result = CliRunner().invoke(main, ["page", str(site)])
+    assert result.exit_code == 1
+    assert f"{name}; move them, or name another folder" in result.output
+    assert contents(site) == before
+
+
+def test_a_symbolic_link_is_not_followed(site, tmp_path):
+    (site / "index.html").symlink_to(tmp_path / "elsewhere.html")
+    with pytest.raises(BuildError, match=r"index\.html"):
+        build(site)
+    assert not (tmp_path / "elsewhere.html").exists()
+
+
+def test_a_rebuild_replaces_the_page_and_keeps_other_files(site, tmp_path):
+    (site / "CNAME").write_text("mine")
+    (recording := tmp_path / "demo.raftviz").write_text("first")
+    build(site, recording)
+    build(site)
+    assert (site / "run.raftviz").read_text() == "first"
+    recording.write_text("second")
+    build(site, recording)
+    found = contents(site)
+    assert (found["CNAME"], found["run.raftviz"], found["python.zip"]) == (b"mine", b"second", b"2")
+    assert b'data-opens="?replay=run.raftviz"' in found["index.html"]
+
+
+def test_a_page_without_a_manifest_is_recognized(site, tmp_path):
+    """``raftviz page DIR`` of release 9a1ba67 wrote this ``index.html``."""
+    (site / "index.html").write_bytes(LEGACY_INDEX.read_bytes())
+    (site / "python.zip").write_text("old")
+    (site / "run.raftviz").write_text("mine")
+    (recording := tmp_path / "demo.raftviz").touch()
+    with pytest.raises(BuildError, match=r": run\.raftviz;"):
+        build(site, recording)
+    build(site)
+    assert (site / "python.zip").read_text() == "0"
+
+
+def test_an_interrupted_build_can_be_repeated(site, monkeypatch):
+    build(site)
+    real_replace = Path.replace
+
+    def replace(source, target):
+        if source.name == "still.svg":
+            raise OSError("input/output error")
+        return real_replace(source, target)
+
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "replace", replace)
+        with pytest.raises(OSError, match="input/output"):
+            build(site)
+    build(site)
+    assert {contents(site)[name] for name in MADE} == {b"2"}
+
+
+def overloaded_page(monkeypatch, leader):
+    """Replace the page with one whose every turn takes a second and leaves work undone."""
+    view, seconds = SimpleNamespace(leader=None, servers={}), count()
+    explorer = SimpleNamespace(state=SimpleNamespace(view=view), export_screenshot=lambda: "<svg/>")
+
+    def monotonic():
+        if (now := next(seconds)) == 60:
+            view.leader = leader
+        return now
+
+    page = SimpleNamespace(explorer=explorer, turn=lambda: 0, typed=lambda key: None)
+    monkeypatch.setattr(start, "Page", lambda *_: page)
+    monkeypatch.setattr(pack, "time", SimpleNamespace(monotonic=monotonic))
+
+
+def test_the_still_picture_waits_for_a_slow_machine(monkeypatch):
+    overloaded_page(monkeypatch, leader=1)
+    assert pack._try("") == "<svg/>"
+
+
+def test_a_build_without_a_still_picture_fails(monkeypatch):
+    overloaded_page(monkeypatch, leader=None)
+    with pytest.raises(TimeoutError, match="retry on a less busy machine"):
+        pack._try("")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(find_spec("deno") is None, reason="needs the extra `page`")
+def test_a_dead_proxy_is_named(tmp_path):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        proxy = f"http://127.0.0.1:{closed.getsockname()[1]}"
+        env = {"XDG_CACHE_HOME": str(tmp_path), "RUST_BACKTRACE": "1"}
+        env |= dict.fromkeys(("HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"), proxy)
+        env |= dict.fromkeys(("NO_PROXY", "no_proxy"))
+        result = CliRunner().invoke(main, ["page", str(tmp_path / "site")], env=env)
+    assert result.exit_code == 1
+    assert "Check the proxy in HTTPS_PROXY" in result.output
+    assert "backtrace" not in result.output
+    assert not (tmp_path / "site").exists()

@@ -1,0 +1,267 @@
+"""The whole page: made here, served as any static host would, and opened in a real browser.
+
+To make it takes half a minute. What it runs is tested without a browser in ``test_program``.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import gzip
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
+from importlib.util import find_spec
+from pathlib import Path
+
+import pytest
+
+from raftviz import lesson
+from raftviz.lab.api import encode_event
+from raftviz.share.files import Files
+from raftviz.share.place import listen
+from raftviz.share.poll import Poll
+from raftviz.share.room import Room
+from raftviz.web.build import build
+from tests.fake_lab import Stream, cluster
+from tests.raftviz.web.browser import CHROMIUM, ChromiumPage, Page, browser
+from tests.raftviz.web.firefox import FIREFOX, firefox
+from tests.raftviz.web.host import served
+from tests.raftviz.web.test_program import record
+
+MOST_BYTES = 9_000_000
+"""What a first visit may load, compressed."""
+LATER = ("more.zip",)
+"""What it does not load."""
+
+pytestmark = [
+    pytest.mark.slow,
+    pytest.mark.skipif(find_spec("deno") is None, reason="needs the extra `page`"),
+]
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    made = tmp_path_factory.mktemp("page")
+    build(made)
+    return made
+
+
+@pytest.fixture
+def address(folder: Path) -> Iterator[str]:
+    with served(folder) as found:
+        yield found
+
+
+def said(words: str) -> str:
+    return f"document.getElementById('words')?.textContent.includes({words!r})"
+
+
+ROWS = """[...document.querySelectorAll(".xterm-rows > div")]
+    .map((row) => row.textContent.replaceAll("\\u00a0", " "))"""
+
+
+def drawn(words: str) -> str:
+    return f"{ROWS}.some((row) => row.includes({words!r}))"
+
+
+def touch(page: ChromiumPage, words: str) -> None:
+    """Touch the first of these words on the screen."""
+    page.until(drawn(words))
+    x, y = page.evaluate(
+        f"""(() => {{
+            const rows = {ROWS}, columns = Math.max(...rows.map((row) => row.length));
+            const at = rows.findIndex((row) => row.includes({words!r}));
+            const box = document.querySelector(".xterm-screen").getBoundingClientRect();
+            const x = (rows[at].indexOf({words!r}) + 0.5) / columns;
+            return [box.x + x * box.width, box.y + ((at + 0.5) / rows.length) * box.height];
+        }})()"""
+    )
+    page.ask("Input.dispatchTouchEvent", type="touchStart", touchPoints=[{"x": x, "y": y}])
+    page.ask("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
+
+
+MARK = """caches.open("raftviz").then(async (kept) => {
+    let memory;
+    while (!(memory = await kept.match("memory"))) await new Promise(requestAnimationFrame);
+    const headers = { program: PROGRAM, mark: "test" };
+    await kept.put("memory", new Response(await memory.arrayBuffer(), { headers }));
+})"""
+IS_MARKED = "caches.match('memory').then((memory) => memory.headers.get('mark') === 'test')"
+
+
+@pytest.mark.parametrize(
+    "opened",
+    [
+        pytest.param(browser, marks=pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")),
+        pytest.param(firefox, marks=pytest.mark.skipif(not FIREFOX, reason="needs Firefox")),
+    ],
+)
+def test_a_leader_is_elected_and_another_when_a_key_kills_it(
+    opened: Callable[[Path], AbstractContextManager[Page]], address: str, tmp_path: Path
+) -> None:
+    with opened(tmp_path) as page:
+        page.open(f"{address}?seed=7")
+        page.until(said("wins term 1"))
+        page.press("k")
+        page.until(said("is dead"))
+        page.until(said("wins term 2"))
+        page.press(",")
+        page.until(drawn("PAST"))
+        page.press("Escape")
+        page.until(f"!{drawn('PAST')}")
+        page.evaluate("document.getElementById('share').click()")
+        page.until("location.search.includes('kill')")
+        page.open(f"{address}?lesson=figure-8")
+        page.until(drawn("Figure"))
+        assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_recorded_run_can_be_watched_travelled_and_gone_on_with(
+    address: str, folder: Path, tmp_path: Path
+) -> None:
+    record(folder / "run.raftviz")
+    with browser(tmp_path) as page:
+        page.open(f"{address}?replay=run.raftviz")
+        page.until(drawn("x=1"))
+        page.press(",")
+        page.until(drawn("PAST"))
+        page.press("f")
+        page.until(drawn("stands"))
+        page.press("k")
+        page.until(drawn("DEAD"))
+        assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_later_visits_begin_after_the_imports_of_the_first(address: str, tmp_path: Path) -> None:
+    def visit(seed: int) -> None:
+        page.open(f"{address}?seed={seed}")
+        page.until(f"location.search === '?seed={seed}' && {said('wins term')}")
+
+    with browser(tmp_path) as page:
+        visit(1)
+        page.evaluate(MARK.replace("PROGRAM", "memory.headers.get('program')"))
+        visit(2)
+        assert page.evaluate(IS_MARKED)
+        page.evaluate(MARK.replace("PROGRAM", "'of another version'"))
+        visit(3)  # Python starts anew, and its memory is kept instead.
+        assert not page.evaluate(IS_MARKED)
+        assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_lesson_needs_no_keyboard_on_a_tablet(address: str, tmp_path: Path) -> None:
+    tablet = {"width": 1024, "height": 768, "deviceScaleFactor": 1, "mobile": True}
+    with browser(tmp_path) as page:
+        page.ask("Emulation.setDeviceMetricsOverride", **tablet)
+        page.ask("Emulation.setTouchEmulationEnabled", enabled=True)
+        page.open(f"{address}?lesson=elections")
+        touch(page, "B Every message")
+        page.until(said("B is right"))
+        touch(page, "k kill")
+        page.until(said("is dead"))
+        assert page.evaluate("document.activeElement.inputMode") == "none"
+        back = {"key": "Tab", "windowsVirtualKeyCode": 9, "modifiers": 8}
+        page.ask("Input.dispatchKeyEvent", type="rawKeyDown", **back)
+        assert page.evaluate("document.activeElement.id") == "in-words"  # not caught in the picture
+        assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_picture_is_downloaded_and_a_link_opens_the_same_moment(
+    address: str, tmp_path: Path
+) -> None:
+    def header() -> str:
+        page.until(f"{drawn('FROZEN')} && {drawn('4/5 alive')}")
+        return page.evaluate(ROWS)[0]
+
+    with browser(tmp_path / "profile") as page:
+        page.ask("Page.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
+        page.open(address)
+        page.until(said("wins term"))
+        page.press("k")
+        page.until(said("is dead"))
+        page.press(" ")
+        first = header()
+        page.press("P")
+        while not (saved := list(tmp_path.glob("*.svg"))):
+            page.evaluate("new Promise(requestAnimationFrame)")
+        page.evaluate("document.getElementById('share').click()")
+        page.until("location.search.includes('kill')")
+        link = page.evaluate("location.href")
+    assert "DEAD" in saved[0].read_text()
+    with browser(tmp_path / "another") as page:
+        page.open(link)
+        assert header() == first
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
+    steps = lesson.load("majorities").steps
+    with browser(tmp_path) as page:
+        tall = {"width": 1600, "height": 1600, "deviceScaleFactor": 1, "mobile": False}
+        page.ask("Emulation.setDeviceMetricsOverride", **tall)
+        page.open(f"{address}?lesson=majorities")
+        for step in steps:
+            page.until(f"{drawn(step.title)} && {said(step.question.text[-15:].split('`')[-1])}")
+            page.press("abcde"[step.question.answer])
+            page.until(drawn(f"▶ {step.task[:4]}"))
+            for command in step.solution:
+                page.ask("Input.insertText", text=f":{command}")
+                page.press("Enter")
+                page.until(f"{drawn(f': {command}  ✓')} || {drawn(f': {command}  … ')}")
+            page.until(drawn("✓ Done."))
+            page.press("n")
+        page.until(f"JSON.stringify(localStorage).includes('majorities') && !{drawn('✓ Done.')}")
+        assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_window_that_changes_while_the_page_loads_is_filled(address: str, tmp_path: Path) -> None:
+    with browser(tmp_path) as page:
+        for width, height in ((1366, 768), (1000, 600)):
+            size = {"width": width, "height": height, "deviceScaleFactor": 1, "mobile": False}
+            page.ask("Emulation.setDeviceMetricsOverride", **size)
+            if width > 1000:
+                page.open(address)
+                page.until("document.querySelector('.xterm-rows')")
+        page.until(said("wins term"))
+        first, *_, last = page.evaluate(ROWS)
+        assert ("raftviz" in first, "k kill" in last) == (True, True)
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_static_host_has_no_class_to_watch(address: str, tmp_path: Path) -> None:
+    with browser(tmp_path) as page:
+        page.open(f"{address}?watch")
+        page.until("document.getElementById('stage')?.textContent.includes('Nobody shows')")
+        assert page.evaluate("document.getElementById('loading').checkVisibility()")
+
+
+def test_a_first_visit_loads_little(folder: Path) -> None:
+    loaded = [path for path in folder.iterdir() if path.name not in LATER]
+    assert sum(len(gzip.compress(path.read_bytes())) for path in loaded) < MOST_BYTES
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+async def test_a_guest_of_a_class_sees_the_teachers_cluster_there(
+    folder: Path, tmp_path: Path
+) -> None:
+    def look(link: str) -> list[str]:
+        with browser(tmp_path) as page:
+            page.ask("Page.navigate", url=link)
+            page.until("document.getElementById('alone')")
+            page.ask("Page.navigate", url=page.evaluate("document.getElementById('alone').href"))
+            page.until(drawn("leader S2"))
+            page.until("document.getElementById('class').textContent === 'Vote: Who leads then?'")
+            return page.errors
+
+    room = await Room.open(listen("127.0.0.1"), Files(folder))
+    room.ballot.ask(Poll("Who leads then?", ("nobody", "another")))
+    told = b"".join(map(encode_event, Stream().events(*cluster(5, leader=2, term=3))))
+    looking = asyncio.create_task(asyncio.to_thread(look, room.place.link))
+    while not looking.done():
+        room.tell(lambda: told, b"")
+        await asyncio.wait({looking}, timeout=0.1)
+    await room.close()
+    assert looking.result() == []
