@@ -3,7 +3,7 @@
 All processes of a machine share its monotonic clock, so servers that hold the same three
 numbers agree on virtual time without exchanging a message.
 
-The machine itself may be simulated (``raft.testing.machine``). Then the event loop provides its
+The machine itself may be simulated (``raft.deterministic.loop``). Then the event loop provides its
 clock, its random numbers and its disks, and the functions here ask the running loop.
 """
 

@@ -16,7 +16,7 @@ def main() -> NoReturn:
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
     gc.disable()  # what is loaded is no garbage: to look for some takes a tenth of the time
-    from raft.cli import streams
+    from raft.process import streams
     from raftviz.cli import main
 
     gc.enable()

@@ -19,8 +19,8 @@ from typing import TYPE_CHECKING, Any
 import click
 from click.shell_completion import CompletionItem, get_completion_class
 
-from raft.cli.signals import ended_by
 from raft.printable import printable
+from raft.process.signals import ended_by
 from raftviz import __version__
 from raftviz.commands.reader import (
     MAX_ECHO,

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import click
 
-from raft.cli.signals import interruptible
+from raft.process.signals import interruptible
 from raftviz.lab.api import NOT_FORKING, Answer, LabClient, LabError
 
 LOOK_SECONDS = 0.1

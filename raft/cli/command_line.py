@@ -14,9 +14,10 @@ from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from raft.cli import certs, new_cluster, sim, streams
+from raft.cli import certs, new_cluster, sim
 from raft.core.messages import ServerId
 from raft.printable import abridged, printable
+from raft.process import streams
 
 if TYPE_CHECKING:
     from raft.security.certificate import Certificate
@@ -102,7 +103,7 @@ def load_server() -> None:
     """Load now what ``raft serve --held`` needs: a process that is forked from this one has it."""
     import raft.cli.serve
     import raft.core.core
-    import raft.server.held  # noqa: F401
+    import raft.deterministic.lockstep  # noqa: F401
 
     _parser()
 
@@ -114,7 +115,7 @@ def _serve(options: argparse.Namespace) -> int:
         warn_about("raft serve --attended")
         options.attended, options.held = not options.held, True
     if options.held:
-        from raft.cli.signals import die_with_parent
+        from raft.process.signals import die_with_parent
 
         die_with_parent()
     from raft.cli.serve import serve

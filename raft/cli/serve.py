@@ -12,11 +12,11 @@ import socket
 from collections.abc import Sequence
 from pathlib import Path
 
-from raft.cli.signals import SECONDS_TO_END, ended_by
 from raft.core.rules import Rules
 from raft.machine.base import StateMachineError
 from raft.machine.kv import KeyValue
 from raft.printable import printable
+from raft.process.signals import SECONDS_TO_END, ended_by
 from raft.server.event_loop import new_event_loop
 from raft.server.server import Server, ServerConfig
 from raft.storage.base import StorageError
@@ -101,7 +101,7 @@ def serve(
 
 def _end_held() -> None:
     """End this process as SIGKILL does, once the laboratory has what was said before."""
-    from raft.server.held import HeldLoop
+    from raft.deterministic.lockstep import HeldLoop
 
     loop = asyncio.get_running_loop()
     assert isinstance(loop, HeldLoop)
@@ -110,7 +110,7 @@ def _end_held() -> None:
 
 
 def _run_held(server: Server, config: ServerConfig) -> int:
-    from raft.server.held import HeldLoop, LaboratoryGoneError
+    from raft.deterministic.lockstep import HeldLoop, LaboratoryGoneError
 
     try:
         holder = socket.socket(fileno=os.dup(0))

@@ -48,7 +48,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def main(options: argparse.Namespace) -> int:
     """Run the command and return the exit status."""
     # Loaded when it runs: ``raft --help`` waits for nothing.
-    from raft.cli.signals import interruptible
+    from raft.process.signals import interruptible
 
     interruptible()  # what was judged is reported
     from raft.testing.sim.command import run_command

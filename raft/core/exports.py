@@ -15,13 +15,16 @@ def exports(
 ) -> tuple[Callable[[str], Any], Callable[[], list[str]]]:
     """Return ``__getattr__`` and ``__dir__`` for a package that exports these names.
 
-    The ``modules`` are searched in this order: name the cheapest to load first.
+    The ``modules`` are searched in this order: name the cheapest to load first. A name is
+    relative to the package unless it starts with ``raft.``.
     """
 
     def find(name: str) -> Any:
         if name in names:
             for module in modules:
-                found = vars(import_module(f"{package}.{module}"))
+                found = vars(
+                    import_module(module if module.startswith("raft.") else f"{package}.{module}")
+                )
                 if name in found:
                     setattr(sys.modules[package], name, found[name])
                     return found[name]

@@ -11,7 +11,6 @@ from collections.abc import Iterator, Mapping
 from itertools import islice
 
 from raft.core.value import value as value_class
-from raft.machine.frame_templates import FrameTemplate
 from raft.machine.sessions import (
     CloseSession,
     KeepSession,
@@ -23,6 +22,7 @@ from raft.machine.sessions import (
 from raft.printable import printable
 from raft.wire.encoding import DecodeError, RecordCodec, UnionCodec
 from raft.wire.schema import load_schema
+from raft.wire.string_templates import FrameTemplate
 
 MAX_KEY_BYTES = 1024
 MAX_VALUE_BYTES = 64 * 1024

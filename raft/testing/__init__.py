@@ -47,8 +47,8 @@ from typing import TYPE_CHECKING
 from raft.core.exports import exports
 
 if TYPE_CHECKING:
+    from raft.deterministic.loop import simulate
     from raft.testing.conformance import LogStoreConformance, StateMachineConformance
-    from raft.testing.machine import simulate
     from raft.testing.network import ImpossibleRequest, Network, entries_of
     from raft.testing.safety import NoProgress, Safety, SafetyViolation, Strict
 
@@ -65,4 +65,6 @@ __all__ = [
     "simulate",
 ]
 
-__getattr__, __dir__ = exports(__name__, __all__, ("safety", "network", "machine", "conformance"))
+__getattr__, __dir__ = exports(
+    __name__, __all__, ("safety", "network", "conformance", "raft.deterministic.loop")
+)

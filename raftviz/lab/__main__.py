@@ -16,7 +16,7 @@ import threading
 import traceback
 from typing import NoReturn
 
-from raft.cli import streams
+from raft.process import streams
 
 
 def main(options: bytes | None) -> int:

@@ -28,9 +28,10 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any, NoReturn
 
-from raft.cli import command_line, streams
-from raft.cli.signals import die_with_parent
+from raft.cli import command_line
 from raft.printable import printable
+from raft.process import streams
+from raft.process.signals import die_with_parent
 
 KEPT_ENVIRONMENT = {"PATH", "PYTHONPATH", "PYTHONHOME", "LANG", "LC_ALL", "LC_CTYPE", "TMPDIR"}
 """What a server sees of the variables of whoever started the laboratory."""

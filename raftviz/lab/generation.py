@@ -7,7 +7,7 @@ import math
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from raft.testing.machine import MachineLoop
+from raft.deterministic.loop import MachineLoop
 from raftviz.lab.api import Answer, LabOptions
 from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk, Laboratory

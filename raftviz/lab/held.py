@@ -1,6 +1,6 @@
 """A server that the laboratory holds: its time and its network are the laboratory's own.
 
-See ``raft.server.held`` for what goes between the two. It works when it has a turn, and rests
+See ``raft.deterministic.lockstep`` for what goes between the two. It works when it has a turn, and rests
 otherwise; so it can be paused, killed or watched at rest, and a run can be repeated.
 """
 
@@ -11,8 +11,8 @@ import math
 from collections.abc import Sequence
 
 from raft.core.messages import ServerId
-from raft.server.held import Lines, Said
-from raft.testing.machine import End, MachineLoop
+from raft.deterministic.lockstep import Lines, Said
+from raft.deterministic.loop import End, MachineLoop
 from raft.wire.frames import Resting, Turn
 from raftviz.lab.pacer import Pacer
 from raftviz.lab.supervisor import ServerStartError

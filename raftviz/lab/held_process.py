@@ -16,8 +16,8 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from raft.core.messages import ServerId
+from raft.deterministic.lockstep import Hearing, Said, encode_all
 from raft.printable import printable
-from raft.server.held import Hearing, Said, encode_all
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
 from raftviz.children import LastWords

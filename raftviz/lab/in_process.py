@@ -23,9 +23,9 @@ from raft.clock import VirtualClock, simulated_machine
 from raft.core.config import Config
 from raft.core.messages import ServerId
 from raft.core.rules import Rules
+from raft.deterministic.lockstep import Said, ServerLoop
 from raft.machine.kv import KeyValue
 from raft.server.applier import SnapshotPolicy
-from raft.server.held import Said, ServerLoop
 from raft.server.server import Server, ServerConfig
 from raft.storage.base import StorageError
 from raft.storage.faulty import needs_room

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
 from raft.clock import VirtualClock, machine_time
-from raft.testing.machine import at_rest
+from raft.deterministic.loop import at_rest
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
 from raftviz.lab.api import Answer, LabOptions, RecordingError

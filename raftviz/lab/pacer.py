@@ -17,7 +17,7 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from raft.clock import CLOCK_RESOLUTION
 from raft.core.messages import ServerId
-from raft.testing.machine import MachineLoop
+from raft.deterministic.loop import MachineLoop
 from raftviz.lab.api import MachineClock
 
 SLICE = 0.010

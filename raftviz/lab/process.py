@@ -11,7 +11,7 @@ import signal
 import sys
 from contextlib import closing, suppress
 
-from raft.cli.signals import ended_by
+from raft.process.signals import ended_by
 from raftviz.lab.api import LabError, LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.generation import Generation, Place

@@ -14,9 +14,9 @@ import json
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from raft.deterministic.lockstep import Said
+from raft.deterministic.loop import HOST, End, Listener, MachineLoop
 from raft.printable import printable
-from raft.server.held import Said
-from raft.testing.machine import HOST, End, Listener, MachineLoop
 from raft.transport import parse_address
 from raft.transport.addresses import require_loopback
 from raft.wire.frames import Resting

@@ -12,7 +12,7 @@ from functools import partial
 
 from raft.core.events import TimerKind
 from raft.core.messages import ServerId
-from raft.testing.machine import at_rest
+from raft.deterministic.loop import at_rest
 from raft.wire.frames import EndSync, FireTimer
 from raftviz.commands.language import Due
 from raftviz.commands.who import CommandRefused

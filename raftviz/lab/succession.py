@@ -17,7 +17,7 @@ import math
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
-from raft.testing.machine import at_rest
+from raft.deterministic.loop import at_rest
 from raftviz.lab.api import NOT_FORKING, Answer, LabError, LabOptions
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.laboratory import Desk, Laboratory

@@ -13,8 +13,8 @@ from tempfile import TemporaryDirectory, TemporaryFile
 
 import click
 
-from raft.cli.signals import interruptible
 from raft.printable import printable
+from raft.process.signals import interruptible
 from raftviz.commands.reader import DURATION, read_duration
 from raftviz.lab.api import LabError, RecordingError
 from raftviz.model.events import Event, Program

@@ -11,8 +11,8 @@ from collections.abc import Callable, Coroutine
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from raft.cli.signals import end_within, ended_by
 from raft.printable import printable
+from raft.process.signals import end_within, ended_by
 from raftviz.lab.api import Lab, LabClient, LabOptions
 from raftviz.progress import Progress
 from raftviz.simulation import SIMULATION_VERSION

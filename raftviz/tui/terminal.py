@@ -17,7 +17,7 @@ from typing import Any
 from textual.drivers import linux_driver
 from textual.drivers.linux_driver import LinuxDriver
 
-from raft.cli.streams import PLAIN_CELLS
+from raft.process.streams import PLAIN_CELLS
 
 HUNG_UP = 129
 """The exit status of a program whose terminal is gone, as shells count it."""

@@ -12,7 +12,7 @@ import pytest
 from raft.clock import machine_time
 from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Index, ServerId, Term
-from raft.testing.machine import simulate
+from raft.deterministic.loop import simulate
 from raftviz.headless import FAILED, PASSED, Headless, Transcript
 from raftviz.model.events import (
     ClockChanged,

@@ -12,7 +12,7 @@ from concurrent.futures.process import BrokenProcessPool
 from dataclasses import dataclass, field
 from typing import Any, Generic, Protocol, TypeVar
 
-from raft.cli.signals import interruptible
+from raft.process.signals import interruptible
 
 CHUNK = 10
 """Seeds that a process runs before it reports."""

@@ -14,7 +14,7 @@ import asyncio
 import itertools
 from collections.abc import Awaitable, Callable, Coroutine
 
-from raft.testing.machine import at_rest
+from raft.deterministic.loop import at_rest
 from raftviz.commands import language as cmd
 from raftviz.commands.who import CommandRefused
 from raftviz.lab.api import Answer

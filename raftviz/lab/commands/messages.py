@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft.core.words import message_line
-from raft.testing.machine import at_rest
+from raft.deterministic.loop import at_rest
 from raft.wire.layout import WORD, words_of
 from raftviz.commands import language as cmd
 from raftviz.commands.language import Links, Messages, Numbered

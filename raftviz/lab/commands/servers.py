@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from raft.core.events import Role
 from raft.core.messages import ServerId
-from raft.testing.machine import at_rest
+from raft.deterministic.loop import at_rest
 from raft.wire.frames import Campaign
 from raftviz.commands import language as cmd
 from raftviz.commands.who import fit, names

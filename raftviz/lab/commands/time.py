@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Collection
 from functools import partial
 
 from raft.core.messages import ServerId
-from raft.testing.machine import at_rest
+from raft.deterministic.loop import at_rest
 from raftviz.commands import language as cmd
 from raftviz.commands.who import CommandRefused, fit, resolve
 from raftviz.lab.commands.context import Context

@@ -11,6 +11,7 @@ import pytest
 from raft import AddVoter, Raft
 from raft.core.events import LeaderChanged
 from raft.core.messages import ServerId, Term
+from raft.deterministic.loop import at_rest, simulate
 from raft.errors import (
     DeclinedError,
     NoLeaderError,
@@ -19,7 +20,6 @@ from raft.errors import (
     RaftError,
 )
 from raft.events import Event
-from raft.testing.machine import at_rest, simulate
 from raft.wire.frames import NotLeader, Observation, OutcomeUnknown, Result, SnapshotTaken
 from tests.cluster import free_addresses
 from tests.raft.client.scripted import (

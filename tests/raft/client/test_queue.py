@@ -11,6 +11,7 @@ import pytest
 
 from raft.client import queue, routing, session
 from raft.client.handle import Raft
+from raft.deterministic.loop import simulate
 from raft.errors import (
     BusyError,
     InvalidRequestError,
@@ -18,7 +19,6 @@ from raft.errors import (
     OutcomeUnknownError,
     RaftError,
 )
-from raft.testing.machine import simulate
 from raft.transport import Connection
 from raft.wire.encoding import MAX_FRAME
 from raft.wire.frames import (

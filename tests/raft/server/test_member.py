@@ -44,10 +44,10 @@ from raft.core.events import (
     RoleChanged,
 )
 from raft.core.messages import Index
+from raft.deterministic.loop import simulate
 from raft.events import EVENTS_KEPT, Events
 from raft.machine.base import MAX_ANSWER_BYTES, MAX_COMMAND_BYTES
 from raft.server import server as server_module
-from raft.testing.machine import simulate
 from raft.transport import listener
 from raft.wire.frames import ObservationsLost
 from tests.cluster import PATIENCE, free_addresses

@@ -10,8 +10,8 @@ import pytest
 
 from raft import Config, MemoryStore, Raft, ServerConfig, ServerId
 from raft.core.core import Core
+from raft.deterministic.loop import simulate
 from raft.server.server import Server
-from raft.testing.machine import simulate
 from tests.cluster import Relay, eventually
 from tests.raft.server.journal import Journal
 

@@ -12,11 +12,11 @@ import pytest
 from raft.clock import VirtualClock
 from raft.core.log import HardState
 from raft.core.messages import Entry, EntryKind, ServerId
+from raft.deterministic.loop import MachineLoop, simulate
 from raft.storage.base import StorageError
 from raft.storage.disk import put_file, write_all
 from raft.storage.faulty import FaultyDisk
 from raft.storage.wal import Wal
-from raft.testing.machine import MachineLoop, simulate
 from raft.testing.mutants.store import STORE_MUTANTS
 
 

@@ -10,7 +10,7 @@ import pytest
 import pytest_asyncio
 
 from raft.core.events import Role, RoleChanged
-from raft.server.held import ServerLoop
+from raft.deterministic.lockstep import ServerLoop
 from raftviz.commands.language import parse
 from raftviz.lab import in_process
 from raftviz.lab import paced as paced_module

@@ -13,7 +13,7 @@ from itertools import zip_longest
 import pytest
 from click.testing import CliRunner
 
-from raft.testing.machine import MachineLoop
+from raft.deterministic.loop import MachineLoop
 from raftviz import lesson, scenarios
 from raftviz.cli import main
 from raftviz.lab import held_process

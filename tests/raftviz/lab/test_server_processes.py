@@ -9,7 +9,7 @@ from asyncio.subprocess import PIPE
 import psutil
 import pytest
 
-from raft.testing.machine import MachineLoop
+from raft.deterministic.loop import MachineLoop
 from raft.transport import Identity, connect
 from raft.wire.frames import Caller, Campaign, CutPower, SetDisk
 from raftviz.children import LastWords

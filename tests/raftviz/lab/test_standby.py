@@ -10,7 +10,7 @@ from dataclasses import replace
 import psutil
 import pytest
 
-from raft.testing.machine import MachineLoop
+from raft.deterministic.loop import MachineLoop
 from raftviz.lab import laboratory, paced, standby
 from raftviz.lab.api import LabOptions
 from raftviz.lab.fork_server import ForkServer

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from raft.cli.streams import PLAIN, PLAIN_CELLS
+from raft.process.streams import PLAIN, PLAIN_CELLS
 from tests.paths import ROOT
 
 TABLES_OF_INPUT = {"printable.py", "typography.py", "keyboard.py"}

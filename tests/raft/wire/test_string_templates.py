@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raft.machine import kv
-from raft.machine.frame_templates import FrameTemplate
 from raft.wire.codec import DecodeError
+from raft.wire.string_templates import FrameTemplate
 
 SHORT = st.binary(max_size=40)
 

@@ -24,7 +24,7 @@ import socket
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from raft.testing.machine import End, MachineLoop
+from raft.deterministic.loop import End, MachineLoop
 from raft.wire.encoding import MAX_FRAME, FrameSplitter, decode, encode
 from raft.wire.frames import Carried, Closed, Frame, Opened, Resting, Turn
 

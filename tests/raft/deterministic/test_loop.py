@@ -7,7 +7,7 @@ from contextlib import AsyncExitStack
 
 from raft import Config, Member, MemoryStore, Register, ServerConfig, ServerId
 from raft.clock import simulated_machine
-from raft.testing.machine import at_rest, simulate
+from raft.deterministic.loop import at_rest, simulate
 
 
 def test_work_of_several_threads_ends_for_each() -> None:

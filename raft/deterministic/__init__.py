@@ -1,0 +1,1 @@
+"""How does a server run in simulated time, so that a seed reproduces a run?"""

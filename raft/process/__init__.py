@@ -1,0 +1,1 @@
+"""How does a program handle its signals and standard streams?"""
