@@ -31,10 +31,10 @@ from raftviz.lab.api import (
     LabError,
     LabOptions,
 )
+from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 from raftviz.options import chosen, lab_options, on_command_line, page_option
 from raftviz.recorded.command import compare, export
 from raftviz.running import attach, do, watch
-from raftviz.simulation import SIMULATION_VERSION, version_notice
 from raftviz.trust import Trusted
 
 if TYPE_CHECKING:

@@ -15,8 +15,10 @@ from raft.printable import printable
 from raftviz.commands.language import Expect, Until, Wait
 from raftviz.commands.reader import MAX_ECHO, format_duration
 from raftviz.lab.api import Lab
-from raftviz.model.as_json import event_json
-from raftviz.model.conditions import Condition, ConditionError
+from raftviz.model.checkers.checker import unexplained
+from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
+from raftviz.model.checkers.safety import Property
+from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import (
     DiskDamaged,
     Event,
@@ -28,12 +30,10 @@ from raftviz.model.events import (
     Verdict,
     Warned,
 )
-from raftviz.model.fault_words import broken_text
-from raftviz.model.histories import LINEARIZABILITY, Histories
-from raftviz.model.invariants import Property
-from raftviz.model.judge import unexplained
+from raftviz.model.text.events import clock_text, describe, duration_text, proof_lines, verdict_text
+from raftviz.model.text.faults import broken_text
+from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.model.words import clock_text, describe, duration_text, proof_lines, verdict_text
 from raftviz.script import Line
 
 PASSED, FAILED, UNUSABLE = 0, 1, 2

@@ -23,7 +23,7 @@ from raftviz.commands.reader import (
 from raftviz.commands.rules import rule_names
 from raftviz.lab.api import MAX_SERVERS_IN_PROCESS, SLOW_MOTION, LabOptions
 from raftviz.model.events import Program
-from raftviz.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
+from raftviz.model.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
 from raftviz.trust import Trusted
 
 MAX_SERVER_NUMBER = 9999

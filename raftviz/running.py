@@ -54,7 +54,7 @@ def watch(context: click.Context, lab: str | None, plain: bool) -> None:
 
 
 async def _tell(socket: Path) -> int:
-    from raftviz.narrator import narrate
+    from raftviz.model.explain.narrator import narrate
 
     try:
         client = await LabClient.attach(socket, watching=True)

@@ -23,9 +23,9 @@ from raftviz.commands.quantities import SECONDS, unit_pattern
 from raftviz.commands.reader import MAX_ECHO, format_duration, format_rate
 from raftviz.commands.who import servers_named
 from raftviz.lab.api import LabOptions
-from raftviz.model.conditions import Condition, ConditionError
+from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import Event, LabStarted, ServerAdded
-from raftviz.model.typography import DASHES, normalize, visible
+from raftviz.model.text.typography import DASHES, normalize, visible
 from raftviz.model.view import ClusterView
 from raftviz.text_file import MIB, TextError, text_of
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from raftviz.commands.language import Expect, is_blank
 from raftviz.lab.api import Answer, Lab
-from raftviz.model.typography import visible
+from raftviz.model.text.typography import visible
 from raftviz.script import Line
 
 COMMENT = "#"

@@ -30,7 +30,7 @@ from raftviz.model.events import (
     ServerSpawned,
     StepTaught,
 )
-from raftviz.model.timeline import mark_of
+from raftviz.model.explain.timeline import mark_of
 
 Told = Happening | tuple[int, Happening]
 """What to feed: a happening of the lab's own, or with the number of the server that tells it."""

@@ -130,9 +130,9 @@ from raftviz.commands.viewer import Select as Select
 from raftviz.commands.viewer import Share as Share
 from raftviz.commands.viewer import ShareCommands as ShareCommands
 from raftviz.commands.viewer import ViewerCommand as ViewerCommand
-from raftviz.model.conditions import complete_condition, condition_help
+from raftviz.model.conditions.condition import complete_condition, condition_help
 from raftviz.model.link_rules import MESSAGE_KINDS
-from raftviz.model.typography import normalize
+from raftviz.model.text.typography import normalize
 
 LabCommand = (
     ServerCommand

@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from decimal import Decimal
 
-from raftviz.model.typography import normalize
+from raftviz.model.text.typography import normalize
 
 Units = Mapping[str, Decimal]
 """The spellings of units in lower case, each with its size in the base unit."""

@@ -26,7 +26,8 @@ from raftviz.commands.quantities import (
     unit_pattern,
 )
 from raftviz.model.link_rules import CLIENT, MESSAGE_KINDS
-from raftviz.model.typography import CLOSING_QUOTES, INVISIBLE, STRING, normalize
+from raftviz.model.text.quoting import blanked
+from raftviz.model.text.typography import CLOSING_QUOTES, INVISIBLE, STRING, normalize
 
 T = TypeVar("T")
 
@@ -134,7 +135,6 @@ _COMMENT = re.compile(r"(?<!\S)#(?!\d)|$")
 _QUOTED_WORD = re.compile(rf"(?<!\S)(?:{STRING.pattern})(?!\S)", re.DOTALL)
 _AFTER_CONDITION = re.compile(r"(?<!\S)(?:within\b|#(?!\d))|$", re.IGNORECASE)
 _BARE = re.compile(r"\S+")
-_QUOTED = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\"""", re.DOTALL)
 _ARROW = re.compile("--?>|[→⟶➔➜\uf0e0\U0001f86a]")  # the last two: Word's replacements for -->
 _SYMBOL = re.compile(rf"{_ARROW.pattern}|[|,]|(?:(?!{_ARROW.pattern})[^\s,|])+")
 _ESCAPE = re.compile(r"\\(?:x([0-9a-fA-F]{2})|(.))", re.DOTALL)
@@ -438,16 +438,6 @@ class Reader:
                 return found
         grouped = self.comes(GROUPED)
         raise ReadingError(self.column, f"{expected} {UNGROUPED}" if grouped else expected, words)
-
-
-def blanked(text: str) -> str:
-    """Return ``text``, as long as it is, with spaces for everything in quotes."""
-    return _QUOTED.sub(lambda match: " " * len(match[0]), text)
-
-
-def on_one_line(text: str) -> str:
-    """Return a command or a condition that means the same, without line breaks."""
-    return _QUOTED.sub(lambda match: match[0].replace("\n", r"\n"), text).replace("\n", " ")
 
 
 def read_duration(text: str, most: float = MAX_DURATION) -> float | None:

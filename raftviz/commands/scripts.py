@@ -41,7 +41,7 @@ class Expect:
     """``expect CONDITION [within 5s]`` · ``wait CONDITION [within 5s]``.
 
     ``expect`` without ``within`` judges now; ``wait`` without it waits up to 30 s. The
-    condition is a CEL expression over the ClusterView (``raftviz.model.conditions``).
+    condition is a CEL expression over the ClusterView (``raftviz.model.conditions.condition``).
     """
 
     condition: str

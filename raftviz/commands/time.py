@@ -54,7 +54,7 @@ class Thaw(OneWord):
 class Due(enum.Enum):
     """How far a step goes: to the next message, timer, whichever comes first, or event.
 
-    An event is what tells the story (``raftviz.model.words``): it may take many messages.
+    An event is what tells the story (``raftviz.model.text.events``): it may take many messages.
     """
 
     ANY = ""

@@ -9,7 +9,7 @@ from raft.core.events import Role
 from raft.core.messages import ServerId
 from raftviz.commands.language import Command, Links, Servers, Who
 from raftviz.model.link_rules import CLIENT
-from raftviz.model.link_words import end_text
+from raftviz.model.text.links import end_text
 from raftviz.model.view import ClusterView
 
 _ROLES = {

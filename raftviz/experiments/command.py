@@ -20,7 +20,7 @@ from raftviz.experiments.spreadsheet import CsvError
 from raftviz.experiments.trials import Order, Results
 from raftviz.lab.api import LabError
 from raftviz.lesson.lesson import LessonError
-from raftviz.simulation import version_notice
+from raftviz.model.simulation import version_notice
 
 FAILED, UNUSABLE, INTERRUPTED = 1, 2, 130
 

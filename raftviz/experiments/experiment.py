@@ -18,8 +18,8 @@ from raftviz.experiments.spreadsheet import CsvError
 from raftviz.lab.api import LabOptions
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.table import Source, Table
-from raftviz.model.expressions import compiled
-from raftviz.model.typography import normalize
+from raftviz.model.cel.expression import compiled
+from raftviz.model.text.typography import normalize
 from raftviz.script import ScriptError, read_script
 from raftviz.text_file import KIB, TextError, read_text
 

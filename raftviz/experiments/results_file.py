@@ -16,7 +16,7 @@ from pathlib import Path
 from raftviz.experiments.experiment import Series, number_text
 from raftviz.experiments.spreadsheet import CsvError, Sheet, quote_formula
 from raftviz.experiments.trials import Key, Order, Results, Trial
-from raftviz.simulation import SIMULATION_VERSION, UNSTATED_VERSION
+from raftviz.model.simulation import SIMULATION_VERSION, UNSTATED_VERSION
 from raftviz.text_file import MIB
 
 COLUMNS = ("line", "x", "trial", "value", "commands")

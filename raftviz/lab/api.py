@@ -35,8 +35,8 @@ from raftviz.children import LastWords, send_signal
 from raftviz.commands.reader import MAX_LENGTH, MAX_SCRIPT
 from raftviz.model import forms
 from raftviz.model.events import Event, Program
-from raftviz.model.timeline import Mark
-from raftviz.simulation import SIMULATION_VERSION
+from raftviz.model.explain.timeline import Mark
+from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.trust import Trusted
 
 MAX_SERVERS = 25

@@ -23,7 +23,7 @@ from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
 from raftviz.lab.verification import Verifier
 from raftviz.model.events import Warned
-from raftviz.model.words import unused_programs
+from raftviz.model.text.events import unused_programs
 
 REPLACED = "another cluster has taken the place of this one"
 UNREPEATABLE = "not all servers can be held: time is real, and this run cannot be repeated"

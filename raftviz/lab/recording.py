@@ -46,10 +46,10 @@ from raftviz.lab.api import (
 from raftviz.lab.chapter_limits import MAX_CHAPTER_EVENTS, check_logs, checked_events
 from raftviz.lab.log_parts import LogPacker, abridged, completed
 from raftviz.model.events import Event, LabStarted, Warned
-from raftviz.model.timeline import Mark, MarkKind, mark_of
+from raftviz.model.explain.timeline import Mark, MarkKind, mark_of
+from raftviz.model.text.events import clock_text
 from raftviz.model.validation import InvalidEventError, check_number
 from raftviz.model.view import ClusterView
-from raftviz.model.words import clock_text
 
 NAME = b"raftviz recording "
 VERSION = 2

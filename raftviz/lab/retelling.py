@@ -29,9 +29,9 @@ from raftviz.lab.legacy_commands import with_current_commands
 from raftviz.lab.recording import Chapter, happened, last_cluster
 from raftviz.lab.verification import RecordedTrace
 from raftviz.model import events as ev
+from raftviz.model.simulation import UNSTATED_VERSION
+from raftviz.model.text.events import clock_text
 from raftviz.model.trace import Change, change_of
-from raftviz.model.words import clock_text
-from raftviz.simulation import UNSTATED_VERSION
 
 MAX_LISTED = 8
 """Commands that are named if the one that is meant is not among them."""

@@ -22,7 +22,7 @@ from raftviz.lab.stepper import Stepper
 from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import CLUSTER, Processes
 from raftviz.model.events import ClockChanged, LabStarted, LinkChanged, RuleBroken, Warned
-from raftviz.simulation import SIMULATION_VERSION
+from raftviz.model.simulation import SIMULATION_VERSION
 
 
 def beginning(options: LabOptions) -> LabStarted:

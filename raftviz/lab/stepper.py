@@ -22,8 +22,8 @@ from raftviz.lab.network.fabric import Fabric
 from raftviz.lab.network.in_flight import Delivery
 from raftviz.lab.stream import Stream
 from raftviz.model.link_rules import CLIENT
+from raftviz.model.text.events import message_name
 from raftviz.model.view import ServerView
-from raftviz.model.words import message_name
 
 
 class Stepper:

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 
 from raft.clock import VirtualClock
 from raft.core.messages import ServerId
+from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import Event, Happening
-from raftviz.model.judge import Judge
 from raftviz.model.view import ClusterView
 
 if TYPE_CHECKING:

@@ -11,8 +11,8 @@ import click
 from raft.printable import printable
 from raftviz.lesson.lesson import LessonError, Step
 from raftviz.lesson.library import SUFFIX, folder, load, outlines
+from raftviz.model.simulation import version_notice
 from raftviz.progress import Progress
-from raftviz.simulation import version_notice
 
 FAILED, UNUSABLE = 1, 2
 

@@ -8,7 +8,7 @@ from typing import Any
 from raft.core.compat import old_arguments
 from raft.core.messages import ServerId
 from raft.printable import abridged, printable
-from raftviz.simulation import SIMULATION_VERSION
+from raftviz.model.simulation import SIMULATION_VERSION
 
 MAX_ACCOUNT = 300
 """Characters to which both parts of an error message are shortened: they repeat the file."""

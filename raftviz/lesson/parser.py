@@ -21,12 +21,12 @@ from raftviz.commands.members import added
 from raftviz.commands.who import names, servers_named
 from raftviz.lesson.lesson import Advice, Lesson, Outline, Question, Step
 from raftviz.lesson.table import Source, Table
-from raftviz.model.conditions import Condition, ConditionError, variables
+from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.link_rules import CLIENT
-from raftviz.model.typography import normalize, visible
+from raftviz.model.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
+from raftviz.model.text.typography import normalize, visible
 from raftviz.model.view import ClusterView
-from raftviz.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
 
 MAX_STEPS = 50
 MAX_COMMANDS = 100

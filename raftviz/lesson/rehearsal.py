@@ -15,7 +15,7 @@ from raftviz.lab.api import Lab, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.run import LessonRun, SceneError
-from raftviz.model.invariants import Property
+from raftviz.model.checkers.safety import Property
 from raftviz.model.view import ClusterView
 
 IN_VAIN = 2.0

@@ -16,11 +16,12 @@ from collections.abc import Iterator, Mapping
 from typing import Any
 
 from raftviz.commands import language
-from raftviz.commands.reader import format_duration, format_rate, on_one_line
+from raftviz.commands.reader import format_duration, format_rate
 from raftviz.lab.api import Lab
 from raftviz.lesson.lesson import Advice, Lesson, Step
-from raftviz.model.conditions import Condition, ConditionError, variables
+from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import LabStarted
+from raftviz.model.text.quoting import on_one_line
 from raftviz.model.view import ClusterView
 from raftviz.progress import Reading
 

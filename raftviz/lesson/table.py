@@ -14,7 +14,7 @@ from typing import Any
 
 from raftviz.lesson import toml
 from raftviz.lesson.lesson import LessonError
-from raftviz.model.typography import CLOSING_QUOTES, visible
+from raftviz.model.text.typography import CLOSING_QUOTES, visible
 
 MAX_TABLE = 64_000
 """Characters of the longest table."""

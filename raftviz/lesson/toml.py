@@ -6,7 +6,7 @@ import re
 import tomllib
 from typing import Any
 
-from raftviz.model.typography import normalize
+from raftviz.model.text.typography import normalize
 
 MAX_KEY_PARTS = 100
 """The time and memory that ``tomllib`` needs for ``a.a.a`` grow with the square of its parts."""

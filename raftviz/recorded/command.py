@@ -18,7 +18,7 @@ from raft.process.signals import interruptible
 from raftviz.commands.reader import DURATION, read_duration
 from raftviz.lab.api import LabError, RecordingError
 from raftviz.model.events import Event, Program
-from raftviz.model.words import clock_text
+from raftviz.model.text.events import clock_text
 from raftviz.one_command import progress_bar
 from raftviz.options import in_words, program_option
 from raftviz.trust import Trusted
@@ -30,7 +30,7 @@ _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 
 def _json(file: Path) -> Iterator[str]:
     from raftviz.lab.recording import happened, open_recording
-    from raftviz.model.as_json import event_json
+    from raftviz.model.text.json import event_json
     from raftviz.model.view import ClusterView
 
     view = ClusterView()

@@ -13,10 +13,10 @@ from raft.core.events import MessageIgnored, RuleApplied
 from raft.printable import printable
 from raftviz.commands.reader import format_duration
 from raftviz.model import events as ev
-from raftviz.model.as_json import OF_THE_MACHINE, event_json
-from raftviz.model.summary import Summary
+from raftviz.model.explain.summary import Summary
+from raftviz.model.text.events import clock_text, describe
+from raftviz.model.text.json import OF_THE_MACHINE, event_json
 from raftviz.model.trace import change_of
-from raftviz.model.words import clock_text, describe
 
 SAME = 5e-9
 """Seconds by which two times may differ that are the same."""

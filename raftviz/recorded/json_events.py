@@ -10,7 +10,7 @@ from typing import BinaryIO
 
 from raftviz.lab.api import RecordingError
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.from_json import event_of
+from raftviz.model.text.json_reader import event_of
 from raftviz.model.validation import EventValidator
 
 MAX_FILE = 1024 * 1024 * 1024

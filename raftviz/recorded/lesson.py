@@ -14,7 +14,7 @@ from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.library import read
 from raftviz.lesson.parser import MAX_COMMANDS, MAX_SERVERS
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.words import clock_text
+from raftviz.model.text.events import clock_text
 from raftviz.recorded.scenario import scenario
 
 

@@ -14,8 +14,8 @@ from typing import Any
 from raft.core.messages import Message, ServerId
 from raft.core.words import message_line, role_name
 from raftviz.model import events as ev
+from raftviz.model.text.events import describe, message_name
 from raftviz.model.view import ClusterView, ServerView
-from raftviz.model.words import describe, message_name
 
 ROLES, MESSAGES = 1, 2
 """The threads of a server."""

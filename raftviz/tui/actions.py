@@ -35,9 +35,9 @@ from raftviz.commands.language import (
 )
 from raftviz.commands.who import select
 from raftviz.lab.api import NOT_FORKING, Answer, Lab, LabError, RecordingError
-from raftviz.model.conditions import Condition
+from raftviz.model.conditions.condition import Condition
+from raftviz.model.text.events import settings_text
 from raftviz.model.view import Flight
-from raftviz.model.words import settings_text
 from raftviz.trust import Trusted
 from raftviz.tui.keys import KEYS, LESSON_KEYS, offered
 from raftviz.tui.scene.links import mark_of

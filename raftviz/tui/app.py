@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Any
 from raft.printable import printable
 from raft.process.signals import end_within, ended_by
 from raftviz.lab.api import Lab, LabClient, LabOptions
+from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.progress import Progress
-from raftviz.simulation import SIMULATION_VERSION
 from raftviz.trust import Trusted
 
 if TYPE_CHECKING:

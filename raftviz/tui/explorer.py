@@ -25,7 +25,7 @@ from raft.core.messages import ServerId
 from raftviz.commands.language import CommandError
 from raftviz.lab.api import NOT_FORKING, Lab, LabError
 from raftviz.model.events import CommandGiven, Event
-from raftviz.simulation import SIMULATION_VERSION, version_notice
+from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 from raftviz.trust import Trusted
 from raftviz.tui.actions import Actions
 from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep

@@ -41,8 +41,8 @@ from raftviz.model.events import (
     Verdict,
     Warned,
 )
+from raftviz.model.text.events import Weight, describe, proof_lines, weight_of
 from raftviz.model.view import ClockView, ClusterView
-from raftviz.model.words import Weight, describe, proof_lines, weight_of
 
 MAX_LINES = 2000
 TOGETHER = 0.005

@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 from raft.core.events import CommitAdvanced
 from raft.core.messages import ServerId, Term
 from raft.wire.frames import ServerState
-from raftviz.model.causes import Causes
 from raftviz.model.events import Event, LabStarted, OperationInvoked, OperationReturned, Warned
-from raftviz.model.reasons import Decisions
+from raftviz.model.explain.causes import Causes
+from raftviz.model.explain.decisions import Decisions
 from raftviz.model.view import ClusterView
 from raftviz.tui.history import Caption, History
 from raftviz.tui.message_looks import MessageLooks

@@ -9,11 +9,11 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.commands import language
 from raftviz.lab.api import NOT_FORKING, Answer
-from raftviz.model.causes import Causes
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.reasons import Decisions
+from raftviz.model.explain.causes import Causes
+from raftviz.model.explain.decisions import Decisions
+from raftviz.model.text.events import program_troubles
 from raftviz.model.view import ClusterView, ServerView
-from raftviz.model.words import program_troubles
 from raftviz.tui.history import Caption, History
 from raftviz.tui.message_looks import MessageLooks
 from raftviz.tui.picture import Committed, Picture

@@ -15,11 +15,11 @@ from itertools import groupby
 
 from raftviz.commands.language import only_waits
 from raftviz.lab.api import Lab, LabError, Past
-from raftviz.model.conditions import Condition, ConditionError
+from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import CommandBegun, CommandGiven, Event
-from raftviz.model.timeline import Mark, MarkKind, mark_of
+from raftviz.model.explain.timeline import Mark, MarkKind, mark_of
+from raftviz.model.text.events import clock_text, noteworthy
 from raftviz.model.view import ClusterView
-from raftviz.model.words import clock_text, noteworthy
 from raftviz.tui.picture import Picture
 from raftviz.tui.state import ScreenState
 

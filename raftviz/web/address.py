@@ -15,7 +15,7 @@ from urllib.parse import parse_qsl, quote, urlencode
 
 from raft.printable import printable
 from raftviz.lab.api import SLOW_MOTION, LabOptions
-from raftviz.simulation import UNSTATED_VERSION
+from raftviz.model.simulation import UNSTATED_VERSION
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson

@@ -14,8 +14,8 @@ from raftviz.headless import Headless, Transcript
 from raftviz.lab.api import Lab, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import Recorder
+from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import Event
-from raftviz.model.judge import Judge
 from raftviz.model.view import ClusterView
 from raftviz.script import read_script
 from tests.bench.machine import asked, describe

@@ -30,9 +30,9 @@ from raftviz.cli import main as raftviz_group
 from raftviz.commands.language import TABLE, parse
 from raftviz.commands.reader import CommandError
 from raftviz.lesson import names as lesson_names
-from raftviz.model import values
-from raftviz.model.as_json import event_json
+from raftviz.model.conditions import variables
 from raftviz.model.events import Event, Happening
+from raftviz.model.text.json import event_json
 from raftviz.scenarios import names as scenario_names
 from raftviz.tui.keys import KEYS, LESSON_KEYS
 from raftviz.web.address import AddressError, opened
@@ -113,12 +113,12 @@ def _click(path, command):
 
 
 def _conditions():
-    yield from (f"condition {name}" for name in values.NAMES)
+    yield from (f"condition {name}" for name in variables.NAMES)
     elements = {
-        "servers": values.SERVER_FIELDS,
-        "operations": values.OPERATION_FIELDS,
-        "messages": values.MESSAGE_FIELDS,
-        "log": values.ENTRY_FIELDS,
+        "servers": variables.SERVER_FIELDS,
+        "operations": variables.OPERATION_FIELDS,
+        "messages": variables.MESSAGE_FIELDS,
+        "log": variables.ENTRY_FIELDS,
     }
     for owner, names in elements.items():
         for name in names:

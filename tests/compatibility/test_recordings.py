@@ -20,7 +20,7 @@ import pytest
 
 from raftviz.lab.api import RecordingError
 from raftviz.lab.recording import NAME, VERSION, happened, open_recording, read
-from raftviz.model.as_json import event_json
+from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.recorded.json_events import open_json_events
 

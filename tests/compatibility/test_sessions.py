@@ -15,13 +15,14 @@ from pathlib import Path
 
 import pytest
 
-from raftviz import scenarios, simulation
+from raftviz import scenarios
 from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import happened, open_recording
 from raftviz.lesson import load, names
 from raftviz.lesson.options import with_lesson
 from raftviz.lesson.run import LessonRun
+from raftviz.model import simulation
 from raftviz.model.events import LabStarted
 from raftviz.model.trace import trace_of
 from raftviz.model.view import ClusterView

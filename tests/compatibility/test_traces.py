@@ -20,8 +20,8 @@ import pytest
 
 from raft.core.rules import Rules
 from raftviz.lab.recording import happened, open_recording
+from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.model.trace import Change, TraceCheck, trace_of
-from raftviz.simulation import SIMULATION_VERSION
 from tests.raftviz.test_cli import raftviz
 
 GOLDEN = Path(__file__).parent / "golden" / "traces"
@@ -61,7 +61,7 @@ CHANGED = """\
 The seed of `{name}` no longer produces its golden trace. It diverges {divergence}.
 Links, saved scenarios and exported lessons depend on what a seed produces. If this is not
 intended, undo the change. If a bug fix requires it, raise SIMULATION_VERSION in
-raftviz/simulation.py and write the traces of the new version:
+raftviz/model/simulation.py and write the traces of the new version:
     python -m tests.compatibility.test_traces NEW_RELEASE"""
 
 
@@ -112,7 +112,7 @@ def write(release, version, golden=GOLDEN, program=None):
     if not missing:
         sys.exit(
             f"simulation version {version} already has its traces, and they never change: "
-            "raise SIMULATION_VERSION in raftviz/simulation.py first"
+            "raise SIMULATION_VERSION in raftviz/model/simulation.py first"
         )
     files = {name: golden / release / f"{name}.txt" for name in missing}
     if any(file.exists() for file in files.values()):

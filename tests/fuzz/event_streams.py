@@ -9,11 +9,11 @@ from pathlib import Path
 from raft.wire.frames import ServerState
 from raftviz.lab.api import RecordingError
 from raftviz.lab.recording import happened, open_recording
-from raftviz.model.as_json import event_json
+from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import LabStarted, ServerSpawned
-from raftviz.model.judge import Judge
+from raftviz.model.text.events import describe
+from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.model.words import describe
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.lesson import lesson
 from raftviz.recorded.perfetto import perfetto_trace

@@ -24,7 +24,7 @@ from raftviz.lab.recording import (
     read,
     record,
 )
-from raftviz.model.timeline import mark_of
+from raftviz.model.explain.timeline import mark_of
 from raftviz.tui.picture import Picture
 from tests.fuzz.event_streams import consume, mutate_events, streams
 from tests.fuzz.mutations import BINARY, flip_bit, fuzz, mutate, randomize_span

@@ -14,7 +14,7 @@ from raftviz.experiments.experiment import load, names, parse
 from raftviz.experiments.report import table
 from raftviz.experiments.trials import Results, Trial
 from raftviz.lesson.lesson import LessonError
-from raftviz.simulation import SIMULATION_VERSION
+from raftviz.model.simulation import SIMULATION_VERSION
 
 FAILOVER = """
 title = "How long nobody leads"

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from raftviz.lab.api import RecordingError
-from raftviz.model.from_json import event_of
+from raftviz.model.text.json_reader import event_of
 from raftviz.recorded import json_events
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.json_events import is_json_events, open_json_events

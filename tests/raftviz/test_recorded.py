@@ -19,7 +19,7 @@ from raftviz.lab.run import beginning
 from raftviz.lesson import load
 from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Program
-from raftviz.model.summary import Summary
+from raftviz.model.explain.summary import Summary
 from raftviz.model.view import ClusterView
 from raftviz.recorded.lesson import lesson as as_lesson
 from raftviz.trust import Trusted

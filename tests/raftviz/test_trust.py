@@ -15,8 +15,8 @@ from raftviz.lab.api import LabError, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab
 from raftviz.lab.recording import Recorder, happened, open_recording
-from raftviz.model.as_json import event_json
 from raftviz.model.events import CommandBegun, CommandGiven, LabStarted, Program
+from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.share.commands import GuestCommands
 from raftviz.trust import Trusted

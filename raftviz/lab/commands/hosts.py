@@ -14,7 +14,7 @@ from raftviz.commands.who import fit, names
 from raftviz.lab import damage
 from raftviz.lab.commands.context import Context
 from raftviz.model.events import DiskChanged, DiskDamaged
-from raftviz.model.fault_words import disk_text
+from raftviz.model.text.faults import disk_text
 
 AMNESIA = (
     "it has forgotten its votes, and the entries that it acknowledged. The others will tell it: it "

@@ -12,10 +12,10 @@ from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.network import arrows, between
 from raftviz.lab.network.in_flight import Delivery
 from raftviz.lab.stepper import name_flight
-from raftviz.model.as_json import message_json
 from raftviz.model.events import DropReason
 from raftviz.model.link_rules import CLIENT, LinkId
-from raftviz.model.link_words import end_text, share_text
+from raftviz.model.text.json import message_json
+from raftviz.model.text.links import end_text, share_text
 
 MAX_SHOWN = 3
 """If there are more messages than these, an answer names only the first ones."""

@@ -13,13 +13,7 @@ from raftviz.commands.who import CommandRefused, names, resolve
 from raftviz.lab.commands.context import Context
 from raftviz.lab.network.fabric import Fabric
 from raftviz.model.link_rules import CLIENT, LinkId, LinkRules
-from raftviz.model.link_words import (
-    bandwidth_text,
-    delay_text,
-    end_text,
-    rules_text,
-    share_text,
-)
+from raftviz.model.text.links import bandwidth_text, delay_text, end_text, rules_text, share_text
 from raftviz.model.view import ClusterView
 
 

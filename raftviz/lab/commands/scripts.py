@@ -14,7 +14,7 @@ from raftviz.commands.who import CommandRefused
 from raftviz.lab.api import Answer
 from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.watch import Watch
-from raftviz.model.words import clock_text, duration_text
+from raftviz.model.text.events import clock_text, duration_text
 
 ANOTHER = "another script has begun"
 

@@ -12,7 +12,7 @@ from raftviz.commands.who import CommandRefused, fit, resolve
 from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.watch import Watch
 from raftviz.model.events import Event, Verdict
-from raftviz.model.words import Weight, clock_text, describe, rate_text, weight_of
+from raftviz.model.text.events import Weight, clock_text, describe, rate_text, weight_of
 
 MAX_SHOWN_STEPS = 5
 """If there are more steps than these, the answer names only the last ones."""

@@ -9,7 +9,7 @@ from raft.printable import printable
 from raftviz.commands.reader import MAX_ECHO
 from raftviz.commands.who import CommandRefused
 from raftviz.lab.commands.context import Context
-from raftviz.model.conditions import Condition, ConditionError
+from raftviz.model.conditions.condition import Condition, ConditionError
 
 
 class Watch:

@@ -18,10 +18,10 @@ from raft.core import events as core
 from raft.core.messages import AppendEntries, EntryKind, Message, ServerId
 from raft.wire.frames import ServerState
 from raftviz.model import events as ev
-from raftviz.model.causes import Deed, Passage
+from raftviz.model.explain.causes import Deed, Passage
 from raftviz.model.key_value import command_text
+from raftviz.model.text.events import MessageKind, clock_text, duration_text, kind_of
 from raftviz.model.view import ServerView
-from raftviz.model.words import MessageKind, clock_text, duration_text, kind_of
 from raftviz.tui.canvas import Canvas, clip, dots_at, width_of
 from raftviz.tui.theme import Palette
 

@@ -16,9 +16,9 @@ from rich.style import Style
 from raft.core.events import Role
 from raft.core.messages import Granted
 from raft.core.words import short_vote_refusal
-from raftviz.model.fault_words import disk_mark
+from raftviz.model.text.events import milliseconds
+from raftviz.model.text.faults import disk_mark
 from raftviz.model.view import ServerView
-from raftviz.model.words import milliseconds
 from raftviz.tui.canvas import Canvas, Dots, width_of
 from raftviz.tui.geometry import Box, circle, disc
 from raftviz.tui.message_looks import Kind

@@ -12,8 +12,8 @@ from textual.screen import ModalScreen
 from textual.widgets import OptionList
 
 from raft.core.words import message_line
+from raftviz.model.text.events import milliseconds
 from raftviz.model.view import Flight
-from raftviz.model.words import milliseconds
 from raftviz.tui.message_looks import arrival
 from raftviz.tui.state import ScreenState
 

@@ -19,9 +19,9 @@ from textual.geometry import Offset
 from raft.core.messages import Entry, ServerId
 from raft.printable import printable
 from raftviz.model import events as ev
-from raftviz.model.causes import Deed, Passage
+from raftviz.model.explain.causes import Deed, Passage
 from raftviz.model.key_value import command_text
-from raftviz.model.words import clock_text
+from raftviz.model.text.events import clock_text
 from raftviz.tui.canvas import Canvas
 from raftviz.tui.scene.lanes import Lanes, mark_of
 from raftviz.tui.state import ScreenState

@@ -10,7 +10,7 @@ from rich.style import Style
 from textual import events
 from textual.geometry import Offset
 
-from raftviz.model.words import clock_text
+from raftviz.model.text.events import clock_text
 from raftviz.tui.canvas import Canvas, clip
 from raftviz.tui.history import FeedLine, Tone
 from raftviz.tui.state import ScreenState

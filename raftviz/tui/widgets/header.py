@@ -5,10 +5,10 @@ from __future__ import annotations
 from rich.style import Style
 
 from raft.core.events import Role
-from raftviz.model.fault_words import broken_text, load_text
-from raftviz.model.histories import LINEARIZABILITY
-from raftviz.model.invariants import Property
-from raftviz.model.words import clock_text, rate_text, switched_on
+from raftviz.model.checkers.linearizability import LINEARIZABILITY
+from raftviz.model.checkers.safety import Property
+from raftviz.model.text.events import clock_text, rate_text, switched_on
+from raftviz.model.text.faults import broken_text, load_text
 from raftviz.tui.canvas import Canvas, width_of
 from raftviz.tui.widgets.panel import Panel
 

@@ -11,9 +11,9 @@ from raft.core.events import Role, TimerKind, VoteCast
 from raft.core.messages import Granted
 from raft.core.words import entries_text, short_vote_refusal, vote_refusal
 from raft.printable import printable
-from raftviz.model.fault_words import disk_text
+from raftviz.model.text.events import exit_text, milliseconds
+from raftviz.model.text.faults import disk_text
 from raftviz.model.view import ServerView
-from raftviz.model.words import exit_text, milliseconds
 from raftviz.tui.canvas import Canvas, width_of
 from raftviz.tui.scene.servers import NO, OPEN, YES, bar, role_mark, role_word, time_left
 from raftviz.tui.state import ScreenState

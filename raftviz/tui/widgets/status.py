@@ -8,9 +8,9 @@ from textual.geometry import Offset
 from raftviz.commands import language
 from raftviz.lab.api import NOT_FORKING
 from raftviz.model.events import OperationKind, Outcome
-from raftviz.model.link_words import end_text
+from raftviz.model.text.events import milliseconds
+from raftviz.model.text.links import end_text
 from raftviz.model.view import Flight, RequestFlight
-from raftviz.model.words import milliseconds
 from raftviz.tui.canvas import Canvas, clip, width_of
 from raftviz.tui.message_looks import look_of, next_due
 from raftviz.tui.state import ScreenState

@@ -6,7 +6,7 @@ from rich.style import Style
 from textual.geometry import Offset
 from textual.message import Message
 
-from raftviz.model.timeline import Mark, MarkKind
+from raftviz.model.explain.timeline import Mark, MarkKind
 from raftviz.tui.canvas import Canvas
 from raftviz.tui.state import ScreenState
 from raftviz.tui.travel import Travel

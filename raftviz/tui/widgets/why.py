@@ -10,8 +10,8 @@ from rich.style import Style
 from raft.core.events import RuleApplied
 from raft.core.messages import ServerId
 from raft.printable import printable
-from raftviz.model.reasons import Decision, demand
-from raftviz.model.words import clock_text
+from raftviz.model.explain.decisions import Decision, demand
+from raftviz.model.text.events import clock_text
 from raftviz.tui.canvas import Canvas
 from raftviz.tui.rule_text import RuleText, mutants, text_of_rule
 from raftviz.tui.state import ScreenState

@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftviz.commands.language import TABLE, CommandError, Put, is_blank, parse
-from raftviz.model.typography import CLOSING_QUOTES, INVISIBLE, JOINERS
+from raftviz.model.text.typography import CLOSING_QUOTES, INVISIBLE, JOINERS
 
 SAME = {
     "wait 200ms": ["wait 200 ms", "WAIT 200MS", "wait 0,2 s", "wait .2 Seconds", "wait\u00a00.2s"],

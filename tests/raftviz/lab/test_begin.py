@@ -19,8 +19,8 @@ from raftviz.lab.laboratory import REPLACED
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab, _place
 from raftviz.lab.retelling import Retelling
-from raftviz.model.as_json import event_json
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, OperationReturned
+from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.memory import clusters_of, comparison

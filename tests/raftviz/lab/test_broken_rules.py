@@ -6,8 +6,8 @@ import pytest
 
 from raft.core.events import Role
 from raftviz.lab.api import LabClient
+from raftviz.model.checkers.safety import Invariants
 from raftviz.model.events import RuleBroken, RuleMended
-from raftviz.model.invariants import Invariants
 from raftviz.model.view import ClusterView
 
 shared = pytest.mark.asyncio(loop_scope="module")

@@ -19,9 +19,9 @@ from raftviz.cli import main
 from raftviz.lab import held_process
 from raftviz.lab.pacer import Pacer
 from raftviz.lesson.rehearsal import rehearse
-from raftviz.model.as_json import event_json
+from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import Warned
-from raftviz.model.judge import Judge
+from raftviz.model.text.json import event_json
 
 BUSY = """
 wait leader != 0

@@ -10,7 +10,7 @@ from raftviz import scenarios
 from raftviz.cli import main
 from raftviz.lab.api import MAX_SERVERS_IN_PROCESS, LabOptions
 from raftviz.lab.local import run_here
-from raftviz.model.promises import Promise
+from raftviz.model.checkers.protocol import Promise
 
 SHOWS = {
     "clock-skew-against-leases": ("read-without-quorum", "Linearizability is violated"),

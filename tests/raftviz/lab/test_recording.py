@@ -31,7 +31,7 @@ from raftviz.lab.recording import (
 )
 from raftviz.lab.replay import RecordedLab
 from raftviz.model.events import Warned
-from raftviz.model.timeline import MarkKind
+from raftviz.model.explain.timeline import MarkKind
 from raftviz.model.view import ClusterView
 from raftviz.recorded.memory import clusters_of
 from raftviz.recorded.scenario import scenario

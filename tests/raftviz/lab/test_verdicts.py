@@ -12,7 +12,7 @@ from raftviz.commands.rules import rule_names
 from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.model.events import ServerExited, Verdict
-from raftviz.model.timeline import MarkKind
+from raftviz.model.explain.timeline import MarkKind
 from raftviz.model.view import ClusterView
 from raftviz.recorded.memory import clusters_of
 from raftviz.recorded.scenario import scenario

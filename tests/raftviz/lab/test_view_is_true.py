@@ -8,7 +8,7 @@ import pytest
 
 from raft.core.events import Role
 from raftviz.lab.local import run_here
-from raftviz.model.invariants import Invariants
+from raftviz.model.checkers.safety import Invariants
 from raftviz.model.view import ClusterView
 from tests.cases import few
 from tests.raftviz.lab.test_every_command_ends import OPTIONS, any_command

@@ -13,7 +13,7 @@ from raftviz.lesson import Advice, LessonError, Question
 from raftviz.lesson.library import MAX_BYTES
 from raftviz.lesson.parser import MAX_COMMANDS, MAX_STEPS, parse
 from raftviz.lesson.table import MAX_TABLE
-from raftviz.model.conditions import (
+from raftviz.model.conditions.condition import (
     ENTRY_FIELDS,
     MESSAGE_FIELDS,
     NAMES,

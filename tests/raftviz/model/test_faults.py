@@ -9,11 +9,11 @@ import pytest
 from raft.core.events import ConfigurationChanged, TimerArmed, TimerKind
 from raft.core.messages import Index, ServerId
 from raftviz.model import events as ev
-from raftviz.model.as_json import event_json
-from raftviz.model.conditions import Condition
-from raftviz.model.fault_words import broken_text, disk_mark
+from raftviz.model.conditions.condition import Condition
+from raftviz.model.text.events import describe, noteworthy
+from raftviz.model.text.faults import broken_text, disk_mark
+from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView, LinkView
-from raftviz.model.words import describe, noteworthy
 from tests.fake_lab import Stream, Told, cluster, spawned, started
 
 S2, S3, S6 = map(ServerId, (2, 3, 6))

@@ -46,6 +46,7 @@ from raft.machine.sessions import OpenSession, Perform, encode_request
 from raft.wire.frames import FollowerProgress, ObservationsLost
 from raftviz.lab.api import decode_frame, encode_frame
 from raftviz.model import server_view
+from raftviz.model.conditions.variables import server_values
 from raftviz.model.events import (
     ClockChanged,
     CommandGiven,
@@ -71,7 +72,6 @@ from raftviz.model.events import (
 )
 from raftviz.model.key_value import KnownMachine, command_text
 from raftviz.model.link_rules import LinkRules
-from raftviz.model.values import server_values
 from raftviz.model.view import (
     LANDED_KEPT,
     OPERATIONS_KEPT,

@@ -42,12 +42,12 @@ from raft.core.messages import (
 )
 from raft.core.words import message_line
 from raft.machine.kv import Put, encode_command
+from raftviz.model.checkers.safety import Invariants, Property, Violation
+from raftviz.model.conditions.variables import server_values
 from raftviz.model.events import Event, MessageSent, ServerExited
-from raftviz.model.invariants import Invariants, Property, Violation
 from raftviz.model.key_value import command_text
-from raftviz.model.values import server_values
+from raftviz.model.text.events import describe, noteworthy
 from raftviz.model.view import ClusterView
-from raftviz.model.words import describe, noteworthy
 from raftviz.tui.message_looks import Kind, look_of
 from tests.fake_lab import Stream, Told, cluster, entries, server_state, spawned
 

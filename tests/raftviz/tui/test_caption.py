@@ -11,8 +11,8 @@ from raft.core.events import (
     VoteReceived,
 )
 from raft.core.messages import Granted, Index, ServerId, Term
+from raftviz.model.text.events import Weight
 from raftviz.model.view import ClockView
-from raftviz.model.words import Weight
 from raftviz.tui.history import Caption, FeedLine, Tone
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import noop, replication

@@ -15,8 +15,8 @@ from rich.style import Style
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.model.events import Event, LinkChanged
+from raftviz.model.text.events import milliseconds, rate_text
 from raftviz.model.view import ClusterView
-from raftviz.model.words import milliseconds, rate_text
 from raftviz.tui.canvas import Canvas, Run, clip, dots_at, width_of
 from raftviz.tui.frame_rate import SLOWEST, Pace, ReachedRate, sweep
 from raftviz.tui.geometry import CARD_ROWS, circle, ring

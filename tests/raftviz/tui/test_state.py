@@ -22,7 +22,8 @@ from raft.core.events import (
 )
 from raft.core.messages import AlreadyVoted, AppendEntries, Entry, EntryKind, Index, ServerId, Term
 from raft.machine.kv import Put, encode_command
-from raftviz.model import invariants, server_view, view
+from raftviz.model import server_view, view
+from raftviz.model.checkers import safety
 from raftviz.model.events import (
     DropReason,
     Event,
@@ -144,11 +145,11 @@ def load(entries: int) -> Iterator[list[Event]]:
 
 
 def test_what_is_remembered_does_not_grow_with_the_load() -> None:
-    limits = (server_view, "KEPT"), (invariants, "KEPT_PREFIXES"), (view, "OPERATIONS_KEPT")
+    limits = (server_view, "KEPT"), (safety, "KEPT_PREFIXES"), (view, "OPERATIONS_KEPT")
     with ExitStack() as patched:
         for module, name in limits:
             patched.enter_context(mock.patch.object(module, name, 20))
-        state, judge, sizes = ScreenState(), invariants.Invariants(), []
+        state, judge, sizes = ScreenState(), safety.Invariants(), []
         for number, events in enumerate(load(400)):
             state.fold(events, events[-1].virtual_time)
             for event in events:

@@ -13,7 +13,7 @@ from raftviz.lab.paced import PacedLab
 from raftviz.lab.recording import CHAPTER_EVENTS
 from raftviz.lab.replay import RecordedLab
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
-from raftviz.model.timeline import MarkKind
+from raftviz.model.explain.timeline import MarkKind
 from raftviz.trust import Trusted
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.message_looks import LOOK

@@ -1,0 +1,1 @@
+"""How is an expression in the Common Expression Language parsed and evaluated?"""

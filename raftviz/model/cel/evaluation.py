@@ -1,0 +1,181 @@
+"""Builds the closures that evaluate the parts of a CEL expression."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any
+
+from raftviz.model.cel.budget import Budget, BudgetError
+from raftviz.model.cel.operations import (
+    MISSING,
+    OPERATORS,
+    Function,
+    call,
+    element,
+    map_key,
+    mismatch,
+    negative,
+    truth,
+)
+
+MACROS = ("all", "exists", "exists_one", "filter", "map")
+
+
+class Scope(Budget):
+    """The variables and the budget of one evaluation."""
+
+    def __init__(self, values: Mapping[str, Any]) -> None:
+        super().__init__()
+        self.values = values
+
+
+Evaluation = Callable[[Scope], Any]
+
+
+def constant(value: object) -> Evaluation:
+    """Compile a literal."""
+    return lambda scope: value
+
+
+def variable(name: str) -> Evaluation:
+    """Compile a name."""
+
+    def evaluate(scope: Scope) -> Any:
+        try:
+            return scope.values[name]
+        except KeyError:
+            raise RuntimeError(f"there is no {name}") from None
+
+    return evaluate
+
+
+def list_of(items: Sequence[Evaluation]) -> Evaluation:
+    """Compile ``[a, b]``."""
+    return lambda scope: scope.built([item(scope) for item in items])
+
+
+def map_of(pairs: Sequence[tuple[Evaluation, Evaluation]]) -> Evaluation:
+    """Compile ``{a: b}``."""
+    return lambda scope: scope.built({map_key(key(scope)): item(scope) for key, item in pairs})
+
+
+def conditional(test: Evaluation, yes: Evaluation, no: Evaluation) -> Evaluation:
+    """Compile ``test ? yes : no``."""
+    return lambda scope: yes(scope) if truth(test(scope)) else no(scope)
+
+
+def unary(signs: Sequence[str], operand: Evaluation) -> Evaluation:
+    """Compile an operand behind any number of ``!`` and ``-``."""
+
+    def evaluate(scope: Scope) -> Any:
+        value = operand(scope)
+        for sign in reversed(signs):
+            value = not truth(value) if sign == "!" else negative(value)
+        return value
+
+    return evaluate if signs else operand
+
+
+def binary(sign: str, left: Evaluation, right: Evaluation) -> Evaluation:
+    """Compile ``left + right``, and every other binary operator."""
+    if sign in ("&&", "||"):
+        return _logical(sign == "||", left, right)
+    apply = OPERATORS[sign]
+    return lambda scope: apply(scope, left(scope), right(scope))
+
+
+def _logical(decisive: bool, *operands: Evaluation) -> Evaluation:
+    """Return ``decisive`` if either operand has that value, even if the other one fails."""
+
+    def evaluate(scope: Scope) -> bool:
+        error: Exception | None = None
+        fits = True
+        for operand in operands:
+            try:
+                value: object = operand(scope)
+            except BudgetError:
+                raise
+            except (*MISSING, TypeError, RuntimeError) as raised:
+                error = raised
+                continue
+            if value is decisive:
+                return decisive
+            fits = fits and isinstance(value, bool)
+        if error is not None:
+            raise error
+        return not decisive if fits else mismatch()
+
+    return evaluate
+
+
+def field(owner: Evaluation, name: str) -> Evaluation:
+    """Compile ``owner.name``."""
+    return lambda scope: found[name] if isinstance(found := owner(scope), dict) else mismatch()
+
+
+def has_field(owner: Evaluation, name: str) -> Evaluation:
+    """Compile ``has(owner.name)``."""
+    return lambda scope: name in found if isinstance(found := owner(scope), dict) else mismatch()
+
+
+def indexed(owner: Evaluation, index: Evaluation) -> Evaluation:
+    """Compile ``owner[index]``."""
+
+    def evaluate(scope: Scope) -> Any:
+        found = owner(scope)
+        return element(found, index(scope)) if isinstance(found, list | dict) else mismatch()
+
+    return evaluate
+
+
+def called(name: str, function: Function | None, arguments: Sequence[Evaluation]) -> Evaluation:
+    """Compile ``name(a, b)`` or ``a.name(b)``. The last argument is evaluated first."""
+    return lambda scope: call(scope, name, function, [one(scope) for one in arguments[::-1]][::-1])
+
+
+def tolerant(test: Evaluation) -> Evaluation:
+    """Wrap a test so that it is false where it needs something that is missing."""
+
+    def evaluate(scope: Scope) -> Any:
+        try:
+            return test(scope)
+        except MISSING:
+            return False
+
+    return evaluate
+
+
+def macro(
+    kind: str, owner: Evaluation, name: str, body: Sequence[Evaluation], cost: int
+) -> Evaluation:
+    """Compile ``owner.kind(name, body)``, at ``cost`` steps for each element or key."""
+    test, result = body[0], body[-1]
+    if kind == "map" and len(body) == 1:
+        test = constant(True)
+
+    def tested(scope: Scope) -> Iterator[bool]:
+        found = owner(scope)
+        if not isinstance(found, list | dict):
+            mismatch()
+        values = scope.values = dict(scope.values)
+        for values[name] in found:
+            scope.spend(cost)
+            yield truth(test(scope))
+
+    def evaluate(scope: Scope) -> Any:
+        outer = scope.values
+        try:
+            match kind:
+                case "all":
+                    return all(tested(scope))
+                case "exists":
+                    return any(tested(scope))
+                case "exists_one":
+                    return sum(tested(scope)) == 1
+                case "filter":
+                    return [scope.values[name] for passed in tested(scope) if passed]
+            return scope.built([result(scope) for passed in tested(scope) if passed])
+        finally:
+            scope.values = outer
+
+    return evaluate

@@ -1,0 +1,40 @@
+"""Compiles expressions of CEL, the Common Expression Language (https://cel.dev).
+
+Terminal and page use this one evaluator, so an expression has the same meaning in both. The CEL
+libraries need native code, which the page cannot load; the tests compare the evaluator with one.
+It has no protocol buffers, optional values or extensions. It iterates over a map in insertion
+order, and it limits the length, depth and cost of an expression.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from raftviz.model.cel.evaluation import Scope
+from raftviz.model.cel.parser import Parser
+
+
+class Program:
+    """A compiled expression. Raises ParseError, a ValueError, for a text that is not one.
+
+    CEL fails on a whole list at the first element that lacks a key or an index. On a variable
+    named in ``tolerant``, the macros ``exists``, ``exists_one`` and ``filter`` skip that element.
+    """
+
+    def __init__(self, text: str, tolerant: Collection[str] = ()) -> None:
+        parser = Parser(text, tolerant)
+        self._evaluate = parser.parse()
+        self.variables = list(parser.variables)
+        """The names that it needs values for."""
+        self.functions = list(parser.functions)
+        """The functions and methods that it calls."""
+
+    def execute(self, values: Mapping[str, Any]) -> Any:
+        """Return its value. Raises one of ``cel_operations.MISSING``, TypeError or RuntimeError."""
+        return self._evaluate(Scope(values))
+
+
+def compiled(text: str) -> Program:
+    """Compile an expression of plain CEL. Raises ValueError."""
+    return Program(text)

@@ -1,0 +1,101 @@
+"""The judge of a laboratory: it sees every event, and its verdicts are events, too.
+
+So they are the same for every viewer, also for one that comes late or looks at the past, and they
+are in every recording. It asks three others: ``promises`` (Figure 2), ``invariants`` (Figure 3),
+and ``histories`` (what clients were told).
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable, Iterator
+
+from raft.core.events import CommitAdvanced, EntriesAppended, Role, RoleChanged
+from raft.core.messages import ServerId
+from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
+from raftviz.model.checkers.protocol import Promises
+from raftviz.model.checkers.safety import Invariants, Property, Violation
+from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict
+from raftviz.model.text.events import clock_text, describe
+from raftviz.model.view import ClusterView
+
+KEPT_EVENTS = 2000
+"""The newest appends and commits, which can be quoted."""
+MAX_QUOTED = 6
+"""Lines of a proof."""
+
+
+class Judge:
+    """Judges one cluster after the other. Of each promise it reports the first violation."""
+
+    def __init__(self) -> None:
+        self._begin()
+
+    def _begin(self) -> None:
+        self._promises, self._invariants, self._histories = Promises(), Invariants(), Histories()
+        self._told: set[tuple[str, bool]] = set()
+        self._victories: dict[ServerId, Event] = {}
+        self._deeds: deque[Event] = deque(maxlen=KEPT_EVENTS)
+
+    def apply(self, event: Event, view: ClusterView) -> list[Verdict]:
+        """Return the verdicts on the next event; ``view`` is the cluster just before it."""
+        what, found = event.what, []
+        if isinstance(what, _DEEDS):
+            self._deeds.append(event)
+        elif isinstance(what, RoleChanged) and what.role is Role.LEADER:
+            self._victories[event.source] = event
+        elif isinstance(what, LabStarted):
+            self._begin()
+        if (breach := self._promises.apply(event, view)) is not None:
+            name, section = breach.promise.value
+            found.append(Verdict(name, section, breach.text, _quoted((*breach.proof, event))))
+        for violation in self._invariants.apply(event, view):
+            broken, proof = violation.property, _quoted((*self._evidence(violation), event))
+            found.append(Verdict(broken.value, broken.section, violation.text, proof))
+        self._histories.apply(event)
+        if isinstance(what, OperationReturned) and (LINEARIZABILITY, True) not in self._told:
+            found += self._on_answers()
+        return found and list(filter(self._is_news, found))
+
+    def _is_news(self, verdict: Verdict) -> bool:
+        key = verdict.promise, verdict.violated
+        is_news = key not in self._told
+        self._told.add(key)
+        return is_news
+
+    def _on_answers(self) -> Iterator[Verdict]:
+        if (text := self._histories.judge_next()) is not None:
+            yield unexplained(text, self._histories)
+        elif self._histories.undecided:
+            text = "too many operations on one key overlap to find their order"
+            yield Verdict(LINEARIZABILITY, "§8", text, violated=False)
+
+    def _evidence(self, violation: Violation) -> Iterator[Event]:
+        """Yield how the servers that it is about came to lead, and to have and commit its entry."""
+        index = violation.index
+        for server in violation.servers:
+            if server in self._victories and violation.property in _OF_LEADERS:
+                yield self._victories[server]
+            appended = committed = None
+            for deed in self._deeds if index else ():
+                match deed.what if deed.source == server else None:
+                    case EntriesAppended(first, entries) if first <= index < first + len(entries):
+                        appended = deed
+                    case CommitAdvanced(last) if last >= index:
+                        committed = committed or deed
+            yield from filter(None, (appended, committed))
+
+
+_DEEDS = EntriesAppended, CommitAdvanced
+_OF_LEADERS = Property.ELECTION_SAFETY, Property.LEADER_APPEND_ONLY, Property.LEADER_COMPLETENESS
+
+
+def unexplained(text: str, histories: Histories) -> Verdict:
+    """Return the verdict for the violation that ``histories`` has reported as ``text``."""
+    return Verdict(LINEARIZABILITY, "§8", text, "\n".join(histories.proof[-MAX_QUOTED:]))
+
+
+def _quoted(events: Iterable[Event]) -> str:
+    """Return events in words, each once and in their order."""
+    ordered = sorted({event.sequence: event for event in events}.items())[-MAX_QUOTED:]
+    return "\n".join(f"{clock_text(event.virtual_time)}  {describe(event)}" for _, event in ordered)

@@ -1,0 +1,269 @@
+"""Checks the clients' operations in the event stream for linearizability, key by key.
+
+The order of the stream is the order in which operations were invoked and answered. A write that is
+pending, or whose outcome is unknown, may take effect once at any later time, or never. Each
+response is checked once, in order, so the verdict is the same during a run and at its end.
+
+A response is checked as it arrives, unless many clients contend for its key. Then it waits for the
+results of the reads that overlap it, which make the search far smaller.
+"""
+
+from __future__ import annotations
+
+from copy import deepcopy
+from dataclasses import dataclass
+
+from raft.core.events import EntriesAppended
+from raft.printable import printable
+from raft.testing.linearizability import Undecided
+from raft.wire.frames import Consistency, ServerState
+from raftviz.model.checkers.register import RegisterChecker
+from raftviz.model.events import (
+    Event,
+    LabStarted,
+    OperationInvoked,
+    OperationKind,
+    OperationReturned,
+    Outcome,
+)
+from raftviz.model.text.events import clock_text
+
+LINEARIZABILITY = "Linearizability"
+MAX_KEPT = 100_000
+"""Keys plus unacknowledged or unchecked operations. Beyond this, the run is undecided."""
+LIVE_STEPS = 100_000
+"""The search budget for one response. Beyond it, the key is undecided until its next write."""
+BATCH_STEPS = 2_000_000
+"""The same budget for a run without a screen."""
+CONTENDED = 2000
+"""After a response of more steps, a key's responses wait for the reads that overlap them."""
+MAX_BACKLOG = 5000
+"""A key's invocations and responses that can wait in this way."""
+PROOF_LENGTH = 6
+"""How many of a key's latest operations are kept, to be quoted with a violation."""
+NOTHING = b""
+"""The value of an absent key; every stored value has a prefix."""
+
+
+@dataclass(slots=True, eq=False)
+class ClientOperation:
+    """A put, get or delete."""
+
+    key: bytes
+    is_write: bool
+    value: bytes
+    """What a write stores, or what a read returned."""
+    invoked: int
+    """Its position among all invocations and responses."""
+    called: float
+    answered: float | None = None
+    """Both in seconds of simulated time."""
+    outcome: Outcome | None = None
+
+    @property
+    def result(self) -> bytes | None:
+        """What a read returned; None if it did not."""
+        return self.value if self.outcome is Outcome.OK else None
+
+    @property
+    def failed(self) -> bool:
+        """Whether it certainly had no effect."""
+        return self.outcome is Outcome.FAILED
+
+    def __str__(self) -> str:
+        key = printable(self.key, 20)
+        value = printable(self.value[1:], 20) if self.value else "nothing"
+        did = f"{key} holds {value}" if self.is_write else f"a read of {key} finds {value}"
+        end = "no answer" if self.answered is None else f"answered at {clock_text(self.answered)}"
+        return f"{clock_text(self.called)}  {did} ({'failed' if self.failed else end})"
+
+
+class _Key:
+    """The operations on one key."""
+
+    def __init__(self, budget: int) -> None:
+        self.checker = RegisterChecker(NOTHING, budget)
+        self.backlog: list[tuple[ClientOperation, int]] = []
+        """The unchecked invocations and responses, with their positions."""
+        self.checked = 0
+        """The position of the latest checked one."""
+        self.recent: list[ClientOperation] = []
+        """The latest writes and answered reads."""
+        self._alone: ClientOperation | None = None
+        """The pending operation, if no other one has overlapped it."""
+        self._is_contended = False
+
+    @property
+    def size(self) -> int:
+        """What this key counts towards ``MAX_KEPT``."""
+        return 1 + self.checker.open_operations + len(self.backlog)
+
+    @property
+    def should_wait(self) -> bool:
+        """Whether the backlog waits for the result of a read."""
+        is_blind = self._is_contended and not self.checker.foresees_all_reads
+        return is_blind and len(self.backlog) <= MAX_BACKLOG
+
+    def foresee(self, read: ClientOperation) -> None:
+        """Announce a read's result, once it has ended and the checker knows its invocation."""
+        if read.outcome is not None and read.invoked <= self.checked:
+            self.checker.foresee(read.invoked, read.result)
+
+    def check_next(self) -> None:
+        """Check the oldest item of the backlog. Raises Undecided."""
+        operation, self.checked = self.backlog.pop(0)
+        if operation.invoked == self.checked:
+            self._invoke(operation)
+            return
+        try:
+            self._respond(operation)
+        finally:
+            self._is_contended |= self.checker.steps > CONTENDED
+
+    def _invoke(self, operation: ClientOperation) -> None:
+        if self.checker.has_pending:
+            self._alone = None
+        else:
+            self._alone, self._is_contended = operation, False
+        if operation.is_write:
+            self.checker.write_invoked(operation.invoked, operation.value)
+            self._remember(operation)
+        else:
+            self.checker.read_invoked(operation.invoked)
+            self.foresee(operation)
+
+    def _respond(self, operation: ClientOperation) -> None:
+        checker, invoked, value = self.checker, operation.invoked, operation.value
+        if operation.outcome is Outcome.OK:
+            returned = checker.write_returned if operation.is_write else checker.read_returned
+            returned(invoked, value, self.checked)
+            if self._alone is operation and checker.is_linearizable:
+                # It shows the key's value, so no proof needs the answered operations before it.
+                self.recent = [one for one in self.recent if one.answered is None]
+            if operation not in self.recent:
+                self._remember(operation)
+        elif not operation.is_write:
+            checker.read_failed(invoked, self.checked)
+        elif operation.failed:
+            checker.write_failed(invoked, value, self.checked)
+        else:
+            checker.write_lost(invoked, value)
+
+    def _remember(self, operation: ClientOperation) -> None:
+        self.recent.append(operation)
+        del self.recent[:-PROOF_LENGTH]
+
+
+class Histories:
+    """The puts, gets and deletes of one lab."""
+
+    def __init__(self, *, keeps_long: bool = False) -> None:
+        """With ``keeps_long``, keep searching for ``BATCH_STEPS`` instead of ``LIVE_STEPS``."""
+        self._budget = BATCH_STEPS if keeps_long else LIVE_STEPS
+        self.begun = self.answered = 0
+        self.undecided = 0
+        """How often a budget was exceeded."""
+        self.proof: list[str] = []
+        """The operations that led to the latest violation, as text."""
+        self._begin()
+
+    def _begin(self) -> None:
+        """Start a new cluster, which has no keys."""
+        self._keys: dict[bytes, _Key] = {}
+        self._pending: dict[int, ClientOperation] = {}
+        self._now = 0
+        self._kept = 0
+        self._violation: str | None = None
+        self._is_reported = False
+        self._has_appended = False
+        """Until then, any entry in a server's log comes from an earlier lab."""
+        self._ends = False
+        """Checking has ended: at a violation, at ``MAX_KEPT``, or for data of an earlier lab."""
+
+    def apply(self, event: Event) -> None:
+        """Check the next event."""
+        match event.what:
+            case LabStarted():
+                self._begin()
+            case ServerState(entries=entries, first_index=first):
+                self._ends |= not self._has_appended and bool(entries or first > 1)
+            case EntriesAppended():
+                self._has_appended = True
+            case OperationInvoked(consistency=consistency) as invoked:
+                self.begun += 1
+                if consistency is Consistency.LINEARIZABLE and not self._ends:
+                    self._invoke(invoked, event.virtual_time)
+            case OperationReturned(number, outcome) as returned:
+                self.answered += outcome is Outcome.OK
+                if (operation := self._pending.pop(number, None)) and not self._ends:
+                    self._respond(operation, returned, event.virtual_time)
+
+    def violation(self) -> str | None:
+        """Check all that still waits; return this cluster's first violation as text, or None."""
+        for name, key in self._keys.items():
+            if key.backlog:
+                # On a copy, since the run may continue: no pending read gets a result.
+                pending = [one for one in self._pending.values() if one.key == name]
+                ended, reads = deepcopy((key, [one for one in pending if not one.is_write]))
+                for read in reads:
+                    read.outcome = Outcome.UNKNOWN
+                    ended.foresee(read)
+                self._check(ended)
+        return self._violation
+
+    def judge_next(self) -> str | None:
+        """Return the violation unless an earlier call has returned it."""
+        was_reported, self._is_reported = self._is_reported, self._violation is not None
+        return None if was_reported else self._violation
+
+    def _invoke(self, invoked: OperationInvoked, time: float) -> None:
+        if self._kept >= MAX_KEPT:
+            self._ends = True
+            self.undecided += 1
+            return
+        if invoked.key not in self._keys:
+            self._keys[invoked.key] = _Key(self._budget)
+            self._kept += 1
+        is_write = invoked.kind is not OperationKind.GET
+        value = _held(invoked.value, found=invoked.kind is OperationKind.PUT)
+        operation = ClientOperation(invoked.key, is_write, value, self._now + 1, time)
+        self._pending[invoked.operation_id] = operation
+        self._enqueue(operation)
+
+    def _respond(self, operation: ClientOperation, how: OperationReturned, time: float) -> None:
+        operation.outcome = how.outcome
+        if how.outcome is Outcome.OK:
+            operation.answered = time
+        if not operation.is_write:
+            operation.value = _held(how.value, found=how.found)
+            self._keys[operation.key].foresee(operation)
+        self._enqueue(operation)
+
+    def _enqueue(self, operation: ClientOperation) -> None:
+        key = self._keys[operation.key]
+        self._now += 1
+        self._kept -= key.size
+        key.backlog.append((operation, self._now))
+        self._check(key)
+        self._kept += key.size
+
+    def _check(self, key: _Key) -> None:
+        while key.backlog and not self._violation and not key.should_wait:
+            operation, _ = key.backlog[0]
+            try:
+                key.check_next()
+            except Undecided:
+                self.undecided += 1
+            if not key.checker.is_linearizable:
+                self._report(key, operation)
+
+    def _report(self, key: _Key, culprit: ClientOperation) -> None:
+        before = [one for one in key.recent if one is not culprit and not one.failed]
+        self.proof = list(map(str, (*sorted(before, key=lambda one: one.invoked), culprit)))
+        name = printable(culprit.key, 80)
+        self._violation = f"no order of the operations on {name} explains their answers"
+        self._ends = True
+
+
+def _held(value: bytes, *, found: bool) -> bytes:
+    return b"=" + value if found else NOTHING

@@ -1,0 +1,309 @@
+"""What Raft promises (Figure 3), judged from the stream as it happens.
+
+Every log prefix has a number (``prefixes``), so each property is a comparison of numbers, whatever
+the length of the logs. What is remembered has a bound; see ``_forget``.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+
+from raft.core import events as core
+from raft.core.messages import Entry, Index, ServerId, Term
+from raft.core.value import value
+from raft.wire.frames import ServerState
+from raftviz.model.checkers.prefixes import KnownLog, Prefix, Prefixes
+from raftviz.model.events import Event, LabStarted, ServerRemoved
+from raftviz.model.view import ClusterView
+
+
+class Property(enum.Enum):
+    """The five properties of Figure 3, by their names there."""
+
+    ELECTION_SAFETY = "Election Safety"
+    """At most one leader is elected in a term (§5.2)."""
+    LEADER_APPEND_ONLY = "Leader Append-Only"
+    """A leader never overwrites or removes entries of its log (§5.3)."""
+    LOG_MATCHING = "Log Matching"
+    """Two logs with the same term at an index are equal up to there (§5.3)."""
+    LEADER_COMPLETENESS = "Leader Completeness"
+    """An entry committed in a term is in the logs of the leaders of all later terms (§5.4)."""
+    STATE_MACHINE_SAFETY = "State Machine Safety"
+    """No two servers apply different entries at the same index (§5.4.3)."""
+
+    @property
+    def word(self) -> str:
+        """The property in one word, for a narrow place."""
+        return _WORDS[self][0]
+
+    @property
+    def section(self) -> str:
+        """Where the paper speaks of it."""
+        return _WORDS[self][1]
+
+
+_WORDS = {
+    Property.ELECTION_SAFETY: ("election", "§5.2"),
+    Property.LEADER_APPEND_ONLY: ("append-only", "§5.3"),
+    Property.LOG_MATCHING: ("matching", "§5.3"),
+    Property.LEADER_COMPLETENESS: ("completeness", "§5.4"),
+    Property.STATE_MACHINE_SAFETY: ("machine", "§5.4.3"),
+}
+
+
+@value
+class Violation:
+    """A property that does not hold: since when, between whom, and at which entry (0: none)."""
+
+    property: Property
+    time: float
+    """Virtual seconds."""
+    servers: tuple[ServerId, ...]
+    index: Index
+    text: str
+    """In plain words, safe to show."""
+
+
+KEPT_PREFIXES = 10_000
+"""Nothing is forgotten while no more log prefixes than these are known."""
+KEPT_TERMS = 1000
+"""The newest terms, of which it is remembered who led them and what was committed."""
+_OF_LAB = LabStarted, ServerRemoved
+
+
+class Invariants:
+    """Judges the stream of one laboratory. Of each property it reports the first violation."""
+
+    def __init__(self) -> None:
+        self.broken: dict[Property, Violation] = {}
+        self._begin()
+
+    def _begin(self) -> None:
+        """Know nothing yet: each cluster of a laboratory has logs and terms of its own."""
+        self._prefixes = Prefixes()
+        self._logs: defaultdict[ServerId, KnownLog] = defaultdict(KnownLog)
+        self._leading: dict[ServerId, Term] = {}
+        self._elected: dict[Term, tuple[ServerId, Prefix]] = {}
+        """Who won each term, and its log then."""
+        self._committed: dict[Term, tuple[ServerId, Prefix]] = {}
+        """The longest log that a server in this term knew to be committed."""
+        self._applied: dict[int, tuple[ServerId, Prefix]] = {}
+        """Who first applied an entry at each index, and the log up to there."""
+        self._last_applied: dict[ServerId, Index] = {}
+        self._enough = KEPT_PREFIXES
+        """With more prefixes than this it is time to forget some."""
+        self._found: list[Violation] = []
+        self._time = 0.0
+
+    @property
+    def status(self) -> dict[Property, Violation | None]:
+        """Return the verdict on each property: None as long as it holds."""
+        return {property_: self.broken.get(property_) for property_ in Property}
+
+    def apply(self, event: Event, view: ClusterView) -> list[Violation]:
+        """Judge the next event; ``view`` is the cluster just before or just after it."""
+        if not event.source and not isinstance(event.what, _OF_LAB):
+            return []
+        self._time = event.virtual_time
+        source = event.source
+        match event.what:
+            case LabStarted():
+                self._begin()
+            case core.EntriesAppended(first_index, entries):
+                self._append(source, first_index, entries)
+            case core.EntriesTruncated(from_index):
+                self._truncate(source, from_index)
+            case core.CommitAdvanced(index) if source in view.servers:
+                self._commit(source, view.servers[source].term, index)
+            case core.Applied(index):
+                self._apply_to(source, index)
+            case core.SnapshotInstalled(index, term, retained) if source in view.servers:
+                if not retained:
+                    self._begin_behind(source, index, term)
+                self._logs[source].compact(index)
+                self._commit(source, view.servers[source].term, index)
+            case core.LogCompacted(first_index=first_index):
+                self._logs[source].compact(first_index - 1)
+            case ServerRemoved(server):
+                self._logs.pop(server, None)
+            case core.RoleChanged(role, term):
+                self._take_role(source, role, term)
+            case ServerState() as state:
+                self._take_state(source, state)
+        if len(self._prefixes) > self._enough:
+            self._forget()
+        found, self._found = self._found, []
+        return found
+
+    def _take_state(self, server: ServerId, state: ServerState) -> None:
+        """Take a whole state: a new process begins with one, and one follows what was lost."""
+        before = self._logs[server].tip
+        self._begin_behind(server, Index(state.first_index - 1), state.snapshot_term)
+        self._append(server, state.first_index, state.entries)
+        leads_on = state.role is core.Role.LEADER and self._leading.get(server) == state.term
+        if not self._prefixes.begins_with(self._logs[server].tip, before):
+            if leads_on:
+                self._leader_changed_its_log(server, before)
+            if self._committed:
+                self._find_committed(server)
+        self._take_role(server, state.role, state.term)
+        self._commit(server, state.term, state.commit_index)
+        self._last_applied[server] = Index(0)
+        self._apply_to(server, state.last_applied)
+
+    def _begin_behind(self, server: ServerId, index: Index, term: Term) -> None:
+        """Let a log follow on what a snapshot up to ``index`` stands for (0: on nothing)."""
+        self._logs[server] = KnownLog(index, [self._prefixes.behind(index, term, server)])
+
+    def _find_committed(self, server: ServerId) -> None:
+        """Check that what is committed is not gone with what a server lost."""
+        term = self._longest(self._committed)
+        knower, committed = self._committed[term]
+        logs = self._logs.values()
+        if any(self._prefixes.begins_with(log.tip, committed) for log in logs):
+            return
+        entry = self._prefixes.entry(committed)
+        text = (
+            f"{entry}, which S{knower} knew to be committed in term {term}, is in no log any more"
+        )
+        index = self._prefixes[committed].index
+        self._violated(Property.LEADER_COMPLETENESS, (knower, server), index, text)
+
+    # --- Election Safety, Leader Completeness ------------------------------------------------
+
+    def _take_role(self, server: ServerId, role: core.Role, term: Term) -> None:
+        if role is not core.Role.LEADER:
+            self._leading.pop(server, None)
+            return
+        leads_on = self._leading.get(server) == term
+        self._leading[server] = term
+        winner, _ = self._elected.get(term, (server, 0))
+        # Who forgot the term may win it once more, and must have what it committed in it.
+        again = term in self._elected and not leads_on
+        if winner != server:
+            text = f"S{winner} and S{server} both lead term {term}"
+            self._violated(Property.ELECTION_SAFETY, (winner, server), Index(0), text)
+        elif not leads_on:
+            self._elected[term] = (server, self._logs[server].tip)
+        if earlier := [known for known in self._committed if known < term + again]:
+            self._complete(term, self._longest(earlier))
+
+    def _commit(self, server: ServerId, term: Term, index: Index) -> None:
+        """Note that a server in ``term`` knows its log to be committed up to ``index``.
+
+        It was committed by the leader of that term or of an earlier one (§5.4.2), so every
+        later leader must have it: also one that had won by the time we hear of this.
+        """
+        committed = self._logs[server].up_to(index)
+        _, longest = self._committed.get(term, (server, 0))
+        if self._prefixes[committed].index <= self._prefixes[longest].index:
+            return
+        self._committed[term] = (server, committed)
+        if term < max(self._elected, default=term):
+            for later in [later for later in self._elected if later > term]:
+                self._complete(later, term)
+
+    def _complete(self, term: Term, earlier: Term) -> None:
+        """Check that the leader of ``term`` began with all that was committed in ``earlier``."""
+        leader, log = self._elected[term]
+        knower, committed = self._committed[earlier]
+        index = self._prefixes[committed].index
+        if self._prefixes.begins_with(log, committed):
+            return
+        text = (
+            f"S{leader} leads term {term} without the entry {self._prefixes.entry(committed)}, "
+            f"which S{knower} knew to be committed in term {earlier}"
+        )
+        self._violated(Property.LEADER_COMPLETENESS, (leader, knower), index, text)
+
+    # --- Leader Append-Only, Log Matching ------------------------------------------------------
+
+    def _append(self, server: ServerId, first_index: Index, entries: Sequence[Entry]) -> None:
+        log = self._logs[server]
+        if not log.start < first_index <= log.last + 1:
+            return  # a hole: what was there was lost on the way, and a whole state is due
+        self._truncate(server, first_index)
+        for entry in entries:
+            log.prefixes.append(self._prefixes.longer(log.tip, entry, server))
+            self._match(server, log.tip)
+
+    def _match(self, server: ServerId, prefix: Prefix) -> None:
+        first = self._prefixes.first_like(prefix)
+        if first != prefix:
+            known = self._prefixes[first]
+            both = (known.server, server)
+            text = (
+                f"the logs of S{both[0]} and S{both[1]} both have an entry of term {known.term} "
+                f"at index {known.index}, and differ up to there"
+            )
+            self._violated(Property.LOG_MATCHING, both, known.index, text)
+
+    def _truncate(self, server: ServerId, from_index: Index) -> None:
+        log = self._logs[server]
+        if log.has(from_index):
+            if server in self._leading:
+                self._leader_changed_its_log(server, log.up_to(from_index))
+            del log.prefixes[from_index - log.start :]
+
+    def _leader_changed_its_log(self, server: ServerId, lost: Prefix) -> None:
+        term = self._leading[server]
+        entry = self._prefixes.entry(lost)
+        text = f"S{server} leads term {term} and no longer has its own entry {entry}"
+        index = self._prefixes[lost].index
+        self._violated(Property.LEADER_APPEND_ONLY, (server,), index, text)
+
+    # --- State Machine Safety ----------------------------------------------------------------
+
+    def _apply_to(self, server: ServerId, last: Index) -> None:
+        log = self._logs[server]
+        first = max(self._last_applied.get(server, 0), log.start) + 1
+        self._last_applied[server] = last
+        for index in range(first, min(last, log.last) + 1):
+            mine = log.up_to(index)
+            other, applied = self._applied.setdefault(index, (server, mine))
+            if not self._prefixes.same_entry(applied, mine):
+                text = (
+                    f"S{other} applied {self._prefixes.entry(applied)}, "
+                    f"S{server} applied {self._prefixes.entry(mine)}"
+                )
+                servers = (other, server)
+                self._violated(Property.STATE_MACHINE_SAFETY, servers, Index(index), text)
+
+    # --- What all of them use ------------------------------------------------------------------
+
+    def _forget(self) -> None:
+        """Forget what can no longer be violated.
+
+        What comes into a log comes from another one, or from a snapshot that ends where a log
+        begins. So entries that are in no log come back only in one that lacks what is committed,
+        and the longest log that was committed is always remembered.
+        """
+        logs = self._logs.values()
+        self._applied = {
+            index: known
+            for index, known in self._applied.items()
+            if any(log.has(index) for log in logs)
+        }
+        self._elected = dict(sorted(self._elected.items())[-KEPT_TERMS:])
+        if self._committed:
+            terms = {self._longest(self._committed), *sorted(self._committed)[-KEPT_TERMS:]}
+            self._committed = {term: self._committed[term] for term in terms}
+        kept = {prefix for log in logs for prefix in log.prefixes}
+        for told in (self._applied, self._elected, self._committed):
+            kept.update(prefix for _, prefix in told.values())
+        self._prefixes.keep(kept)
+        self._enough = max(len(self._prefixes) * 5 // 4, KEPT_PREFIXES)
+
+    def _longest(self, terms: Iterable[Term]) -> Term:
+        """Return in which of these terms the longest log was known to be committed."""
+        return max(terms, key=lambda term: self._prefixes[self._committed[term][1]].index)
+
+    def _violated(
+        self, property_: Property, servers: tuple[ServerId, ...], index: Index, text: str
+    ) -> None:
+        if property_ not in self.broken:
+            violation = Violation(property_, self._time, servers, index, text)
+            self.broken[property_] = violation
+            self._found.append(violation)

@@ -1,0 +1,1 @@
+"""What can a condition ask about a cluster?"""

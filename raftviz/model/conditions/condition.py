@@ -1,0 +1,269 @@
+"""Conditions on the cluster, for ``expect``, ``wait`` and the goals of lessons.
+
+A condition is an expression of CEL, the Common Expression Language, over the values that
+``variables`` lists. It is compiled and evaluated by that language alone, never as Python.
+"""
+
+from __future__ import annotations
+
+import difflib
+import re
+from collections.abc import Mapping, Sequence
+from typing import Any, NoReturn
+
+from raft.core.messages import ServerId
+from raft.printable import printable
+from raftviz.model.cel.expression import Program
+from raftviz.model.cel.operations import MISSING
+from raftviz.model.cel.parser import MAX_LENGTH as MAX_LENGTH
+from raftviz.model.cel.parser import ParseError
+from raftviz.model.conditions.spelling import CALLABLES, respelled
+from raftviz.model.conditions.variables import (
+    ENTRY_FIELDS,
+    MESSAGE_FIELDS,
+    NAMES,
+    OPERATION_FIELDS,
+    SERVER_FIELDS,
+    SERVER_NAME,
+    VALUES,
+    server_values,
+    shown,
+)
+from raftviz.model.conditions.variables import variables as variables
+from raftviz.model.text.quoting import blanked
+from raftviz.model.text.typography import normalize
+from raftviz.model.view import ClusterView, ServerView
+
+SHOWN = 160
+"""Characters of the longest value that ``explain`` shows."""
+
+
+class ConditionError(Exception):
+    """A text that is not a condition on this cluster; the mistake is at ``column`` (from 1)."""
+
+    def __init__(self, column: int, reason: str) -> None:
+        super().__init__(column, reason)
+        self.column = column
+        self.reason = reason
+
+    def __str__(self) -> str:
+        return f"column {self.column}: {self.reason}"
+
+
+class Condition:
+    """A compiled condition. Raises ConditionError for a text that is not one."""
+
+    def __init__(self, text: str) -> None:
+        self.text = text
+        if len(text) > MAX_LENGTH:
+            raise ConditionError(MAX_LENGTH + 1, f"a condition has at most {MAX_LENGTH} characters")
+        self._source = respelled(normalize(text))
+        """The text in plain CEL, column for column."""
+        self._program = _compile(self._source)
+        self._code = blanked(self._source)
+        self._bound = _bound_names(self._code)
+        self._names = self._program.variables
+        asked = {"id", "role", "term", *_WORD.findall(self._source)}
+        # Only what is asked of servers is made: a condition is judged after every event. The
+        # values of ``start`` are whole, and so must be what is compared with them.
+        self._fields = [name for name in SERVER_FIELDS if name in asked or "start" in self._names]
+        self._check_names()
+        self._check_functions()
+        self._check_fields()
+
+    def __str__(self) -> str:
+        return self.text
+
+    def holds(self, view: ClusterView, extra: Mapping[str, Any] | None = None) -> bool:
+        """Return whether the condition holds for this cluster.
+
+        It does not hold if it needs something that is not there, such as a key that nobody has
+        put yet. ``extra`` has further values by name (``start``). Raises ConditionError if the
+        condition names a server that does not exist, compares values that cannot be compared, or
+        has a result that is not true, false or a whole number.
+        """
+        values = self._values(view, extra or {}, self._fields)
+        try:
+            result = self._program.execute(values)
+        except MISSING:  # a key not yet put, an entry not yet there
+            return False
+        except TypeError:
+            raise ConditionError(1, _MISMATCH) from None
+        except RuntimeError as error:
+            raise ConditionError(1, printable(str(error), 120)) from None
+        if not isinstance(result, int):  # True and False are whole numbers, too
+            raise ConditionError(1, f"this is neither true nor false but {shown(result)}")
+        return result != 0
+
+    def explain(self, view: ClusterView, extra: Mapping[str, Any] | None = None) -> str:
+        """Return what it looked at and what it saw there, as ``leader = 0, term = 3``."""
+        values = self._values(view, extra or {}, tuple(SERVER_FIELDS))
+        seen = [f"{path}{_seen(path, values)}" for path in self._paths()]
+        return ", ".join(seen) or "it looks at nothing in the cluster"
+
+    def _paths(self) -> list[str]:
+        """Return the parts of the text that name a value of the cluster, each once."""
+        found = {
+            match[0]: None
+            for match in _PATH.finditer(self._source)
+            if self._code[match.start()] != " " and match[1] in self._names
+        }
+        return list(found)
+
+    def _values(
+        self, view: ClusterView, extra: Mapping[str, Any], fields: Sequence[str]
+    ) -> dict[str, Any]:
+        values: dict[str, Any] = {}
+        for name in self._names:
+            if name in extra:
+                values[name] = extra[name]
+            elif name == "servers":
+                values[name] = [server_values(one, view, fields) for one in view.servers.values()]
+            elif name in VALUES:
+                values[name] = VALUES[name](view)
+            elif name in NAMES:
+                self._fail(name, f"{name} is known in lessons only")
+            else:
+                values[name] = server_values(self._named_server(name, view), view, fields)
+        return values
+
+    def _named_server(self, name: str, view: ClusterView) -> ServerView:
+        server = view.servers.get(ServerId(int(name[1:])))
+        if server is None:
+            there = ", ".join(f"s{number}" for number in view.servers) or "none"
+            self._fail(name, f"there is no {name}; the servers are {there}")
+        return server
+
+    # --- What can be judged without a cluster --------------------------------------------------
+
+    def _check_names(self) -> None:
+        for name in self._names:
+            if name not in NAMES and not SERVER_NAME.fullmatch(name):
+                self._fail(name, _unknown(name, [*NAMES, "s1"]))
+
+    def _check_functions(self) -> None:
+        for name in self._program.functions:
+            if name not in CALLABLES:
+                self._fail(name, _unknown(name, CALLABLES))
+
+    def _check_fields(self) -> None:
+        for match in _FIELD.finditer(self._code):
+            right = self._fields_of(self._code[: match.start()])
+            if right is not None and match[1] not in right:
+                raise ConditionError(match.start(1) + 1, _unknown(match[1], right))
+
+    def _fields_of(self, owner: str) -> Sequence[str] | None:
+        """Return what the value that ``owner`` ends with can be asked for; None: anything."""
+        match = _OWNER.search(owner)
+        name = match[2] if match else ""
+        if name in ("kv", "start"):
+            return None
+        is_whole = match is not None and not match[1]
+        if is_whole and name in self._bound:
+            return self._bound[name]
+        if SERVER_NAME.fullmatch(name):
+            return _ELEMENTS["servers"]
+        if name == "last":
+            return _ELEMENTS["operations"]
+        return () if is_whole and name in self._names else _ANY_FIELD
+
+    def _fail(self, name: str, reason: str) -> NoReturn:
+        match = re.search(rf"\b{re.escape(name)}\b", self._code)
+        raise ConditionError(match.start() + 1 if match else 1, reason)
+
+
+# --- The text --------------------------------------------------------------------------------
+
+_WORD = re.compile(r"\w+")
+_MACRO = r"\.\s*(?:all|exists|exists_one|map|filter)\s*\("
+_BOUND = re.compile(r"(\w*)\s*" + _MACRO + r"\s*([A-Za-z_]\w*)\s*,")
+_FIELD = re.compile(r"\.\s*([A-Za-z_]\w*)\b(?!\s*\()")
+_OWNER = re.compile(r"(\.?)\s*([A-Za-z_]\w*)\s*$")
+_PATH = re.compile(
+    r"""(?<![\w.])([A-Za-z_]\w*)(?!\w*\s*\()"""
+    r"""(?:\.[A-Za-z_]\w*(?!\w*\s*\()|\["[^"]*"\]|\['[^']*'\]|\[\d+\])*"""
+)
+_ELEMENTS = {
+    "servers": tuple(SERVER_FIELDS),
+    "operations": tuple(OPERATION_FIELDS),
+    "messages": tuple(MESSAGE_FIELDS),
+    "log": tuple(ENTRY_FIELDS),
+}
+_ANY_FIELD = tuple(field for fields in _ELEMENTS.values() for field in fields)
+
+
+def _bound_names(code: str) -> dict[str, tuple[str, ...]]:
+    """Return the names that macros bind, each with the fields that its values have."""
+    bound: dict[str, tuple[str, ...]] = {}
+    for owner, name in _BOUND.findall(code):
+        fields = _ELEMENTS.get(owner, _ANY_FIELD)
+        bound[name] = fields if bound.get(name, fields) == fields else _ANY_FIELD
+    return bound
+
+
+def _compile(text: str) -> Program:
+    try:
+        # A server that lacks a key or an entry must not hide the servers that have it.
+        return Program(text, tolerant=("servers",))
+    except ParseError as error:
+        raise ConditionError(error.column, str(error)) from None
+
+
+_MISMATCH = (
+    "these values do not fit together: && and || need true or false (leader != 0), "
+    "< and + need two numbers of one kind (time > 1.5, term > 1)"
+)
+
+
+def _unknown(name: str, known: Sequence[str]) -> str:
+    name = printable(name, 30)
+    if not known:
+        return f"a number or list has no {name}"
+    near = difflib.get_close_matches(name.lower(), known, 1)
+    hint = f"did you mean {near[0]}?" if near else "help conditions lists what there is"
+    return f"there is no {name}: {hint}"
+
+
+def _seen(path: str, values: Mapping[str, Any]) -> str:
+    try:
+        value = _compile(path).execute(values)
+    except (KeyError, IndexError):
+        return " is not there"
+    except (TypeError, ConditionError):
+        return " cannot be asked for"
+    return f" = {printable(shown(value), SHOWN)}"
+
+
+# --- Completion and help -----------------------------------------------------------------------
+
+_BEGUN = re.compile(r"(?:([A-Za-z_]\w*)\s*\.\s*)?([A-Za-z_]\w*|)$")
+
+
+def complete_condition(text: str, servers: Sequence[ServerId]) -> list[str]:
+    """Return the words that can complete ``text``, which ends in an unfinished condition."""
+    match = _BEGUN.search(text)
+    if match is None or text.count('"') % 2 or text.count("'") % 2:
+        return []
+    owner, begun = match[1] and match[1].lower(), match[2].lower()
+    if owner is None:
+        words = [*NAMES, *(f"s{server}" for server in servers)]
+    elif SERVER_NAME.fullmatch(owner):
+        words = list(SERVER_FIELDS)
+    else:
+        words = list(OPERATION_FIELDS) if owner == "last" else []
+    return [w[len(begun) :] for w in words if w.startswith(begun) and w != begun]
+
+
+def condition_help() -> str:
+    """Return the help on conditions: all that they can ask for."""
+    sections = (
+        ("a condition is true or false, or a whole number that is not 0; it can ask for", NAMES),
+        ("and of a server, as s1.role or servers.exists(s, s.role == ...)", SERVER_FIELDS),
+        ("of an operation, as last.outcome", OPERATION_FIELDS),
+        ("of a message, as messages.exists(m, m.kind == ...)", MESSAGE_FIELDS),
+        ("of an entry, as s1.log[0].term", ENTRY_FIELDS),
+    )
+    return "\n\n".join(
+        "\n".join((f"{title}:", *(f"  {name:<11} {what}" for name, what in fields.items())))
+        for title, fields in sections
+    )

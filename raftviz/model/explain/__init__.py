@@ -1,0 +1,1 @@
+"""Why did an event happen, and what matters in a run?"""

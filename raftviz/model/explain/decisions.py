@@ -1,0 +1,150 @@
+"""Why servers decided as they did: what they told of it, with what came of it, in their order."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from raft.core import events as core
+from raft.core.messages import ServerId
+from raft.core.value import value
+from raft.printable import printable
+from raftviz.model.events import Event
+from raftviz.model.text.events import LONG, describe
+from raftviz.model.view import ClusterView
+
+MOST = 500
+"""Decisions that are remembered."""
+
+
+@dataclass(slots=True)
+class Decision:
+    """A server decided something by a rule, at ``at`` (virtual seconds).
+
+    ``text`` says what; it is empty until that is known.
+    """
+
+    at: float
+    server: ServerId
+    reason: core.RuleApplied
+    text: str
+
+    def explains(self, at: float, reason: core.RuleApplied) -> bool:
+        """Tell whether the next rule only went on from what this one had wrongly said."""
+        mine = self.reason
+        is_wrong = mine.broken and mine.result != mine.right
+        follows = reason.rule in _GOES_ON.get(mine.rule, ())
+        return bool(is_wrong and follows and at == self.at and not self.text)
+
+
+@value
+class _Rule:
+    """What a rule demands, as Figure 2 does, and what of it one sees."""
+
+    says: str
+    leads_to: tuple[type, ...]
+    """The events that tell what was decided by it ..."""
+    otherwise: str = ""
+    """... or what to say if none follows; without it, that is not worth telling."""
+
+
+_VOTES = (core.VoteCast, core.PreVoteCast)
+_ROLES = (core.TermChanged, core.RoleChanged)
+
+_GOES_ON = {"quorum": ("is_quorum", "may_commit"), "may_vote_for": ("is_log_up_to_date",)}
+"""The rules that run after another one on the way to the same decision."""
+
+_RULES = {
+    "quorum": _Rule(
+        "A majority of all servers must agree: any two majorities share a server (§5.2).",
+        (*_ROLES, core.CommitAdvanced),
+    ),
+    "is_newer_term": _Rule(
+        "Whoever hears of a higher term enters it, and is a follower there (§5.1).", _ROLES
+    ),
+    "is_stale_request": _Rule(
+        "A request of an older term is refused: its sender is behind the times (§5.1).",
+        _VOTES,
+        "refuses a request of an older term",
+    ),
+    "is_quorum": _Rule(
+        "Only the votes of a majority win: two majorities always share a server (§5.2).", _ROLES
+    ),
+    "may_vote_for": _Rule("A server has one vote in each term, and keeps to it (§5.2).", _VOTES),
+    "is_log_up_to_date": _Rule(
+        "A vote is only for a log that is at least as up-to-date as one's own: the later last term "
+        "wins; if they are equal, the longer log (§5.4.1).",
+        _VOTES,
+    ),
+    "is_disruptive": _Rule(
+        "Who hears from a leader gives no vote, and ignores the term of who asks (thesis §4.2.3).",
+        _VOTES,
+    ),
+    "pre_vote": _Rule(
+        "Who hears from a leader, or is in that term already, encourages nobody to start an "
+        "election (thesis §9.6).",
+        _VOTES,
+    ),
+    "matches": _Rule(
+        "New entries are only taken if the one before them is the same in both logs, by its index "
+        "and its term (§5.3).",
+        (core.EntriesAppended,),
+        "refuses the leader's entries",
+    ),
+    "may_commit": _Rule(
+        "A leader commits by counting copies only what is of its own term: an older entry can "
+        "still be replaced, though a majority has it (§5.4.2).",
+        (core.CommitAdvanced,),
+        "does not commit what a majority has",
+    ),
+    "follower_commit": _Rule(
+        "A follower commits what the leader has committed, as far as their logs are known to "
+        "match (§5.3).",
+        (core.CommitAdvanced,),
+    ),
+}
+
+
+def demand(rule: str) -> str:
+    """Return in one sentence what a rule demands, with its section; empty if it is not known."""
+    return _RULES[rule].says if rule in _RULES else ""
+
+
+def _otherwise(rule: str) -> str:
+    return _RULES[rule].otherwise if rule in _RULES else f"decides by {printable(rule, LONG)}"
+
+
+def _leads_to(rule: str) -> tuple[type, ...]:
+    return _RULES[rule].leads_to if rule in _RULES else ()
+
+
+@dataclass(slots=True)
+class Decisions:
+    """The latest decisions, oldest first."""
+
+    all: deque[Decision] = field(default_factory=lambda: deque(maxlen=MOST))
+    _open: dict[ServerId, Decision] = field(default_factory=dict)
+    """The last one of each server: what it tells next may say what was decided."""
+
+    def apply(self, event: Event, view: ClusterView) -> None:
+        """Take note of an event; the view must not have seen it yet."""
+        what, begun = event.what, self._open.get(event.source)
+        if isinstance(what, core.RuleApplied):
+            if begun is None or not begun.explains(event.virtual_time, what):
+                text = _otherwise(what.rule)
+                self._open[event.source] = begun = Decision(
+                    event.virtual_time, event.source, what, text and f"S{event.source} {text}"
+                )
+                if text:
+                    self.all.append(begun)
+        elif begun is not None and event.virtual_time > begun.at:
+            del self._open[event.source]
+        elif begun is not None and isinstance(what, _leads_to(begun.reason.rule)):
+            if not begun.text:
+                self.all.append(begun)
+            begun.text = describe(event, view)
+
+    def of(self, server: ServerId | None) -> Sequence[Decision]:
+        """Return the decisions of one server, or of all."""
+        return [one for one in self.all if server in (None, one.server)]

@@ -1,0 +1,98 @@
+"""A laboratory in plain sentences, for those who cannot see the picture: ``watch --plain``."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+
+from raft.core.value import value
+from raftviz.lab.api import Lab
+from raftviz.model.events import CommandGiven, Event, LabStarted, Verdict
+from raftviz.model.text.events import Weight, describe, weight_of
+from raftviz.model.view import ClusterView
+
+WORDS_A_SECOND = 4.0
+"""As a screen reader speaks."""
+MAX_WAITING = 6
+"""Sentences that wait to be told. Of more, those that matter least are left out, and counted."""
+SPOKEN = str.maketrans({"→": "to", "↔": "and", "»": "command", "×": "times ", "§": "section "})
+_WEIGHTS: dict[type, int] = {CommandGiven: Weight.TURN, Verdict: Weight.TURN + 1}
+"""What matters more to a listener than to a viewer, who has other places for it."""
+
+
+@value
+class _Sentence:
+    weight: int
+    text: str
+
+
+class Narrator:
+    """Chooses what to tell, so that the story is never far behind the cluster."""
+
+    def __init__(self) -> None:
+        self._view = ClusterView()
+        self._waiting: list[_Sentence] = []
+        self._left_out = 0
+        self._began = 0
+        """The number of the events that tell how things stand."""
+        self._is_introduced = True
+
+    def hear(self, event: Event) -> None:
+        """Take in the next event."""
+        weight = _WEIGHTS.get(type(event.what)) or weight_of(event, self._view)
+        if isinstance(event.what, LabStarted):
+            self._began, self._is_introduced = event.sequence, False
+            self._waiting, self._left_out = [], 0
+        elif weight >= Weight.EVENT and event.sequence != self._began:
+            self._waiting.append(_Sentence(weight, describe(event, self._view)))
+            if len(self._waiting) > MAX_WAITING:
+                self._waiting.remove(min(self._waiting, key=lambda one: one.weight))
+                self._left_out += 1
+        self._view.apply(event)
+
+    def next_sentence(self) -> str | None:
+        """Return what to say now; None: all is told."""
+        if not self._is_introduced:
+            self._is_introduced = True
+            return self._state()
+        if self._waiting:
+            return self._waiting.pop(0).text.translate(SPOKEN)
+        left_out, self._left_out = self._left_out, 0
+        return f"{left_out} more left out. Now {self._state()}" if left_out else None
+
+    def _state(self) -> str:
+        view = self._view
+        alive = sum(server.alive for server in view.servers.values())
+        leader = f"S{view.leader}" if view.leader else "nobody"
+        violated = (
+            f"; {name} is violated" for name, (_, one) in view.verdicts.items() if one.violated
+        )
+        still = "" if view.clock.rate else "; time stands still"
+        state = f"{alive} of {len(view.servers)} servers are alive, and {leader} leads"
+        return f"{state}; the term is {view.term}{still}{''.join(violated)}"
+
+
+async def narrate(lab: Lab, say: Callable[[str], object]) -> None:
+    """Tell what happens until the laboratory ends, no faster than it can be read out."""
+    narrator, news = Narrator(), asyncio.Event()
+
+    async def listen() -> None:
+        while events := await lab.next_events():
+            for event in events:
+                narrator.hear(event)
+            news.set()
+
+    listening = asyncio.create_task(listen())
+    listening.add_done_callback(lambda _: news.set())
+    try:
+        while (sentence := narrator.next_sentence()) is not None or not listening.done():
+            if sentence is None:
+                news.clear()
+                await news.wait()
+            else:
+                say(sentence)
+                await asyncio.wait({listening}, timeout=len(sentence.split()) / WORDS_A_SECOND)
+        listening.result()
+    finally:
+        listening.cancel()
+    say("the laboratory has ended")

@@ -1,0 +1,83 @@
+"""What came of a run, in a few numbers."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+
+from raft.core.events import Role, RoleChanged
+from raft.core.messages import Entry, EntryKind, ServerId, Term
+from raftviz.model.events import CommandGiven, Event, OperationKind, OperationReturned, Outcome
+from raftviz.model.text.events import clock_text, duration_text
+from raftviz.model.view import ClusterView
+
+MAX_LEADERS = 5
+_WRITES = EntryKind.COMMAND, EntryKind.BATCH
+
+
+@dataclass(slots=True)
+class Summary:
+    """The fold of a run's events."""
+
+    view: ClusterView = field(default_factory=ClusterView)
+    leaders: list[tuple[ServerId, Term]] = field(default_factory=list)
+    """Who won an election, in order."""
+    without_leader: float = 0.0
+    """Seconds during which no server led."""
+    writes: dict[Outcome, int] = field(default_factory=lambda: dict.fromkeys(Outcome, 0))
+    """How many puts and deletes of clients ended how."""
+    lost: set[int] = field(default_factory=set)
+    """The indexes of commands that were committed, and then replaced by others."""
+    refused: list[str] = field(default_factory=list)
+    """The commands that were: what was possible in one run may not be in another."""
+    _committed: dict[int, Entry] = field(default_factory=dict)
+    _looked_at: dict[ServerId, int] = field(default_factory=dict)
+
+    def apply(self, event: Event) -> None:
+        """Take in the next event."""
+        before = self.view.time
+        led = self.view.leader is not None
+        self.view.apply(event)
+        if not led:
+            self.without_leader += max(self.view.time - before, 0.0)
+        match event.what:
+            case RoleChanged(role=Role.LEADER, term=term):
+                self.leaders.append((event.source, term))
+            case CommandGiven(text, ok=False, number=number) if number:  # else it was chaos
+                self.refused.append(text)
+            case OperationReturned(number, outcome):
+                known = self.view.operation(number)
+                if known is not None and known.kind is not OperationKind.GET:
+                    self.writes[outcome] += 1
+        self._look_at_commits(event.source)
+
+    def _look_at_commits(self, source: ServerId) -> None:
+        server = self.view.servers.get(source)
+        if server is None or server.commit_index == self._looked_at.get(source, 0):
+            return
+        first = min(server.commit_index, self._looked_at.get(source, 0)) + 1
+        self._looked_at[source] = server.commit_index
+        last = min(server.commit_index, server.last_index)
+        for index in range(max(first, server.known_from), last + 1):
+            entry = server.known_entry(index)
+            known = self._committed.setdefault(index, entry) if entry is not None else None
+            if known != entry and known is not None and known.kind in _WRITES:
+                self.lost.add(index)
+
+    def rows(self) -> dict[str, str]:
+        """Return all of it in words, by what it is."""
+        led = [f"S{server} ({term})" for server, term in self.leaders]
+        more = [f"and {len(led) - MAX_LEADERS} more"] if len(led) > MAX_LEADERS else []
+        violated = [name for name, (_, one) in self.view.verdicts.items() if one.violated]
+        others = f" and {len(violated) - 1} more" if violated[1:] else ""
+        return {
+            "leaders (their terms)": ", ".join(led[:MAX_LEADERS] + more) or "none",
+            "terms": str(self.view.term),
+            "without a leader": duration_text(self.without_leader),
+            "writes acknowledged": str(self.writes[Outcome.OK]),
+            "writes without effect": str(self.writes[Outcome.FAILED]),
+            "writes of unknown outcome": str(self.writes[Outcome.UNKNOWN]),
+            "committed writes lost": str(len(self.lost)),
+            "promises violated": violated[0] + others if violated else "none",
+            "commands that failed": str(len(self.refused)),
+            "ends at": clock_text(self.view.time),
+        }

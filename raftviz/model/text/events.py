@@ -1,0 +1,546 @@
+"""Every event in plain words, and which of them tell the story.
+
+``describe`` and ``noteworthy`` take the view *just before* the event is applied to it: who
+stepped down, which message was lost and whose timer ran out is known there and gone after.
+Everything foreign (keys, values, words from elsewhere) goes through ``raft.printable``.
+"""
+
+from __future__ import annotations
+
+import enum
+import math
+from collections.abc import Sequence
+
+from raft.core import events as core
+from raft.core.messages import (
+    Appended,
+    AppendEntries,
+    AppendEntriesReply,
+    Entry,
+    Granted,
+    InstallSnapshot,
+    InstallSnapshotReply,
+    Message,
+    ReadIndex,
+    ReadIndexReply,
+    RequestPreVote,
+    RequestPreVoteReply,
+    RequestVote,
+    RequestVoteReply,
+    ServerId,
+    TimeoutNow,
+)
+from raft.core.words import entries_text, event_text, message_line, role_name, role_text
+from raft.printable import printable
+from raft.wire.frames import Consistency, DiskBusy, ObservationsLost, ServerState
+from raftviz.model import events as ev
+from raftviz.model import faults
+from raftviz.model.key_value import command_text as command_text
+from raftviz.model.text import faults as fault_words
+from raftviz.model.text.links import describe_link, end_text
+from raftviz.model.view import ClusterView, OperationView, ServerView
+
+SHORT = 24
+"""Characters of a key, a value or a command in a line about something else."""
+LONG = 200
+ENTRIES_NAMED = 3
+
+_NOBODY = ServerView(ServerId(0))
+
+
+class MessageKind(enum.Enum):
+    """What a message is to a person who watches, and what it is called."""
+
+    REQUEST_VOTE = "request for a vote"
+    VOTE_GRANTED = "vote"
+    VOTE_REFUSED = "refusal of a vote"
+    HEARTBEAT = "heartbeat"
+    APPEND = "AppendEntries"
+    APPEND_OK = "acknowledgement"
+    APPEND_REFUSED = "refusal of entries"
+    REQUEST_PRE_VOTE = "request for a pre-vote"
+    PRE_VOTE_GRANTED = "pre-vote"
+    PRE_VOTE_REFUSED = "refusal of a pre-vote"
+    TIMEOUT_NOW = "TimeoutNow"
+    SNAPSHOT = "InstallSnapshot"
+    SNAPSHOT_OK = "InstallSnapshotReply"
+    READ_INDEX = "ReadIndex"
+    READ_INDEX_OK = "ReadIndexReply"
+
+
+_ROUTINE = (MessageKind.HEARTBEAT, MessageKind.APPEND_OK)
+_TOLD = (MessageKind.APPEND, MessageKind.APPEND_REFUSED, MessageKind.TIMEOUT_NOW)
+
+
+def kind_of(message: Message) -> MessageKind:
+    """Return what a message is to a person who watches."""
+    match message:
+        case RequestVote():
+            return MessageKind.REQUEST_VOTE
+        case RequestVoteReply(outcome=Granted()):
+            return MessageKind.VOTE_GRANTED
+        case RequestVoteReply():
+            return MessageKind.VOTE_REFUSED
+        case AppendEntries(entries=()):
+            return MessageKind.HEARTBEAT
+        case AppendEntries():
+            return MessageKind.APPEND
+        case AppendEntriesReply(outcome=Appended()):
+            return MessageKind.APPEND_OK
+        case AppendEntriesReply():
+            return MessageKind.APPEND_REFUSED
+        case RequestPreVote():
+            return MessageKind.REQUEST_PRE_VOTE
+        case RequestPreVoteReply(outcome=Granted()):
+            return MessageKind.PRE_VOTE_GRANTED
+        case RequestPreVoteReply():
+            return MessageKind.PRE_VOTE_REFUSED
+        case TimeoutNow():
+            return MessageKind.TIMEOUT_NOW
+        case InstallSnapshot():
+            return MessageKind.SNAPSHOT
+        case InstallSnapshotReply():
+            return MessageKind.SNAPSHOT_OK
+        case ReadIndex():
+            return MessageKind.READ_INDEX
+        case ReadIndexReply():
+            return MessageKind.READ_INDEX_OK
+
+
+def message_name(message: Message) -> str:
+    """Return what a message is called, by its sender: ``S2's heartbeat``."""
+    name = f"S{message.src}'s {kind_of(message).value}"
+    if isinstance(message, AppendEntries) and message.entries:
+        return f"{name} with {entries_text(len(message.entries))}"
+    return name
+
+
+class Weight(enum.IntEnum):
+    """How much an event matters to people who watch; where many happen, the heaviest is told."""
+
+    ROUTINE = 0
+    """Heartbeats and their answers, timers, whatever goes on all the time."""
+    DETAIL = 1
+    """Part of the story for who reads all of it: messages with entries, commands."""
+    EVENT = 2
+    """A server did something: it voted, or stored or committed an entry."""
+    NEWS = 3
+    """It decides what comes next: an election, a refusal, a commit by the leader, a restart."""
+    TURN = 4
+    """A leader comes or goes, or a server is lost."""
+
+
+def noteworthy(event: ev.Event, view: ClusterView | None = None) -> bool:
+    """Tell whether an event is part of the story (elections, entries, commits, faults, refusals).
+
+    Others are routine. Of a message that is lost or duplicated, only the ``view`` can tell.
+    """
+    return weight_of(event, view) is not Weight.ROUTINE
+
+
+def weight_of(event: ev.Event, view: ClusterView | None = None) -> Weight:
+    """Return how much an event matters; ``view`` is the cluster just before it."""
+    before = view.servers.get(event.source, _NOBODY) if view else _NOBODY
+    match event.what:
+        case ev.MessageSent(message=message):
+            return Weight.DETAIL if kind_of(message) in _TOLD else Weight.ROUTINE
+        case ev.MessageDropped(message_id) | ev.MessageDuplicated(message_id):
+            flight = view.flight(message_id) if view else None
+            told = flight is not None and kind_of(flight.message) not in _ROUTINE
+            return Weight.DETAIL if told else Weight.ROUTINE
+        case core.RoleChanged(role=role) if core.Role.LEADER in (role, before.role):
+            return Weight.TURN
+        case core.RoleChanged(role=core.Role.FOLLOWER):
+            return Weight.EVENT
+        case ev.ServerExited() | ev.Verdict():
+            return Weight.TURN
+        case ev.ServerSpawned(server) if view and view.servers.get(server, _NOBODY).exit:
+            return Weight.NEWS
+        case core.CommitAdvanced() if before.role is core.Role.LEADER:
+            return Weight.NEWS
+        case core.VoteCast(outcome=outcome) if not isinstance(outcome, Granted):
+            return Weight.NEWS
+    if isinstance(event.what, _NEWS):
+        return Weight.NEWS
+    if isinstance(event.what, _EVENTS):
+        return Weight.EVENT
+    return Weight.DETAIL if isinstance(event.what, _DETAILS) else Weight.ROUTINE
+
+
+FORGOTTEN_ADVICE = (
+    ". This ends when the others commit an entry without it. If they cannot, remove it, and add a "
+    "new server"
+)
+
+_NEWS = (
+    core.RoleChanged
+    | core.EntriesTruncated
+    | core.ConfigurationChanged
+    | core.PromisesForgotten
+    | ev.ServerPaused
+    | ev.ServerResumed
+    | faults.OfServer
+)
+_EVENTS = (
+    core.VoteCast
+    | core.PreVoteCast
+    | core.EntriesAppended
+    | core.CommitAdvanced
+    | core.LogCompacted
+    | core.SnapshotInstalled
+    | core.TransferChanged
+    | ev.OperationReturned
+    | ev.ServerAdded
+    | ev.ServerRemoved
+)
+_DETAILS = (
+    ev.LabStarted
+    | ev.CommandGiven
+    | ev.Warned
+    | ev.ServerSpawned
+    | ev.LoadChanged
+    | ev.ChaosChanged
+    | ObservationsLost
+)
+
+
+def unused_programs(view: ClusterView) -> list[str]:
+    """Return a sentence for each program of somebody's own whose server is not there."""
+    return [
+        f"there is no S{one.server}: its program starts with `add {one.server}`"
+        for one in view.began.programs
+        if one.server and one.server not in view.servers
+    ]
+
+
+def program_troubles(view: ClusterView) -> list[str]:
+    """Return what went wrong with such programs before any viewer could hear of it."""
+    dead = (one for one in view.servers.values() if one.ended_by_itself and not one.pid)
+    failed = [f"S{one.id} did not start: {printable(one.exit or '', LONG)}" for one in dead]
+    return failed + unused_programs(view)
+
+
+def clock_text(seconds: float) -> str:
+    """Return a moment of the cluster's time as ``00:12.340`` (minutes, seconds)."""
+    milliseconds = round(seconds * 1000)
+    return f"{milliseconds // 60_000:02d}:{milliseconds % 60_000 / 1000:06.3f}"
+
+
+def duration_text(seconds: float) -> str:
+    """Return a length of time as ``214 ms`` or ``1.50 s``."""
+    return f"{seconds * 1000:.0f} ms" if seconds < 1 else f"{seconds:.2f} s"
+
+
+def verdict_text(verdict: ev.Verdict) -> str:
+    """Return a verdict in one line, safe to show."""
+    finding = "violated" if verdict.violated else "undecided"
+    return printable(
+        f"{verdict.promise} is {finding}: {verdict.text} ({verdict.section})", 2 * LONG
+    )
+
+
+def proof_lines(verdict: ev.Verdict) -> list[str]:
+    """Return the events that a verdict quotes, safe to show beneath it."""
+    return [f"  │ {printable(line, 2 * LONG)}" for line in verdict.proof.splitlines()[:10]]
+
+
+def describe(event: ev.Event, view: ClusterView | None = None) -> str:
+    """Say in one line what happened; ``view`` is the cluster just before it."""
+    view = view or ClusterView()
+    what = event.what
+    match what:
+        case ev.MessageSent() | ev.MessageDelivered() | ev.MessageDropped():
+            return _of_message(what, view)
+        case ev.MessageDuplicated() | ev.MessageHeld() | ev.MessageRescheduled():
+            return _of_handled(what, view)
+        case ev.RequestSent(src=src, dst=dst, kind=kind):
+            return f"{end_text(src)} → {end_text(dst)}  {printable(kind, SHORT)}"
+        case ev.LinkChanged():
+            return describe_link(what, view)
+        case ev.OperationInvoked() | ev.OperationReturned():
+            return _of_client(what, view)
+        case ev.ServerSpawned() | ev.ServerExited() | ev.ServerPaused() | ev.ServerResumed():
+            return _of_process(what, simulated=view.began.in_process)
+        case ev.MachineKnown(server, index):
+            return f"what S{server}'s state machine held at entry {index} is known"
+        case ev.LabStarted() if event.virtual_time > 0:
+            return f"{_size(what)} as they stood then"
+        case ev.LabStarted() | ev.ClockChanged() | ev.CommandGiven() | ev.Warned():
+            return _of_lab(what, view)
+        case ev.CommandBegun(text=text):
+            return f"» {printable(text, LONG)}"
+        case ev.Verdict():
+            return verdict_text(what)
+        case ev.StepTaught(lesson, step):
+            taught = f"{printable(lesson, LONG)}, {printable(step, LONG)}"
+            return f"the lesson is at {taught}" if lesson else "no lesson is taught any more"
+        case _ if isinstance(what, faults.OfServer):
+            return fault_words.of_server(what)
+        case _ if isinstance(what, faults.OfLab):
+            return fault_words.of_lab(what)
+    return _of_server(what, event.source, view)
+
+
+# --- The lab, its processes and its network ----------------------------------------------------
+
+
+def _size(began: ev.LabStarted) -> str:
+    return "1 server" if len(began.servers) == 1 else f"{len(began.servers)} servers"
+
+
+def _of_lab(
+    what: ev.LabStarted | ev.ClockChanged | ev.CommandGiven | ev.Warned, view: ClusterView
+) -> str:
+    match what:
+        case ev.LabStarted(seed=seed):
+            chosen = ", ".join((f"seed {seed}", *switched_on(what)))
+            return f"a laboratory of {_size(what)} starts ({chosen})"
+        case ev.ClockChanged(virtual, _, 0) if view.clock.rate == 0:
+            return f"frozen time steps to {clock_text(virtual)}"
+        case ev.ClockChanged(rate=0):
+            return "time stands still"
+        case ev.ClockChanged(rate=rate):
+            return f"time runs at {rate_text(rate)}"
+        case ev.CommandGiven(text, ok, answer):
+            said = printable(answer.replace("\n", "; "), LONG)
+            result = said if ok else f"refused: {said}"
+            return f"» {printable(text, LONG)}: {result}"
+        case ev.Warned(text):
+            return f"warning: {printable(text, LONG)}"
+
+
+def exit_text(how: str, *, simulated: bool) -> str:
+    """Return how a server ended; a ``simulated`` one gets no signals."""
+    return how.removesuffix(" (SIGKILL)") if simulated else how
+
+
+def _of_process(
+    what: ev.ServerSpawned | ev.ServerExited | ev.ServerPaused | ev.ServerResumed,
+    *,
+    simulated: bool,
+) -> str:
+    """Say what became of a server's process; a ``simulated`` one has no number and no signals."""
+    me = f"S{what.server}"
+    match what:
+        case ev.ServerSpawned(pid=pid, address=address):
+            process = "" if simulated else f"as process {pid} "
+            return f"{me} starts {process}at {printable(address, LONG)}"
+        case ev.ServerExited(how=how, expected=expected):
+            how = exit_text(how, simulated=simulated)
+            return f"{me} {'is dead' if expected else 'died by itself'}: {printable(how, LONG)}"
+        case ev.ServerPaused():
+            how = ": it" if simulated else " (SIGSTOP): its process"
+            return f"{me} is paused{how} stops where it is"
+        case ev.ServerResumed():
+            signal = "" if simulated else " (SIGCONT)"
+            return f"{me} goes on{signal}: to itself, no time has passed"
+
+
+def _of_message(
+    what: ev.MessageSent | ev.MessageDelivered | ev.MessageDropped, view: ClusterView
+) -> str:
+    match what:
+        case ev.MessageSent(message=message):
+            return message_line(message)
+        case ev.MessageDelivered(message_id):
+            return f"arrived: {_message_line_of(message_id, view)}"
+        case ev.MessageDropped(message_id, reason):
+            return f"lost, {_LOST[reason]}: {_message_line_of(message_id, view)}"
+
+
+def _of_handled(
+    what: ev.MessageDuplicated | ev.MessageHeld | ev.MessageRescheduled, view: ClusterView
+) -> str:
+    line = _message_line_of(what.message_id, view)
+    match what:
+        case ev.MessageDuplicated(copy_id=copy):
+            return f"sent once more, as #{copy}: {line}"
+        case ev.MessageHeld():
+            return f"held: {line}"
+        case ev.MessageRescheduled(due=due):
+            return f"due at {clock_text(due)}: {line}"
+
+
+_LOST = {
+    ev.DropReason.LINK_CUT: "the link is cut",
+    ev.DropReason.SERVER_DOWN: "nobody was there to take it",
+    ev.DropReason.BY_HAND: "dropped by hand",
+    ev.DropReason.LOSS: "by the share of messages that its link loses",
+    ev.DropReason.LINK_RESET: "its connection was broken",
+}
+
+
+def _message_line_of(message_id: int, view: ClusterView) -> str:
+    if (request := view.requests.get(message_id)) is not None:
+        ends = f"{end_text(request.src)} → {end_text(request.dst)}"
+        return f"{ends}  {printable(request.kind, SHORT)}"
+    flight = view.flight(message_id)
+    return message_line(flight.message) if flight else f"message {message_id}"
+
+
+# --- Clients -----------------------------------------------------------------------------------
+
+
+def _of_client(what: ev.OperationInvoked | ev.OperationReturned, view: ClusterView) -> str:
+    match what:
+        case ev.OperationInvoked(_, kind, key, value, server, consistency):
+            whom = f"S{server}" if server else "the leader"
+            return f"a client asks {whom}: {_request(kind, key, value, consistency)}"
+        case ev.OperationReturned(operation_id):
+            known = view.operation(operation_id)
+            name = operation_text(known) if known else f"operation {operation_id}"
+            return f"{name}: {_result(what, known)}"
+
+
+def operation_text(operation: OperationView) -> str:
+    """Return what a client asked for, as ``put x=1``, ``get x``, ``delete x``."""
+    return _request(operation.kind, operation.key, operation.value, operation.consistency)
+
+
+def _request(kind: ev.OperationKind, key: bytes, value: bytes, consistency: Consistency) -> str:
+    text = f"{kind.name.lower()} {printable(key, SHORT)}"
+    if consistency is not Consistency.LINEARIZABLE:
+        text += f" ({consistency.name.lower()})"
+    return f"{text}={printable(value, SHORT)}" if kind is ev.OperationKind.PUT else text
+
+
+def _result(returned: ev.OperationReturned, known: OperationView | None) -> str:
+    detail = printable(returned.detail, LONG)
+    match returned.outcome:
+        case ev.Outcome.FAILED:
+            return f"nothing was done ({detail})"
+        case ev.Outcome.UNKNOWN:
+            return f"the outcome is unknown ({detail})"
+    if known is None or known.kind is not ev.OperationKind.GET:
+        return "done"
+    return printable(returned.value, LONG) if returned.found else "there is none"
+
+
+# --- Servers -----------------------------------------------------------------------------------
+
+
+def _of_server(
+    what: core.CoreEvent | ServerState | DiskBusy | ObservationsLost,
+    source: ServerId,
+    view: ClusterView,
+) -> str:
+    me = f"S{source}"
+    match what:
+        case core.RoleChanged():
+            return f"{me} {_role_change(what, view.servers.get(source, _NOBODY))}"
+        case core.VoteReceived() | core.PreVoteReceived():
+            return f"{me} {event_text(what, source)}{_count_votes(what, source, view)}"
+        case core.TimerArmed(core.TimerKind.HEARTBEAT, _, interval):
+            return f"{me} sends heartbeats again in {duration_text(interval)}"
+        case core.TimerArmed(_, _, interval):
+            return f"{me} waits {duration_text(interval)} before it starts an election"
+        case core.EntriesAppended(first_index, entries):
+            return f"{me} appends {_entries(first_index, entries)}"
+        case core.CommitAdvanced(index) if source in view.servers:
+            return f"{me} {event_text(what, source)}{_holders(view.servers[source], index)}"
+        case core.MessageIgnored(src, kind, reason):
+            safe = core.MessageIgnored(src, printable(kind, LONG), printable(reason, LONG))
+            return f"{me} {event_text(safe, source)}"
+        case core.RuleApplied():
+            return f"{me} {printable(event_text(what, source), LONG)}"
+        case core.PromisesForgotten(forgotten):
+            return f"{me} {event_text(what, source)}{FORGOTTEN_ADVICE if forgotten else ''}"
+        case DiskBusy(0):
+            return f"{me}'s slow disk has stored what it was given"
+        case DiskBusy(until):
+            return f"{me}'s slow disk works until {clock_text(until)}"
+        case ServerState():
+            entries_told = entries_text(len(what.entries))
+            place = f" from {what.first_index} on" if what.first_index > 1 else ""
+            if (known := view.servers.get(source)) is not None and not known.alive:
+                return f"{me} is dead, and has on its disk: term {what.term}, {entries_told}{place}"
+            role = role_name(what.role)
+            return f"{me} tells its state: {role} in term {what.term}, {entries_told}{place}"
+        case ObservationsLost(count):
+            return f"{count} events of {me} were lost: they came faster than they could be read"
+    return f"{me} {event_text(what, source)}"
+
+
+def _role_change(what: core.RoleChanged, before: ServerView) -> str:
+    waited = duration_text(before.timer_interval) if before.timer_interval else ""
+    text = role_text(what, before.role if before.alive else None, waited)
+    if what.role is core.Role.LEADER and before.granted:
+        return f"{text} with the votes of {' '.join(f'S{voter}' for voter in before.granted)}"
+    return text
+
+
+def _holders(leader: ServerView, index: int) -> str:
+    """Return whose copies let a leader commit an entry, as ``: S1 S3 S4 have it``."""
+    followers = [server for server, known in leader.progress.items() if known.match_index >= index]
+    if leader.role is not core.Role.LEADER or not followers:
+        return ""
+    return f": {' '.join(f'S{server}' for server in sorted([leader.id, *followers]))} have it"
+
+
+def _count_votes(
+    what: core.VoteReceived | core.PreVoteReceived, me: ServerId, view: ClusterView
+) -> str:
+    """Return how many voters are for a candidate now, as `` (2 of 5)``; nothing for a refusal."""
+    if me not in view.servers or not isinstance(what.outcome, Granted):
+        return ""
+    granted = {*view.servers[me].granted, what.voter}
+    known = view.servers[me].configuration
+    voters = {*known.voters, *known.outgoing} or view.servers
+    return f" ({len(granted)} of {len(voters)})"
+
+
+def _entries(first_index: int, entries: Sequence[Entry]) -> str:
+    last = first_index + len(entries) - 1
+    if len(entries) > ENTRIES_NAMED:
+        ends = f"{first_index}/{entries[0].term} to {last}/{entries[-1].term}"
+        return f"{len(entries)} entries, {ends}"
+    named = (
+        f"{index}/{entry.term} {printable(command_text(entry), SHORT)}"
+        for index, entry in enumerate(entries, first_index)
+    )
+    return ", ".join(named)
+
+
+def switched_on(began: ev.LabStarted) -> list[str]:
+    """Return the names of the options that are switched on."""
+    switches = {
+        "pre-vote": began.pre_vote,
+        "check-quorum": began.check_quorum,
+        "one entry a message": began.one_entry,
+        "in one process": began.in_process,
+        "in real time: this run cannot be repeated": began.real_time,
+    }
+    programs = (
+        f"{f'S{one.server}' if one.server else 'all servers'}: {printable(one.command, SHORT)}"
+        for one in began.programs
+    )
+    return [*(name for name, is_on in switches.items() if is_on), *programs]
+
+
+def settings_text(began: ev.LabStarted) -> str:
+    """Return all that was chosen when a laboratory began."""
+    low, high = milliseconds(began.election_timeout_min), milliseconds(began.election_timeout_max)
+    return ", ".join(
+        (
+            f"seed {began.seed}",
+            f"election timeouts from {low} to {high}",
+            f"a heartbeat every {milliseconds(began.heartbeat_interval)}",
+            f"messages take {milliseconds(began.delay)} at first",
+            *(switched_on(began) or ["no pre-vote, no check-quorum"]),
+        )
+    )
+
+
+def milliseconds(seconds: float) -> str:
+    """Return a duration as whole milliseconds, with its unit; tenths where it is short."""
+    value = max(seconds, 0.0) * 1000
+    return f"{value:.1f} ms" if 0 < value < 10 else f"{value:.0f} ms"
+
+
+def rate_text(rate: float) -> str:
+    """Return a rate as ``×1/20``, ``×1`` or ``full speed``."""
+    if rate == math.inf:
+        return "full speed"
+    if 0 < rate < 1 and abs(1 / rate - round(1 / rate)) < 1e-6:
+        return f"×1/{round(1 / rate)}"
+    return f"×{rate:g}"

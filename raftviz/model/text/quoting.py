@@ -1,0 +1,17 @@
+"""Finds the quoted strings in a command or a condition."""
+
+from __future__ import annotations
+
+import re
+
+_QUOTED = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\"""", re.DOTALL)
+
+
+def blanked(text: str) -> str:
+    """Return ``text``, as long as it is, with spaces for everything in quotes."""
+    return _QUOTED.sub(lambda match: " " * len(match[0]), text)
+
+
+def on_one_line(text: str) -> str:
+    """Return a command or a condition that means the same, without line breaks."""
+    return _QUOTED.sub(lambda match: match[0].replace("\n", r"\n"), text).replace("\n", " ")

@@ -1,0 +1,79 @@
+"""Verdicts on what only somebody's own program would say, and on what clients were told."""
+
+import pytest
+
+from raft.core.events import Applied, CommitAdvanced, TermChanged
+from raftviz.model.checkers import linearizability
+from raftviz.model.checkers.checker import Judge
+from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
+from raftviz.model.text.events import verdict_text
+from raftviz.model.view import ClusterView
+from tests.fake_lab import Stream, cluster, entries
+
+LOG = entries(1, 1)
+WRITE = (
+    OperationInvoked(1, OperationKind.PUT, b"x", b"1", 0),
+    OperationReturned(1, Outcome.OK, False, b"", ""),
+)
+
+
+def verdicts(*told):
+    judge, view, found = Judge(), ClusterView(), []
+    for event in Stream().events(*told):
+        found += judge.apply(event, view)
+        view.apply(event)
+    return found
+
+
+def read(value):
+    yield OperationInvoked(2, OperationKind.GET, b"x", b"", 2)
+    yield OperationReturned(2, Outcome.OK, bool(value), value, "")
+
+
+@pytest.mark.parametrize(
+    ("said", "text"),
+    [
+        (CommitAdvanced(101), "S2 calls entry 101 committed, and its log ends at 2"),
+        (CommitAdvanced(0), "the commitIndex of S2 falls from 1 to 0"),
+        (Applied(2), "S2 applies entry 2, and its commitIndex is 1"),
+        (TermChanged(0), "S2 goes from term 1 to 0"),
+    ],
+)
+def test_a_server_is_held_against_itself(said, text):
+    found = verdicts(*cluster(3, leader=1, term=1, log=LOG, commit=1), (2, said), (3, said))
+    assert [verdict.text for verdict in found] == [text]
+
+
+def test_answers_that_no_order_explains_are_quoted_once_in_each_cluster():
+    wrong = *cluster(3, leader=1, term=1), *WRITE, *read(b""), *read(b"")
+    first, second = verdicts(*wrong, *wrong)
+    assert first == second
+    assert first.text == "no order of the operations on x explains their answers"
+    assert first.proof.splitlines() == [
+        "00:00.000  x holds 1 (answered at 00:00.000)",
+        "00:00.000  a read of x finds nothing (answered at 00:00.000)",
+    ]
+
+
+def test_data_that_was_kept_from_an_earlier_laboratory_raises_nothing():
+    assert verdicts(*cluster(3, leader=1, term=1, log=LOG), *read(b"2")) == []
+
+
+def test_undecided_is_called_undecided(monkeypatch):
+    monkeypatch.setattr(linearizability, "LIVE_STEPS", 0)
+    (verdict,) = verdicts(*cluster(3, leader=1, term=1), *WRITE, *read(b""), *read(b""))
+    assert verdict_text(verdict).startswith("Linearizability is undecided: ")
+
+
+def test_a_key_is_judged_again_after_its_budget_was_exceeded(monkeypatch):
+    monkeypatch.setattr(linearizability, "LIVE_STEPS", 1)
+    asked, answered = read(b"1")
+    together = WRITE[0], asked, WRITE[1], answered
+    found = verdicts(*cluster(3), *together, *WRITE, *read(b""))
+    assert [verdict.violated for verdict in found] == [False, True]
+
+
+def test_no_read_is_judged_by_a_write_that_there_was_no_room_for(monkeypatch):
+    monkeypatch.setattr(linearizability, "MAX_KEPT", 1)
+    asked, answered = read(b"1")
+    assert [one.violated for one in verdicts(*cluster(3), asked, *WRITE, answered)] == [False]

@@ -1,0 +1,243 @@
+"""What clients were told, judged from the stream."""
+
+from __future__ import annotations
+
+from functools import cache
+from math import inf
+from random import Random
+from unittest.mock import patch
+
+import pytest
+
+from raft.core.messages import ServerId
+from raft.wire.frames import Consistency
+from raftviz.model.checkers.linearizability import Histories
+from raftviz.model.events import (
+    Event,
+    LabStarted,
+    OperationInvoked,
+    OperationKind,
+    OperationReturned,
+    Outcome,
+)
+
+PUT, GET, DELETE = OperationKind.PUT, OperationKind.GET, OperationKind.DELETE
+LINEARIZABLE = Consistency.LINEARIZABLE
+
+
+def judged(*happened: OperationInvoked | OperationReturned) -> str | None:
+    histories = Histories()
+    for number, what in enumerate(happened, 1):
+        # All at one moment, as while time is frozen: the order of the stream is what counts.
+        histories.apply(Event(number, 0.0, 0.0, ServerId(0), what))
+    return histories.violation()
+
+
+def asked(number: int, kind: OperationKind, value: bytes = b"", how: Consistency = LINEARIZABLE):
+    return OperationInvoked(number, kind, b"x", value, ServerId(0), how)
+
+
+def told(number: int, value: bytes | None = None, outcome: Outcome = Outcome.OK):
+    return OperationReturned(number, outcome, value is not None, value or b"", "")
+
+
+def test_a_get_that_misses_what_was_stored_before_cannot_be_explained():
+    put = asked(1, PUT, b"1"), told(1)
+    assert judged(*put, asked(2, GET), told(2, b"1")) is None
+    assert judged(*put, asked(2, GET), told(2)) == (
+        "no order of the operations on x explains their answers"
+    )
+
+
+def test_an_empty_value_is_not_the_same_as_none():
+    put = asked(1, PUT, b""), told(1)
+    assert judged(*put, asked(2, GET), told(2, b"")) is None
+    assert judged(*put, asked(2, GET), told(2)) is not None
+    assert judged(*put, asked(2, DELETE), told(2), asked(3, GET), told(3)) is None
+
+
+def test_a_put_whose_outcome_is_unknown_may_take_effect_later_or_never():
+    put = asked(1, PUT, b"1"), told(1, outcome=Outcome.UNKNOWN)
+    none, one = (asked(2, GET), told(2)), (asked(3, GET), told(3, b"1"))
+    assert judged(*put, *none) is None
+    assert judged(*put, *none, *one) is None
+    assert judged(*put, *one, asked(4, GET), told(4)) is not None
+
+
+def test_a_put_that_takes_effect_twice_cannot_be_explained():
+    first = asked(1, PUT, b"1"), asked(2, GET), told(2, b"1")  # its client still sends it again
+    other = asked(3, PUT, b"2"), told(3)
+    assert judged(*first, *other, told(1), asked(4, GET), told(4, b"2")) is None
+    assert judged(*first, *other, told(1), asked(4, GET), told(4, b"1")) is not None
+
+
+def test_a_put_that_failed_had_no_effect():
+    put = asked(1, PUT, b"1"), told(1, outcome=Outcome.FAILED)
+    assert judged(*put, asked(2, GET), told(2)) is None
+    assert judged(*put, asked(2, GET), told(2, b"1")) is not None
+
+
+def test_a_get_that_may_be_stale_proves_nothing():
+    put = asked(1, PUT, b"1"), told(1)
+    assert judged(*put, asked(2, GET, how=Consistency.STALE), told(2)) is None
+
+
+def test_a_new_cluster_holds_nothing():
+    begins = LabStarted("", (ServerId(1),), 0.0, 0.0, 0.0, 0)
+    assert judged(asked(1, PUT, b"1"), told(1), begins, asked(1, GET), told(1)) is None
+
+
+def served(random, length, clients, values=None, wrong=0.0, lost=0.2, failed=0.1):
+    """Return a random history of a register; a share of the reads and failures is ``wrong``."""
+    happened, waiting, unapplied, results, value, number = [], {}, {}, {}, None, 0
+    while number < length or (waiting and random.random() < 0.9):
+        step = random.random()
+        if step < 0.4 and number < length and len(waiting) < clients:
+            number += 1
+            kind = random.choices((PUT, GET, DELETE), (4, 5, 1))[0]
+            stored = b"%d" % (random.randrange(values) if values else number)
+            waiting[number] = unapplied[number] = asked(number, kind, stored * (kind is PUT))
+            happened.append(waiting[number])
+        elif step < 0.6 and unapplied:
+            one = unapplied.pop(random.choice(list(unapplied)))
+            if one.kind is not GET:
+                value = one.value if one.kind is PUT else None
+            results[one.operation_id] = value
+        elif step >= 0.6 and waiting:
+            done, is_wrong = random.choice(list(waiting)), random.random() < wrong
+            if random.random() < lost:
+                happened.append(told(done, outcome=Outcome.UNKNOWN))
+            elif (done in unapplied or is_wrong) and random.random() < failed:
+                unapplied.pop(done, None)
+                happened.append(told(done, outcome=Outcome.FAILED))
+            elif done in results:
+                other = random.choice((None, *results.values()))
+                happened.append(told(done, other if is_wrong else results[done]))
+            else:
+                continue
+            del waiting[done]
+    return happened
+
+
+def is_linearizable(happened):
+    """The oracle: try every order of the operations that respects real time."""
+    ends = {
+        w.operation_id: (n, w) for n, w in enumerate(happened) if isinstance(w, OperationReturned)
+    }
+    operations = set()
+    for begin, what in enumerate(happened):
+        if isinstance(what, OperationInvoked):
+            end, answer = ends.get(what.operation_id, (0, told(0, outcome=Outcome.UNKNOWN)))
+            stored = what.value if what.kind is PUT else None
+            if answer.outcome is Outcome.OK and what.kind is GET:
+                operations.add((begin, end, False, answer.value if answer.found else None))
+            elif what.kind is not GET and answer.outcome is not Outcome.FAILED:
+                operations.add((begin, end if answer.outcome is Outcome.OK else inf, True, stored))
+
+    @cache
+    def completes(left, held):
+        first_end = min((end for _, end, _, _ in left), default=inf)
+        return first_end == inf or any(
+            completes(left - {(begin, end, is_write, value)}, value)
+            for begin, end, is_write, value in left
+            if begin < first_end and (is_write or value == held)
+        )
+
+    return completes(frozenset(operations), None)
+
+
+def live(happened):
+    """Return the checker, and the number of events after which it reported a violation."""
+    histories, reports = Histories(), []
+    for number, what in enumerate(happened, 1):
+        histories.apply(Event(number, 0.0, 0.0, ServerId(0), what))
+        if histories.judge_next():
+            reports.append(number)
+    return histories, reports
+
+
+@pytest.mark.parametrize("count", [400, pytest.param(30_000, marks=pytest.mark.slow)])
+def test_live_and_final_verdicts_are_those_of_the_oracle(count):
+    violations = 0
+    for seed in range(count):
+        random = Random(seed)
+        length, clients = random.randint(4, 22), random.randint(1, 6)
+        values, lost = random.choice((1, 2, 3, None)), random.choice((0.0, 0.1, 0.25))
+        happened = served(random, length, clients, values, wrong=0.3, lost=lost)
+        histories, reports = live(happened)
+        assert not histories.undecided, seed
+        assert bool(reports) == bool(judged(*happened)) != is_linearizable(happened), seed
+        for number in reports:  # at the first event that makes it certain
+            assert is_linearizable(happened[: number - 1]), seed
+            assert not is_linearizable(happened[:number]), seed
+        violations += len(reports)
+        with patch("raftviz.model.checkers.linearizability.CONTENDED", seed % 10):
+            assert bool(judged(*happened)) == bool(reports), seed
+    assert 0.1 < violations / count < 0.9
+
+
+def test_an_unanswered_put_takes_effect_once_even_if_another_put_has_its_value():
+    puts = asked(1, PUT, b"a"), told(1, outcome=Outcome.UNKNOWN), asked(2, PUT, b"a"), told(2)
+    overlap = asked(3, GET), asked(4, PUT, b"b"), told(3, b"a"), told(4)
+    once = asked(5, GET), told(5, b"a"), asked(6, PUT, b"c"), told(6)
+    happened = (*puts, *overlap, *once, asked(7, GET), told(7, b"a"))
+    assert live(happened)[1] == [len(happened)]
+
+
+def test_a_history_without_a_pause_is_decided_in_constant_memory():
+    happened = [asked(0, PUT, b"0")]
+    for number in range(1, 1200):
+        happened += asked(number, PUT, b"%d" % number), told(number - 1)
+    histories, reports = live((*happened, asked(1200, GET), told(1200, b"7")))
+    assert reports == [len(happened) + 2]
+    assert (histories.undecided, histories._kept) == (0, 2)
+
+
+def test_fifty_clients_on_one_key_are_decided():
+    random, happened, value = Random(1), [], None
+    kinds = [random.choice((PUT, GET)) for _ in range(300)]
+    for number, kind in enumerate(kinds):
+        happened.append(asked(number, kind, b"%d" % number))
+        if (done := number - 50) >= 0:
+            value = b"%d" % done if kinds[done] is PUT else value
+            happened.append(told(done, value))
+    histories, reports = live(happened)
+    assert (reports, histories.violation(), histories.undecided) == ([], None, 0)
+
+
+def test_a_lost_put_is_forgotten_once_it_has_taken_effect():
+    happened = []
+    for number in range(0, 200, 2):
+        value = b"%d" % (number % 3)
+        happened += asked(number, PUT, value), told(number, outcome=Outcome.UNKNOWN)
+        happened += asked(number + 1, GET), told(number + 1, value)
+    histories, reports = live(happened)
+    assert (reports, histories._kept) == ([], 1)
+
+
+def test_an_exceeded_budget_never_causes_a_false_violation(monkeypatch):
+    monkeypatch.setattr("raftviz.model.checkers.linearizability.LIVE_STEPS", 6)
+    runs = [live(served(Random(seed), 40, 5, 3)) for seed in range(40)]
+    assert any(histories.undecided for histories, _ in runs)
+    assert not any(reports for _, reports in runs)
+
+
+def test_a_late_put_is_not_forgotten_because_another_one_put_the_same():
+    late = asked(1, PUT, b"1"), told(1, outcome=Outcome.UNKNOWN)
+    same = asked(2, PUT, b"1"), told(2), asked(3, GET), told(3, b"1")
+    other = asked(4, PUT, b"2"), told(4), asked(5, GET), told(5, b"1")
+    histories = Histories()
+    for number, what in enumerate((*late, *same, *other), 1):
+        histories.apply(Event(number, 0.0, 0.0, ServerId(0), what))
+        assert histories.judge_next() is None
+
+
+def test_what_is_certain_is_forgotten():
+    histories = Histories()
+    for number in range(1, 5000):
+        kind = GET if number % 2 else PUT
+        value = b"%d" % (number - number % 2) if number > 1 else None
+        for place, what in enumerate((asked(number, kind, value or b""), told(number, value))):
+            histories.apply(Event(2 * number + place, 0.0, 0.0, ServerId(0), what))
+        assert histories.judge_next() is None
+    assert histories._kept == 1
