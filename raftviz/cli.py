@@ -22,9 +22,7 @@ from click.shell_completion import CompletionItem, get_completion_class
 from raft.printable import printable
 from raft.process.signals import ended_by
 from raftviz import __version__
-from raftviz.commands.reader import (
-    MAX_ECHO,
-)
+from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
 from raftviz.lab.api import (
     LabClient,

@@ -11,7 +11,8 @@ import click
 
 from raft.core.messages import ServerId
 from raft.printable import printable
-from raftviz.commands.reader import (
+from raftviz.commands.rules import rule_names
+from raftviz.commands.syntax.reader import (
     DURATION,
     RATE,
     TIMEOUTS,
@@ -20,7 +21,6 @@ from raftviz.commands.reader import (
     read_rate,
     read_timeouts,
 )
-from raftviz.commands.rules import rule_names
 from raftviz.lab.api import MAX_SERVERS_IN_PROCESS, SLOW_MOTION, LabOptions
 from raftviz.model.events import Program
 from raftviz.model.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION

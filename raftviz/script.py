@@ -19,9 +19,9 @@ from raftviz.commands.language import (
     parse,
 )
 from raftviz.commands.members import added
-from raftviz.commands.quantities import SECONDS, unit_pattern
-from raftviz.commands.reader import MAX_ECHO, format_duration, format_rate
-from raftviz.commands.who import servers_named
+from raftviz.commands.syntax.quantities import SECONDS, unit_pattern
+from raftviz.commands.syntax.reader import MAX_ECHO, format_duration, format_rate
+from raftviz.commands.targets import servers_named
 from raftviz.lab.api import LabOptions
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import Event, LabStarted, ServerAdded

@@ -8,9 +8,9 @@ from dataclasses import fields
 from typing import Any
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, format_duration
 from raftviz.commands.rules import read_rule
-from raftviz.commands.spec import CommandSpec, Takes
+from raftviz.commands.syntax.reader import Reader, format_duration
+from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 MAX_SEED = 2**31 - 1
 MAX_ENTRIES = 2**31 - 1

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, ReadingError, format_duration
-from raftviz.commands.spec import CommandSpec, Takes
+from raftviz.commands.syntax.reader import Reader, ReadingError, format_duration
+from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 CHAOS_EVERY = 2.0
 """Seconds of the cluster's time between two faults if ``every`` is not given."""

@@ -6,8 +6,15 @@ import re
 
 from raft.core.value import value
 from raft.wire.frames import Consistency
-from raftviz.commands.reader import Reader, ReadingError, Servers, Word, format_servers, quote
-from raftviz.commands.spec import CommandSpec, Takes
+from raftviz.commands.syntax.reader import (
+    Reader,
+    ReadingError,
+    Servers,
+    Word,
+    format_servers,
+    quote,
+)
+from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 _HOW = {"lease": Consistency.LEASE, "stale": Consistency.STALE}
 _AT = re.compile("@")

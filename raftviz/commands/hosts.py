@@ -6,7 +6,7 @@ import enum
 import re
 
 from raft.core.value import value
-from raftviz.commands.reader import (
+from raftviz.commands.syntax.reader import (
     Reader,
     ReadingError,
     Servers,
@@ -15,7 +15,7 @@ from raftviz.commands.reader import (
     format_servers,
     read_rate,
 )
-from raftviz.commands.spec import CommandSpec, OnServers, Takes, on_servers
+from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers
 
 DISK_WORDS = ("slow", "full", "failsync", "tear", "ok", "flip", "wipe")
 FILES = ("log", "vote", "snapshot")

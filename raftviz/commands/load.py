@@ -6,9 +6,9 @@ from dataclasses import replace
 from decimal import Decimal
 
 from raft.core.value import value
-from raftviz.commands.quantities import PER_SECOND, PERCENT, read_quantity
-from raftviz.commands.reader import Reader, ReadingError, read_count
-from raftviz.commands.spec import CommandSpec, Takes
+from raftviz.commands.syntax.quantities import PER_SECOND, PERCENT, read_quantity
+from raftviz.commands.syntax.reader import Reader, ReadingError, read_count
+from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 MAX_LOAD, MAX_CLIENTS, MAX_KEYS, MAX_SESSIONS = 5000.0, 500, 10_000, 50
 MAX_SIZE = 16384

@@ -7,8 +7,8 @@ from typing import TypeVar
 
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raftviz.commands.reader import Reader, ReadingError, Servers, Who, format_servers
-from raftviz.commands.spec import CommandSpec, Takes
+from raftviz.commands.syntax.reader import Reader, ReadingError, Servers, Who, format_servers
+from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 Made = TypeVar("Made", bound="Change")
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, format_share
-from raftviz.commands.spec import CommandSpec, Links, Takes, alone, read_links
+from raftviz.commands.syntax.reader import Reader, format_share
+from raftviz.commands.syntax.spec import CommandSpec, Links, Takes, alone, read_links
 
 
 @value

@@ -6,7 +6,7 @@ import re
 
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raftviz.commands.reader import (
+from raftviz.commands.syntax.reader import (
     Reader,
     ReadingError,
     Servers,
@@ -15,7 +15,7 @@ from raftviz.commands.reader import (
     format_duration,
     format_servers,
 )
-from raftviz.commands.spec import (
+from raftviz.commands.syntax.spec import (
     CommandSpec,
     Links,
     OnLinks,

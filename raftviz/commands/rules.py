@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, ReadingError, Servers, Who, format_servers
-from raftviz.commands.spec import CommandSpec, Takes
+from raftviz.commands.syntax.reader import Reader, ReadingError, Servers, Who, format_servers
+from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 
 @value

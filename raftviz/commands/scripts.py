@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, format_duration
-from raftviz.commands.spec import CommandSpec, Scope, Takes
+from raftviz.commands.syntax.reader import Reader, format_duration
+from raftviz.commands.syntax.spec import CommandSpec, Scope, Takes
 
 WAIT_SECONDS = 30.0
 """How long ``wait CONDITION`` waits if it has no ``within``."""

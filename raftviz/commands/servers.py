@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft.core.value import value
-from raftviz.commands.spec import CommandSpec, OnServers, Takes, on_servers
+from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers
 
 
 @value

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, quote
-from raftviz.commands.spec import CommandSpec, Takes
+from raftviz.commands.syntax.reader import Reader, quote
+from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 
 @value

@@ -6,8 +6,14 @@ import enum
 import re
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, Servers, format_duration, format_rate, format_servers
-from raftviz.commands.spec import CommandSpec, OneWord, OnServers, Takes, alone, on_servers
+from raftviz.commands.syntax.reader import (
+    Reader,
+    Servers,
+    format_duration,
+    format_rate,
+    format_servers,
+)
+from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Takes, alone, on_servers
 
 MAX_STEPS = 1000
 RUN_SECONDS = 30.0

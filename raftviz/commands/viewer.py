@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 
 from raft.core.value import value
-from raftviz.commands.reader import Reader, quote
-from raftviz.commands.spec import CommandSpec, OneWord, OnServers, Scope, Takes, alone
+from raftviz.commands.syntax.reader import Reader, quote
+from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Scope, Takes, alone
 
 
 @value

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from raft.printable import printable
 from raftviz.commands import language
-from raftviz.commands.reader import format_duration, read_duration
+from raftviz.commands.syntax.reader import format_duration, read_duration
 from raftviz.experiments.reference import read_curves
 from raftviz.experiments.spreadsheet import CsvError
 from raftviz.lab.api import LabOptions

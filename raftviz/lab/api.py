@@ -32,7 +32,7 @@ from raft.wire.frames import ServerState
 from raft.wire.schema import load_schema
 from raft.wire.templates import FrameCodec
 from raftviz.children import LastWords, send_signal
-from raftviz.commands.reader import MAX_LENGTH, MAX_SCRIPT
+from raftviz.commands.syntax.reader import MAX_LENGTH, MAX_SCRIPT
 from raftviz.model import forms
 from raftviz.model.events import Event, Program
 from raftviz.model.explain.timeline import Mark

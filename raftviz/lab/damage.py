@@ -7,7 +7,7 @@ from pathlib import Path
 
 from raft.storage.disk import Disk, put_file
 from raft.storage.reading import LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, numbers, read_file
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.targets import CommandRefused
 
 
 class File(enum.Enum):

@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
-from raftviz.commands.reader import quote
+from raftviz.commands.syntax.reader import quote
 from raftviz.model.events import CommandBegun, Event, LabStarted
 
 _CLIENT_COMMAND = re.compile(r"\s*(?:put|get|delete)\s", re.IGNORECASE)

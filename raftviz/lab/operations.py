@@ -33,7 +33,7 @@ from raft.machine.kv import (
 )
 from raft.printable import printable
 from raft.wire.frames import Consistency
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.targets import CommandRefused
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.stream import LAB, Stream
 from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome

@@ -23,7 +23,7 @@ from raftviz.commands.language import (
     ScriptCommand,
     parse,
 )
-from raftviz.commands.reader import MAX_ECHO
+from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.lab.api import LabOptions, RecordingError
 from raftviz.lab.legacy_commands import with_current_commands
 from raftviz.lab.recording import Chapter, happened, last_cluster

@@ -15,7 +15,7 @@ from raft.core.messages import ServerId
 from raft.deterministic.loop import at_rest
 from raft.wire.frames import EndSync, FireTimer
 from raftviz.commands.language import Due
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.targets import CommandRefused
 from raftviz.lab.cluster import Cluster
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.network.fabric import Fabric

@@ -18,7 +18,7 @@ from raft.printable import printable
 from raftviz.commands import language
 from raftviz.commands.begin import MAX_SEED
 from raftviz.commands.members import added
-from raftviz.commands.who import names, servers_named
+from raftviz.commands.targets import names, servers_named
 from raftviz.lesson.lesson import Advice, Lesson, Outline, Question, Step
 from raftviz.lesson.table import Source, Table
 from raftviz.model.conditions.condition import Condition, ConditionError, variables

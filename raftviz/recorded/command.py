@@ -15,7 +15,7 @@ import click
 
 from raft.printable import printable
 from raft.process.signals import interruptible
-from raftviz.commands.reader import DURATION, read_duration
+from raftviz.commands.syntax.reader import DURATION, read_duration
 from raftviz.lab.api import LabError, RecordingError
 from raftviz.model.events import Event, Program
 from raftviz.model.text.events import clock_text

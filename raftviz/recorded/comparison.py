@@ -11,7 +11,7 @@ from typing import Any
 
 from raft.core.events import MessageIgnored, RuleApplied
 from raft.printable import printable
-from raftviz.commands.reader import format_duration
+from raftviz.commands.syntax.reader import format_duration
 from raftviz.model import events as ev
 from raftviz.model.explain.summary import Summary
 from raftviz.model.text.events import clock_text, describe

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 
 from raft.printable import printable
 from raftviz.commands.begin import Begin
-from raftviz.commands.reader import format_rate
+from raftviz.commands.syntax.reader import format_rate
 from raftviz.lab.api import LabOptions, RecordingError
 from raftviz.lab.retelling import options_of
 from raftviz.lesson.lesson import LessonError

@@ -15,7 +15,7 @@ from raftviz.commands.language import (
     TimeCommand,
     parse,
 )
-from raftviz.commands.reader import format_duration
+from raftviz.commands.syntax.reader import format_duration
 from raftviz.commands.time import Advance, Run, Step, StepUntil
 from raftviz.lab.api import RecordingError
 from raftviz.lab.legacy_commands import with_current_commands

@@ -14,7 +14,7 @@ from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.commands.chaos import CHAOS_KINDS
 from raftviz.commands.load import Load, Mix
-from raftviz.commands.reader import format_duration
+from raftviz.commands.syntax.reader import format_duration
 from raftviz.lab.api import LabOptions
 from raftviz.lab.commands.chaos import Chaos, Fault
 from raftviz.script import first_line

@@ -33,7 +33,7 @@ from raftviz.commands.language import (
     Until,
     Wait,
 )
-from raftviz.commands.who import select
+from raftviz.commands.targets import select
 from raftviz.lab.api import NOT_FORKING, Answer, Lab, LabError, RecordingError
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.text.events import settings_text

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from raft.core.value import value
-from raftviz.commands.reader import format_rate
+from raftviz.commands.syntax.reader import format_rate
 from raftviz.tui.state import ScreenState
 
 HELP_ONLY = 13

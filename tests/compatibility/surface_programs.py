@@ -28,7 +28,7 @@ from raft.cli.command_line import _parser as raft_parser
 from raft.core import TermChanged
 from raftviz.cli import main as raftviz_group
 from raftviz.commands.language import TABLE, parse
-from raftviz.commands.reader import CommandError
+from raftviz.commands.syntax.reader import CommandError
 from raftviz.lesson import names as lesson_names
 from raftviz.model.conditions import variables
 from raftviz.model.events import Event, Happening

@@ -16,8 +16,8 @@ from raft.clock import machine_chance
 from raft.core.messages import ServerId
 from raftviz.commands import language as cmd
 from raftviz.commands.chaos import CHAOS_KINDS, MAX_SEED
-from raftviz.commands.reader import format_duration
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.syntax.reader import format_duration
+from raftviz.commands.targets import CommandRefused
 from raftviz.lab.api import Answer
 from raftviz.lab.commands.context import Context
 from raftviz.model.events import ChaosChanged

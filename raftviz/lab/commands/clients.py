@@ -6,7 +6,7 @@ from collections.abc import Awaitable
 
 from raft.core.messages import ServerId
 from raftviz.commands import language as cmd
-from raftviz.commands.who import CommandRefused, names, resolve
+from raftviz.commands.targets import CommandRefused, names, resolve
 from raftviz.lab.commands.context import Context
 from raftviz.lab.operations import Operation
 from raftviz.model.events import OperationKind

@@ -16,7 +16,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 
 from raft.deterministic.loop import at_rest
 from raftviz.commands import language as cmd
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.targets import CommandRefused
 from raftviz.lab.api import Answer
 from raftviz.lab.commands.chaos import OnChaos
 from raftviz.lab.commands.clients import OnClients

@@ -10,7 +10,7 @@ from raft.core.messages import ServerId
 from raft.storage.disk import Disk
 from raftviz.commands import language as cmd
 from raftviz.commands.language import DiskFault
-from raftviz.commands.who import fit, names
+from raftviz.commands.targets import fit, names
 from raftviz.lab import damage
 from raftviz.lab.commands.context import Context
 from raftviz.model.events import DiskChanged, DiskDamaged

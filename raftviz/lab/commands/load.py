@@ -11,7 +11,7 @@ from contextlib import AsyncExitStack, suppress
 from raft.client.handle import Raft
 from raftviz.commands import language as cmd
 from raftviz.commands.language import Load
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.targets import CommandRefused
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.commands.context import Context
 from raftviz.lab.operations import Operation

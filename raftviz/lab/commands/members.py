@@ -17,7 +17,7 @@ from raft.core.membership import AddVoter
 from raft.core.messages import ServerId
 from raft.errors import OutcomeUnknownError, RaftError, SilentError
 from raftviz.commands import language as cmd
-from raftviz.commands.who import CommandRefused, names, resolve
+from raftviz.commands.targets import CommandRefused, names, resolve
 from raftviz.lab.api import Answer, most_servers
 from raftviz.lab.commands.context import Context
 from raftviz.lab.operations import PENDING

@@ -7,7 +7,7 @@ from raft.deterministic.loop import at_rest
 from raft.wire.layout import WORD, words_of
 from raftviz.commands import language as cmd
 from raftviz.commands.language import Links, Messages, Numbered
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.targets import CommandRefused
 from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.network import arrows, between
 from raftviz.lab.network.in_flight import Delivery

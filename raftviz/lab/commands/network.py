@@ -9,7 +9,7 @@ from typing import Any
 from raft.core.messages import ServerId
 from raftviz.commands import language as cmd
 from raftviz.commands.language import Links, Servers, Who
-from raftviz.commands.who import CommandRefused, names, resolve
+from raftviz.commands.targets import CommandRefused, names, resolve
 from raftviz.lab.commands.context import Context
 from raftviz.lab.network.fabric import Fabric
 from raftviz.model.link_rules import CLIENT, LinkId, LinkRules

@@ -5,7 +5,7 @@ from __future__ import annotations
 from raft.core.messages import ServerId
 from raft.testing.mutants.catalogue import broken, catalogue
 from raftviz.commands import language as cmd
-from raftviz.commands.who import fit, names
+from raftviz.commands.targets import fit, names
 from raftviz.lab.commands.context import Context
 from raftviz.model.events import RuleBroken, RuleMended
 

@@ -9,8 +9,8 @@ from itertools import zip_longest
 
 from raft.printable import printable
 from raftviz.commands import language as cmd
-from raftviz.commands.reader import MAX_ECHO, MAX_SCRIPT, format_duration
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.syntax.reader import MAX_ECHO, MAX_SCRIPT, format_duration
+from raftviz.commands.targets import CommandRefused
 from raftviz.lab.api import Answer
 from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.watch import Watch

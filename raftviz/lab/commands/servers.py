@@ -7,7 +7,7 @@ from raft.core.messages import ServerId
 from raft.deterministic.loop import at_rest
 from raft.wire.frames import Campaign
 from raftviz.commands import language as cmd
-from raftviz.commands.who import fit, names
+from raftviz.commands.targets import fit, names
 from raftviz.lab.commands.context import Context
 
 

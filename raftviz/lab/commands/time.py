@@ -8,7 +8,7 @@ from functools import partial
 from raft.core.messages import ServerId
 from raft.deterministic.loop import at_rest
 from raftviz.commands import language as cmd
-from raftviz.commands.who import CommandRefused, fit, resolve
+from raftviz.commands.targets import CommandRefused, fit, resolve
 from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.watch import Watch
 from raftviz.model.events import Event, Verdict

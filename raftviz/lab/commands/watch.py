@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Callable
 
 from raft.printable import printable
-from raftviz.commands.reader import MAX_ECHO
-from raftviz.commands.who import CommandRefused
+from raftviz.commands.syntax.reader import MAX_ECHO
+from raftviz.commands.targets import CommandRefused
 from raftviz.lab.commands.context import Context
 from raftviz.model.conditions.condition import Condition, ConditionError
 

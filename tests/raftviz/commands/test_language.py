@@ -25,7 +25,8 @@ from raftviz.commands.language import (
     is_blank,
     parse,
 )
-from raftviz.commands.reader import (
+from raftviz.commands.rules import rule_names
+from raftviz.commands.syntax.reader import (
     MAX_DURATION,
     MAX_LENGTH,
     MAX_RATE,
@@ -33,8 +34,7 @@ from raftviz.commands.reader import (
     format_duration,
     read_duration,
 )
-from raftviz.commands.rules import rule_names
-from raftviz.commands.spec import everywhere
+from raftviz.commands.syntax.spec import everywhere
 from raftviz.model.link_rules import CLIENT, MESSAGE_KINDS, Distribution
 
 

@@ -15,7 +15,7 @@ import pytest
 
 from raft.clock import VirtualClock
 from raft.wire.encoding import FrameSplitter
-from raftviz.commands.reader import MAX_LENGTH
+from raftviz.commands.syntax.reader import MAX_LENGTH
 from raftviz.lab import api
 from raftviz.lab import viewers as viewers_module
 from raftviz.lab.api import (

@@ -5,7 +5,7 @@ import math
 
 import pytest
 
-from raftviz.commands.reader import MAX_SCRIPT
+from raftviz.commands.syntax.reader import MAX_SCRIPT
 from raftviz.model.events import CommandGiven
 
 

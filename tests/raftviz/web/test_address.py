@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from raftviz.commands.reader import MAX_SCRIPT
+from raftviz.commands.syntax.reader import MAX_SCRIPT
 from raftviz.lab.api import LabOptions
 from raftviz.lesson import Lesson
 from raftviz.model.events import CommandBegun, ServerExited

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Generic, TypeVar
 
 from raft.core.value import value
-from raftviz.commands.reader import (
+from raftviz.commands.syntax.reader import (
     Reader,
     ReadingError,
     Servers,

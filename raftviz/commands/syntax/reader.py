@@ -15,7 +15,7 @@ from typing import NoReturn, TypeVar
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.printable import printable
-from raftviz.commands.quantities import (
+from raftviz.commands.syntax.quantities import (
     BYTES_PER_SECOND,
     FACTOR,
     GROUPED,
