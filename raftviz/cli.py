@@ -22,18 +22,16 @@ from click.shell_completion import CompletionItem, get_completion_class
 from raft.printable import printable
 from raft.process.signals import ended_by
 from raftviz import __version__
+from raftviz.api.client import LabClient
+from raftviz.api.flags import chosen, lab_options, on_command_line, page_option
+from raftviz.api.lab import LabError
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
-from raftviz.lab.api import (
-    LabClient,
-    LabError,
-    LabOptions,
-)
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
-from raftviz.options import chosen, lab_options, on_command_line, page_option
 from raftviz.recorded.command import compare, export
 from raftviz.running import attach, do, watch
-from raftviz.trust import Trusted
 
 if TYPE_CHECKING:
     from raftviz.headless import Transcript

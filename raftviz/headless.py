@@ -12,9 +12,9 @@ from typing import TextIO
 from raft.cli.serve import FAILED as SERVER_FAILED
 from raft.clock import SHORTEST
 from raft.printable import printable
+from raftviz.api.lab import Lab
 from raftviz.commands.language import Expect, Until, Wait
 from raftviz.commands.syntax.reader import MAX_ECHO, format_duration
-from raftviz.lab.api import Lab
 from raftviz.model.checkers.checker import unexplained
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
 from raftviz.model.checkers.safety import Property

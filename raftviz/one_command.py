@@ -11,7 +11,8 @@ from pathlib import Path
 import click
 
 from raft.process.signals import interruptible
-from raftviz.lab.api import NOT_FORKING, Answer, LabClient, LabError
+from raftviz.api.client import LabClient
+from raftviz.api.lab import NOT_FORKING, Answer, LabError
 
 LOOK_SECONDS = 0.1
 """How often a person hears how much is done."""

@@ -9,8 +9,9 @@ from pathlib import Path
 import click
 from click.shell_completion import CompletionItem
 
+from raftviz.api.client import LabClient
+from raftviz.api.lab import LabError
 from raftviz.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
-from raftviz.lab.api import LabClient, LabError
 from raftviz.one_command import ask
 
 

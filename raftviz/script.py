@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from raft.core.messages import ServerId
 from raft.printable import printable
+from raftviz.api.options import LabOptions
 from raftviz.commands.language import (
     Command,
     CommandError,
@@ -22,7 +23,6 @@ from raftviz.commands.members import added
 from raftviz.commands.syntax.quantities import SECONDS, unit_pattern
 from raftviz.commands.syntax.reader import MAX_ECHO, format_duration, format_rate
 from raftviz.commands.targets import servers_named
-from raftviz.lab.api import LabOptions
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import Event, LabStarted, ServerAdded
 from raftviz.model.text.typography import DASHES, normalize, visible

@@ -10,8 +10,8 @@ from pathlib import Path
 from typing import Any
 
 from raftviz import scenarios
-from raftviz.lab.api import LabOptions
-from raftviz.options import SettingsError, chosen, read_settings
+from raftviz.api.flags import SettingsError, chosen, read_settings
+from raftviz.api.options import LabOptions
 from raftviz.script import MAX_BYTES, Line, Problem, ScriptError, read_script
 from raftviz.script import options as option_words
 from raftviz.text_file import text_of

@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from raftviz.api.lab import Answer, Lab
 from raftviz.commands.language import Expect, is_blank
-from raftviz.lab.api import Answer, Lab
 from raftviz.model.text.typography import visible
 from raftviz.script import Line
 

@@ -18,8 +18,8 @@ from raft.clock import machine_time
 from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.wire.frames import FollowerProgress, ServerState
+from raftviz.api.lab import NOT_FORKING, Answer, Past
 from raftviz.commands.language import Teach, parse
-from raftviz.lab.api import NOT_FORKING, Answer, Past
 from raftviz.model.events import (
     ClockChanged,
     CommandGiven,
@@ -150,7 +150,7 @@ class Stream:
 
 
 class FakeLab:
-    """The ``Lab`` protocol of ``raftviz.lab.api``, played by a test."""
+    """The ``Lab`` protocol of ``raftviz.api.client``, played by a test."""
 
     def __init__(self, *told: Told) -> None:
         self.commands: list[str] = []

@@ -126,13 +126,13 @@ def test_the_screen_knows_the_lab_by_its_client_alone() -> None:
         f"{name(path)} imports {imported}"
         for path in modules_of("raftviz.tui")
         for imported in imports(path)
-        if within(imported, {"raftviz.lab"}) and not within(imported, {"raftviz.lab.api"})
+        if within(imported, {"raftviz.lab"}) and not within(imported, {"raftviz.api.client"})
     ]
     assert beyond == []
 
 
 def test_the_labs_client_brings_no_lab_with_it() -> None:
-    (api,) = modules_of("raftviz.lab.api")
+    (api,) = modules_of("raftviz.api.client")
     assert [i for i in imports(api) if within(i, {"raftviz.lab", "raftviz.tui"})] == []
 
 

@@ -12,13 +12,13 @@ import click
 
 from raft.printable import printable
 from raft.testing.sim.campaign import CHUNK, Ending, campaign
+from raftviz.api.lab import LabError
 from raftviz.experiments.chart import Chart, in_text, svg
 from raftviz.experiments.experiment import Experiment, load, names
 from raftviz.experiments.report import chart, table
 from raftviz.experiments.results_file import ResultsFile
 from raftviz.experiments.spreadsheet import CsvError
 from raftviz.experiments.trials import Order, Results
-from raftviz.lab.api import LabError
 from raftviz.lesson.lesson import LessonError
 from raftviz.model.simulation import version_notice
 

@@ -11,11 +11,11 @@ from importlib.resources import files
 from pathlib import Path
 
 from raft.printable import printable
+from raftviz.api.options import LabOptions
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, read_duration
 from raftviz.experiments.reference import read_curves
 from raftviz.experiments.spreadsheet import CsvError
-from raftviz.lab.api import LabOptions
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.table import Source, Table
 from raftviz.model.cel.expression import compiled

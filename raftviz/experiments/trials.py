@@ -7,8 +7,9 @@ import math
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from raftviz.api.lab import Lab, LabError
+from raftviz.api.options import LabOptions
 from raftviz.experiments.experiment import Experiment, Series
-from raftviz.lab.api import Lab, LabError, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.model.events import CommandBegun
 

@@ -11,7 +11,8 @@ from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError, FrameSplitter
-from raftviz.lab.api import MAX_CHAPTER, LogPart, RecordingError, events_of
+from raftviz.api.frames import MAX_CHAPTER, LogPart, events_of
+from raftviz.api.lab import RecordingError
 from raftviz.lab.log_parts import PART_ENTRIES
 from raftviz.model.events import Event
 from raftviz.model.validation import MAX_CLUSTER_SIZE, EventValidator, InvalidEventError

@@ -44,7 +44,7 @@ SET_NAME = 15
 
 
 class ForkedProcess:
-    """A process that a fork server started: a ``raftviz.children.Child``."""
+    """A process that a fork server started: a ``raftviz.api.subprocess.Child``."""
 
     def __init__(self, pid: int, stderr: asyncio.StreamReader, parent: ForkServer) -> None:
         self.pid = pid

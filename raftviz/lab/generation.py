@@ -8,7 +8,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from raft.deterministic.loop import MachineLoop
-from raftviz.lab.api import Answer, LabOptions
+from raftviz.api.lab import Answer
+from raftviz.api.options import LabOptions
 from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk, Laboratory
 from raftviz.lab.pacer import Life, Pacer

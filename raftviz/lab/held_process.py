@@ -20,7 +20,7 @@ from raft.deterministic.lockstep import Hearing, Said, encode_all
 from raft.printable import printable
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
-from raftviz.children import LastWords
+from raftviz.api.subprocess import LastWords
 from raftviz.lab.fork_server import ForkedProcess, ForkServer
 from raftviz.lab.held import HeldServer
 from raftviz.lab.pacer import Pacer

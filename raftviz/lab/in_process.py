@@ -33,10 +33,10 @@ from raft.storage.founders import check_founders
 from raft.storage.wal import Wal
 from raft.testing.disk import Fate, SimulatedDisk
 from raft.wire.frames import Turn
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import CLUSTER, LabOptions
 from raftviz.lab.held import HeldServer
 from raftviz.lab.pacer import Pacer
-from raftviz.lab.supervisor import CLUSTER, KILLED, Founders, Seeds, ServerStartError
+from raftviz.lab.supervisor import KILLED, Founders, Seeds, ServerStartError
 
 FIRST_PID = 1001
 _NOWHERE = logging.NullHandler()

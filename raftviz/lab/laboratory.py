@@ -12,9 +12,10 @@ from typing import Any, Protocol
 
 from raft.clock import VirtualClock, machine_time
 from raft.deterministic.loop import at_rest
+from raftviz.api.lab import Answer, RecordingError
+from raftviz.api.options import LabOptions
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
-from raftviz.lab.api import Answer, LabOptions, RecordingError
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.recording import Recorder
 from raftviz.lab.retelling import OTHER_PROGRAMS, Order, Retelling, as_it_was, too_late

@@ -8,7 +8,9 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, TypeVar
 
-from raftviz.lab.api import NOT_STARTED, Lab, LabError, LabOptions
+from raftviz.api.lab import NOT_STARTED, Lab, LabError
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.in_process import InProcess
 from raftviz.lab.paced import LocalLab
@@ -19,7 +21,6 @@ from raftviz.lab.retelling import Retelling
 from raftviz.lab.run_directory import RunDirectory
 from raftviz.lab.server_processes import ServerProcesses
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
-from raftviz.trust import Trusted
 
 SECRET = b"nobody else has it"
 """Of a cluster whose connections never leave this process."""

@@ -13,7 +13,8 @@ from dataclasses import dataclass, field, replace
 from raft.core.events import EntriesAppended
 from raft.core.messages import Index, ServerId
 from raft.wire.frames import ServerState
-from raftviz.lab.api import LogPart, RecordingError, encode_frame
+from raftviz.api.frames import LogPart, encode_frame
+from raftviz.api.lab import RecordingError
 from raftviz.model.events import Event
 
 PART_ENTRIES = 250

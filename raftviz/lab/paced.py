@@ -11,7 +11,9 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 
 from raft.clock import machine_time
-from raftviz.lab.api import NOT_FORKING, NOT_STARTED, Answer, LabError, LabOptions, Past, past_of
+from raftviz.api.frames import past_of
+from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past
+from raftviz.api.options import LabOptions
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.laboratory import Desk, Laboratory
 from raftviz.lab.recording import Recorder, recorder_for

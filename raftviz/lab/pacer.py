@@ -18,7 +18,7 @@ from typing import Any, Generic, Protocol, TypeVar
 from raft.clock import CLOCK_RESOLUTION
 from raft.core.messages import ServerId
 from raft.deterministic.loop import MachineLoop
-from raftviz.lab.api import MachineClock
+from raftviz.api.frames import MachineClock
 
 SLICE = 0.010
 """Real seconds of work after which the other loop has its turn."""

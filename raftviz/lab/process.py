@@ -12,7 +12,9 @@ import sys
 from contextlib import closing, suppress
 
 from raft.process.signals import ended_by
-from raftviz.lab.api import LabError, LabOptions
+from raftviz.api.lab import LabError
+from raftviz.api.open_files import allow_files
+from raftviz.api.options import LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.pacer import AwakeTasks
@@ -24,7 +26,6 @@ from raftviz.lab.server_processes import ServerProcesses
 from raftviz.lab.succession import Succession
 from raftviz.lab.supervisor import ServerStartError, first_of
 from raftviz.lab.viewers import Viewers
-from raftviz.open_files import allow_files
 
 
 def run(line: bytes, forks: ForkServer, sequel: bytes = b"") -> int:

@@ -20,7 +20,7 @@ from raft.printable import printable
 from raft.transport import parse_address
 from raft.transport.addresses import require_loopback
 from raft.wire.frames import Resting
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import LabOptions
 from raftviz.lab.held_process import ServerProcess
 from raftviz.lab.pacer import Pacer
 

@@ -29,20 +29,18 @@ from typing import BinaryIO
 from raft.core.messages import ServerId
 from raft.wire.codec import HEADER_SIZE, frame_size
 from raft.wire.encoding import DecodeError
-from raftviz.lab.api import (
+from raftviz.api.frames import (
     MAX_CHAPTER,
-    LabError,
-    LabOptions,
     LogPart,
-    Past,
     Recalled,
-    RecordingError,
     decode_frame,
     encode_event,
     encode_frame,
     events_of,
     with_logs,
 )
+from raftviz.api.lab import LabError, Past, RecordingError
+from raftviz.api.options import LabOptions
 from raftviz.lab.chapter_limits import MAX_CHAPTER_EVENTS, check_logs, checked_events
 from raftviz.lab.log_parts import LogPacker, abridged, completed
 from raftviz.model.events import Event, LabStarted, Warned

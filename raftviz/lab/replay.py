@@ -11,20 +11,12 @@ from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
+from raftviz.api.client import LabClient
+from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, Lab, LabError, Past, RecordingError
+from raftviz.api.options import MAX_SERVERS
 from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandError, parse
 from raftviz.commands.members import Add
-from raftviz.lab.api import (
-    MAX_SERVERS,
-    NOT_FORKING,
-    NOT_STARTED,
-    Answer,
-    Lab,
-    LabClient,
-    LabError,
-    Past,
-    RecordingError,
-)
 from raftviz.lab.paced import PacedLab
 from raftviz.lab.recording import Chapter, chapter_of, marks_of, open_recording
 from raftviz.lab.retelling import OTHER_PROGRAMS, Retelling, Sequel, as_it_was

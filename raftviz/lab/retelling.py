@@ -14,6 +14,8 @@ from typing import NamedTuple
 
 from raft.core.events import Role, RoleChanged
 from raft.printable import printable
+from raftviz.api.lab import RecordingError
+from raftviz.api.options import LabOptions, options_of
 from raftviz.commands.begin import NOW, Fork
 from raftviz.commands.language import (
     BeginCommand,
@@ -24,12 +26,10 @@ from raftviz.commands.language import (
     parse,
 )
 from raftviz.commands.syntax.reader import MAX_ECHO
-from raftviz.lab.api import LabOptions, RecordingError
 from raftviz.lab.legacy_commands import with_current_commands
 from raftviz.lab.recording import Chapter, happened, last_cluster
 from raftviz.lab.verification import RecordedTrace
 from raftviz.model import events as ev
-from raftviz.model.simulation import UNSTATED_VERSION
 from raftviz.model.text.events import clock_text
 from raftviz.model.trace import Change, change_of
 
@@ -185,34 +185,6 @@ def as_it_was(time: float) -> str:
 def too_late(moment: float, end: float) -> str:
     """Say that a command cannot be added at a moment, since the fork ends before."""
     return f"{clock_text(moment)} is after the moment of the fork, {clock_text(end)}"
-
-
-def options_of(began: ev.LabStarted) -> LabOptions:
-    """Return the recorded settings, never the programs. Raises RecordingError if unrepeatable."""
-    if began.real_time:
-        raise RecordingError("not all servers were held: time was real, and no run repeats that")
-    try:
-        return _options(began)
-    except ValueError as error:
-        raise RecordingError(f"no laboratory can have begun so: {error}") from None
-
-
-def _options(began: ev.LabStarted) -> LabOptions:
-    return LabOptions(
-        len(began.servers),
-        began.rate,
-        began.delay,
-        (began.election_timeout_min, began.election_timeout_max),
-        began.heartbeat_interval,
-        began.seed,
-        pre_vote=began.pre_vote,
-        check_quorum=began.check_quorum,
-        one_entry=began.one_entry,
-        in_process=began.in_process,
-        snapshot_entries=began.snapshot_entries,
-        broken=tuple(began.broken.split()),
-        simulation=began.simulation or UNSTATED_VERSION,
-    )
 
 
 def _recorded_command(text: str) -> Command:

@@ -10,8 +10,7 @@ from raft.clock import VirtualClock
 from raft.core.messages import ServerId
 from raft.transport import Identity
 from raft.wire.frames import SetClock
-from raftviz import __version__
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import CLUSTER, LabOptions, beginning
 from raftviz.lab.cluster import Cluster
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.commands.context import Context
@@ -20,35 +19,8 @@ from raftviz.lab.network.fabric import Fabric
 from raftviz.lab.operations import Operations
 from raftviz.lab.stepper import Stepper
 from raftviz.lab.stream import Stream
-from raftviz.lab.supervisor import CLUSTER, Processes
-from raftviz.model.events import ClockChanged, LabStarted, LinkChanged, RuleBroken, Warned
-from raftviz.model.simulation import SIMULATION_VERSION
-
-
-def beginning(options: LabOptions) -> LabStarted:
-    """Return the first event of a laboratory: it has all settings."""
-    assert options.seed is not None, "chance is decided before anything begins"
-    low, high = options.election_timeout
-    return LabStarted(
-        CLUSTER,
-        tuple(map(ServerId, range(1, options.servers + 1))),
-        low,
-        high,
-        options.heartbeat,
-        options.seed,
-        options.delay,
-        options.rate,
-        options.pre_vote,
-        options.check_quorum,
-        options.one_entry,
-        options.in_process,
-        options.snapshot_entries,
-        options.own_programs,
-        options.real_time,
-        " ".join(options.broken),
-        __version__,
-        SIMULATION_VERSION,
-    )
+from raftviz.lab.supervisor import Processes
+from raftviz.model.events import ClockChanged, LinkChanged, RuleBroken, Warned
 
 
 class Run:

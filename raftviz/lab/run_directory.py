@@ -18,7 +18,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from raft.security.secret import read_secret, write_secret
-from raftviz.trust import Trusted
+from raftviz.api.trust import Trusted
 
 MAX_SOCKET_PATH = 103
 """Bytes of the longest path that a socket can have on every system."""

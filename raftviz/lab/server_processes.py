@@ -9,13 +9,13 @@ from pathlib import Path
 
 from raft.core.messages import ServerId
 from raft.storage.disk import Disk, RealDisk
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import CLUSTER, LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.held_process import ServerProcess
 from raftviz.lab.pacer import Pacer
 from raftviz.lab.real_time import RealTimeServer
 from raftviz.lab.run_directory import RunDirectory
-from raftviz.lab.supervisor import CLUSTER, Founders, Seeds, ServerStartError
+from raftviz.lab.supervisor import Founders, Seeds, ServerStartError
 
 
 class ServerProcesses:

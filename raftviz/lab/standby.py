@@ -18,7 +18,7 @@ import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import LabOptions
 from raftviz.lab.generation import Generation
 from raftviz.lab.retelling import Retelling
 from raftviz.lab.supervisor import ServerStartError

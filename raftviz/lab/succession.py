@@ -18,7 +18,8 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
 from raft.deterministic.loop import at_rest
-from raftviz.lab.api import NOT_FORKING, Answer, LabError, LabOptions
+from raftviz.api.lab import NOT_FORKING, Answer, LabError
+from raftviz.api.options import LabOptions
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.laboratory import Desk, Laboratory
 from raftviz.lab.recording import Recorder

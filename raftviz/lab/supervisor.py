@@ -9,10 +9,8 @@ from typing import Protocol
 
 from raft.core.messages import ServerId
 from raft.storage.disk import Disk
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import LabOptions
 
-CLUSTER = "raftviz"
-"""The name of every lab's cluster: data that was kept can be used by a later lab."""
 KILLED = "killed (SIGKILL)"
 """How a process ended that was killed, or cut off from its power."""
 

@@ -15,8 +15,7 @@ from typing import Any, Protocol
 
 from raft.printable import printable
 from raft.wire.encoding import DecodeError, FrameSplitter
-from raftviz.lab.api import (
-    Answer,
+from raftviz.api.frames import (
     Attach,
     CommandAnswer,
     CommandRequest,
@@ -29,6 +28,7 @@ from raftviz.lab.api import (
     encode_event,
     encode_frame,
 )
+from raftviz.api.lab import Answer
 from raftviz.lab.laboratory import Desk
 from raftviz.lab.stream import Stream
 from raftviz.model.events import Event, Warned

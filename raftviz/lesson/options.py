@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import LabOptions
 from raftviz.lesson.lesson import Lesson
 from raftviz.lesson.library import load
 

@@ -11,7 +11,8 @@ import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
-from raftviz.lab.api import Lab, LabOptions
+from raftviz.api.lab import Lab
+from raftviz.api.options import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.run import LessonRun, SceneError

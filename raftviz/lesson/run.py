@@ -15,9 +15,9 @@ import asyncio
 from collections.abc import Iterator, Mapping
 from typing import Any
 
+from raftviz.api.lab import Lab
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, format_rate
-from raftviz.lab.api import Lab
 from raftviz.lesson.lesson import Advice, Lesson, Step
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import LabStarted

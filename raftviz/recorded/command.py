@@ -15,13 +15,13 @@ import click
 
 from raft.printable import printable
 from raft.process.signals import interruptible
+from raftviz.api.flags import in_words, program_option
+from raftviz.api.lab import LabError, RecordingError
+from raftviz.api.trust import Trusted
 from raftviz.commands.syntax.reader import DURATION, read_duration
-from raftviz.lab.api import LabError, RecordingError
 from raftviz.model.events import Event, Program
 from raftviz.model.text.events import clock_text
 from raftviz.one_command import progress_bar
-from raftviz.options import in_words, program_option
-from raftviz.trust import Trusted
 
 DIFFERENT, UNUSABLE = 1, 2
 

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import BinaryIO
 
-from raftviz.lab.api import RecordingError
+from raftviz.api.lab import RecordingError
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.text.json_reader import event_of
 from raftviz.model.validation import EventValidator

@@ -6,10 +6,10 @@ import math
 from collections.abc import Iterable, Iterator
 
 from raft.printable import printable
+from raftviz.api.lab import RecordingError
+from raftviz.api.options import LabOptions, options_of
 from raftviz.commands.begin import Begin
 from raftviz.commands.syntax.reader import format_rate
-from raftviz.lab.api import LabOptions, RecordingError
-from raftviz.lab.retelling import options_of
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.library import read
 from raftviz.lesson.parser import MAX_COMMANDS, MAX_SERVERS

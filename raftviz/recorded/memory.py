@@ -6,8 +6,8 @@ import asyncio
 from collections import Counter
 
 from raft.printable import printable
+from raftviz.api.lab import Lab, LabError
 from raftviz.commands.language import only_waits
-from raftviz.lab.api import Lab, LabError
 from raftviz.model.events import CommandBegun, Event, LabStarted
 from raftviz.recorded.comparison import Run, compare
 

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from raft.printable import printable
+from raftviz.api.lab import RecordingError
+from raftviz.api.options import options_of
 from raftviz.commands.language import (
     MAX_LENGTH,
     ClientCommand,
@@ -17,9 +19,7 @@ from raftviz.commands.language import (
 )
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.commands.time import Advance, Run, Step, StepUntil
-from raftviz.lab.api import RecordingError
 from raftviz.lab.legacy_commands import with_current_commands
-from raftviz.lab.retelling import options_of
 from raftviz.model import events as ev
 from raftviz.script import MAX_BYTES, first_line
 

@@ -12,10 +12,10 @@ from dataclasses import dataclass, replace
 
 from raft.core.messages import ServerId
 from raft.printable import printable
+from raftviz.api.options import LabOptions
 from raftviz.commands.chaos import CHAOS_KINDS
 from raftviz.commands.load import Load, Mix
 from raftviz.commands.syntax.reader import format_duration
-from raftviz.lab.api import LabOptions
 from raftviz.lab.commands.chaos import Chaos, Fault
 from raftviz.script import first_line
 

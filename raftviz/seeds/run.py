@@ -7,8 +7,8 @@ import io
 from collections import Counter
 from dataclasses import dataclass, field
 
+from raftviz.api.lab import Lab
 from raftviz.headless import Failure, Headless, Transcript
-from raftviz.lab.api import Lab
 from raftviz.lab.local import run_here
 from raftviz.script import read_script
 from raftviz.seeds.plan import Plan, planned

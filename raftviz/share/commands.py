@@ -5,8 +5,8 @@ from __future__ import annotations
 import time
 from collections.abc import Awaitable, Callable
 
+from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
-from raftviz.lab.api import Answer
 
 MAX_COMMAND = 200
 """Bytes of a guest's command."""

@@ -30,7 +30,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.http11 import Request, Response
 
 from raft.printable import printable
-from raftviz.open_files import allow_files
+from raftviz.api.open_files import allow_files
 from raftviz.share.arrivals import Arrivals
 from raftviz.share.commands import MAX_COMMAND, GuestCommands
 from raftviz.share.files import Files

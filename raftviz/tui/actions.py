@@ -15,6 +15,8 @@ from textual.actions import SkipAction
 
 from raft.core.messages import ServerId
 from raft.core.words import message_line
+from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError, RecordingError
+from raftviz.api.trust import Trusted
 from raftviz.commands import language
 from raftviz.commands.language import (
     Back,
@@ -34,11 +36,9 @@ from raftviz.commands.language import (
     Wait,
 )
 from raftviz.commands.targets import select
-from raftviz.lab.api import NOT_FORKING, Answer, Lab, LabError, RecordingError
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.text.events import settings_text
 from raftviz.model.view import Flight
-from raftviz.trust import Trusted
 from raftviz.tui.keys import KEYS, LESSON_KEYS, offered
 from raftviz.tui.scene.links import mark_of
 from raftviz.tui.screens.help import HelpScreen

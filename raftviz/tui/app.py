@@ -13,10 +13,12 @@ from typing import TYPE_CHECKING, Any
 
 from raft.printable import printable
 from raft.process.signals import end_within, ended_by
-from raftviz.lab.api import Lab, LabClient, LabOptions
+from raftviz.api.client import LabClient
+from raftviz.api.lab import Lab
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.progress import Progress
-from raftviz.trust import Trusted
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson

@@ -22,11 +22,11 @@ from textual.screen import Screen
 from textual.timer import Timer
 
 from raft.core.messages import ServerId
+from raftviz.api.lab import NOT_FORKING, Lab, LabError
+from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandError
-from raftviz.lab.api import NOT_FORKING, Lab, LabError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
-from raftviz.trust import Trusted
 from raftviz.tui.actions import Actions
 from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep
 from raftviz.tui.keyboard import is_foreign, shortcut_of

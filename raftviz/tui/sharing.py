@@ -12,7 +12,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from rich.console import RenderableType
 from textual.timer import Timer
 
-from raftviz.lab.api import Answer, encode_event
+from raftviz.api.frames import encode_event
+from raftviz.api.lab import Answer
 from raftviz.model.events import Event, StepTaught
 from raftviz.tui.mirror import Mirror
 

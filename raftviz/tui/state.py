@@ -7,8 +7,8 @@ from dataclasses import dataclass, field
 
 from raft.core.messages import ServerId
 from raft.core.value import value
+from raftviz.api.lab import NOT_FORKING, Answer
 from raftviz.commands import language
-from raftviz.lab.api import NOT_FORKING, Answer
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.explain.causes import Causes
 from raftviz.model.explain.decisions import Decisions

@@ -11,7 +11,7 @@ from typing import Any
 
 from textual.app import App
 
-from raftviz.lab.api import Lab, Past
+from raftviz.api.lab import Lab, Past
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.picture import Picture
 

@@ -13,8 +13,8 @@ from contextlib import suppress
 from functools import cached_property
 from itertools import groupby
 
+from raftviz.api.lab import Lab, LabError, Past
 from raftviz.commands.language import only_waits
-from raftviz.lab.api import Lab, LabError, Past
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import CommandBegun, CommandGiven, Event
 from raftviz.model.explain.timeline import Mark, MarkKind, mark_of

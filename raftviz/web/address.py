@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from urllib.parse import parse_qsl, quote, urlencode
 
 from raft.printable import printable
-from raftviz.lab.api import SLOW_MOTION, LabOptions
+from raftviz.api.options import SLOW_MOTION, LabOptions
 from raftviz.model.simulation import UNSTATED_VERSION
 
 if TYPE_CHECKING:
@@ -93,7 +93,7 @@ def _is_known(name: str) -> bool:
     """Tell whether a name says what is opened, or is an option of a laboratory."""
     if name in ("lesson", "play"):
         return True
-    from raftviz.options import is_lab_option  # slow to import
+    from raftviz.api.flags import is_lab_option  # slow to import
 
     return is_lab_option(f"--{name}")
 
@@ -124,7 +124,7 @@ def _with_options(
     """Parse options as a script's first line is parsed. The parser is slow to import."""
     import click
 
-    from raftviz.options import EffectError, SettingsError, chosen, read_settings
+    from raftviz.api.flags import EffectError, SettingsError, chosen, read_settings
 
     words = [f"--{name}={value}" if value else f"--{name}" for name, value in asked.items()]
     try:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from urllib.parse import quote, urlencode
 
-from raftviz.lab.api import LabError, LabOptions
+from raftviz.api.lab import LabError
+from raftviz.api.options import LabOptions
 from raftviz.lab.paced import PacedLab
 from raftviz.lab.recording import happened, last_cluster
 from raftviz.model.events import LabStarted

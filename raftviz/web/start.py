@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, cast
 from textual.driver import Driver
 
 from raft.printable import printable
-from raftviz.lab.api import Lab, LabError, RecordingError
+from raftviz.api.lab import Lab, LabError, RecordingError
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.progress import Progress
 from raftviz.tui.explorer import Explorer

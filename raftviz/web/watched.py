@@ -12,15 +12,8 @@ import time
 from collections import deque
 from contextlib import suppress
 
-from raftviz.lab.api import (
-    NOT_FORKING,
-    Answer,
-    LabError,
-    Past,
-    RecordingError,
-    events_of,
-    past_of,
-)
+from raftviz.api.frames import events_of, past_of
+from raftviz.api.lab import NOT_FORKING, Answer, LabError, Past, RecordingError
 from raftviz.lab.recording import Recorder
 from raftviz.model.events import Event
 from raftviz.model.view import ClusterView

@@ -18,7 +18,8 @@ import psutil
 from raft.clock import VirtualClock
 from raft.core.messages import AppendEntries, Message
 from raft.wire.encoding import encode
-from raftviz.lab.api import LabClient, LabOptions
+from raftviz.api.client import LabClient
+from raftviz.api.options import LabOptions
 from raftviz.lab.network.fabric import Fabric
 from raftviz.lab.stream import Stream
 from raftviz.model.events import ClockChanged, Happening, LabStarted

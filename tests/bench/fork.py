@@ -11,7 +11,9 @@ import asyncio
 import time
 from contextlib import AsyncExitStack
 
-from raftviz.lab.api import Lab, LabClient, LabOptions
+from raftviz.api.client import LabClient
+from raftviz.api.lab import Lab
+from raftviz.api.options import LabOptions
 from raftviz.lab.paced import PacedLab
 from tests.bench.machine import asked, describe
 

@@ -10,8 +10,9 @@ import io
 import time
 from collections.abc import Callable
 
+from raftviz.api.lab import Lab
+from raftviz.api.options import LabOptions
 from raftviz.headless import Headless, Transcript
-from raftviz.lab.api import Lab, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import Recorder
 from raftviz.model.checkers.checker import Judge

@@ -12,7 +12,8 @@ from collections.abc import Callable
 
 import psutil
 
-from raftviz.lab.api import LabClient, LabOptions
+from raftviz.api.client import LabClient
+from raftviz.api.options import LabOptions
 from raftviz.lab.paced import PacedLab
 from raftviz.model.events import LoadMeasured
 from raftviz.model.view import ClusterView

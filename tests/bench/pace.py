@@ -9,7 +9,8 @@ import asyncio
 import time
 from contextlib import closing
 
-from raftviz.lab.api import Lab, LabOptions
+from raftviz.api.lab import Lab
+from raftviz.api.options import LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.local import run_here
 from tests.bench.machine import asked, describe

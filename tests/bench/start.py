@@ -11,7 +11,8 @@ import subprocess
 import sys
 import time
 
-from raftviz.lab.api import LabClient, LabOptions
+from raftviz.api.client import LabClient
+from raftviz.api.options import LabOptions
 from tests.bench.machine import asked, describe, spread
 from tests.bench.terminal import Explorer
 

@@ -29,7 +29,9 @@ from raft.core.messages import Entry, Index, ServerId, Term
 from raft.machine.kv import Put, encode_command
 from raft.transport import Connection, Identity
 from raft.wire.frames import Observation, SetClock
-from raftviz.lab.api import Answer, LabClient, MachineClock
+from raftviz.api.client import LabClient
+from raftviz.api.frames import MachineClock
+from raftviz.api.lab import Answer
 from raftviz.lab.host import ServerClock
 from raftviz.lab.laboratory import Desk
 from raftviz.lab.observer import Observer

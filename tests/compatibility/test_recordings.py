@@ -18,7 +18,7 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.lab.api import RecordingError
+from raftviz.api.lab import RecordingError
 from raftviz.lab.recording import NAME, VERSION, happened, open_recording, read
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView

@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 
 from raftviz import scenarios
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import happened, open_recording
 from raftviz.lesson import load, names

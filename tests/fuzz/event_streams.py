@@ -7,7 +7,7 @@ from functools import cache
 from pathlib import Path
 
 from raft.wire.frames import ServerState
-from raftviz.lab.api import RecordingError
+from raftviz.api.lab import RecordingError
 from raftviz.lab.recording import happened, open_recording
 from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import LabStarted, ServerSpawned

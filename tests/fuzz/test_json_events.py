@@ -5,7 +5,7 @@ from functools import cache
 
 import pytest
 
-from raftviz.lab.api import RecordingError
+from raftviz.api.lab import RecordingError
 from raftviz.model.text.json import event_json
 from raftviz.recorded.json_events import read_json_events
 from tests.fuzz.event_streams import consume, mutate_events, streams

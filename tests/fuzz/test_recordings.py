@@ -8,7 +8,8 @@ from functools import cache
 import pytest
 from capnp import KjException
 
-from raftviz.lab.api import Recalled, RecordingError, encode_frame
+from raftviz.api.frames import Recalled, encode_frame
+from raftviz.api.lab import RecordingError
 from raftviz.lab.log_parts import LogPacker
 from raftviz.lab.recording import (
     BEGINS,

@@ -6,7 +6,8 @@ import psutil
 import pytest
 import pytest_asyncio
 
-from raftviz.lab.api import LabClient, LabOptions
+from raftviz.api.client import LabClient
+from raftviz.api.options import LabOptions
 from raftviz.lab.paced import PacedLab
 from raftviz.model.view import ClusterView
 

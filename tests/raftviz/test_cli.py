@@ -7,12 +7,13 @@ from types import ModuleType
 import pytest
 from click.testing import CliRunner, Result
 
+from raftviz.api.lab import LabError
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.cli import main
 from raftviz.commands.language import TABLE
-from raftviz.lab.api import LabError, LabOptions
 from raftviz.lesson import outlines
 from raftviz.progress import Progress, Reading
-from raftviz.trust import Trusted
 
 
 def raftviz(*arguments: str, given: str | None = None) -> Result:

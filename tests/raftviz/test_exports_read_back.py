@@ -3,9 +3,9 @@
 import pytest
 from hypothesis import example, given, settings
 
+from raftviz.api.lab import RecordingError
+from raftviz.api.options import LabOptions, beginning
 from raftviz.commands.language import Put, Until, parse
-from raftviz.lab.api import LabOptions, RecordingError
-from raftviz.lab.run import beginning
 from raftviz.lesson.library import read
 from raftviz.model.events import CommandBegun, Event
 from raftviz.recorded.lesson import lesson

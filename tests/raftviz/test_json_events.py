@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.lab.api import RecordingError
+from raftviz.api.lab import RecordingError
 from raftviz.model.text.json_reader import event_of
 from raftviz.recorded import json_events
 from raftviz.recorded.comparison import Run, compare

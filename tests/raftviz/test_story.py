@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from raftviz import scenarios
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.model.view import ClusterView
 from raftviz.script import read_script

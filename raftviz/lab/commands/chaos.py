@@ -14,11 +14,11 @@ from dataclasses import dataclass
 
 from raft.clock import machine_chance
 from raft.core.messages import ServerId
+from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
 from raftviz.commands.chaos import CHAOS_KINDS, MAX_SEED
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.commands.targets import CommandRefused
-from raftviz.lab.api import Answer
 from raftviz.lab.commands.context import Context
 from raftviz.model.events import ChaosChanged
 

@@ -15,9 +15,9 @@ import itertools
 from collections.abc import Awaitable, Callable, Coroutine
 
 from raft.deterministic.loop import at_rest
+from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused
-from raftviz.lab.api import Answer
 from raftviz.lab.commands.chaos import OnChaos
 from raftviz.lab.commands.clients import OnClients
 from raftviz.lab.commands.context import Context

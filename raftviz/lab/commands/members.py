@@ -16,9 +16,10 @@ from raft.core.events import ConfigurationChanged
 from raft.core.membership import AddVoter
 from raft.core.messages import ServerId
 from raft.errors import OutcomeUnknownError, RaftError, SilentError
+from raftviz.api.lab import Answer
+from raftviz.api.options import most_servers
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused, names, resolve
-from raftviz.lab.api import Answer, most_servers
 from raftviz.lab.commands.context import Context
 from raftviz.lab.operations import PENDING
 from raftviz.lab.supervisor import ServerStartError

@@ -8,10 +8,10 @@ from contextlib import suppress
 from itertools import zip_longest
 
 from raft.printable import printable
+from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
 from raftviz.commands.syntax.reader import MAX_ECHO, MAX_SCRIPT, format_duration
 from raftviz.commands.targets import CommandRefused
-from raftviz.lab.api import Answer
 from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.watch import Watch
 from raftviz.model.text.events import clock_text, duration_text

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 
 from raft.core.value import value
-from raftviz.lab.api import Lab
+from raftviz.api.lab import Lab
 from raftviz.model.events import CommandGiven, Event, LabStarted, Verdict
 from raftviz.model.text.events import Weight, describe, weight_of
 from raftviz.model.view import ClusterView

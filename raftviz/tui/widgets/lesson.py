@@ -14,8 +14,8 @@ from textual.widget import Widget
 from textual.widgets import Markdown
 
 from raft.printable import abridged, printable
+from raftviz.api.lab import Lab
 from raftviz.commands.language import Teach
-from raftviz.lab.api import Lab
 from raftviz.lesson import Lesson, LessonRun, Outline, SceneError, Step, after
 from raftviz.progress import Progress, Reading
 from raftviz.share.poll import Poll

@@ -5,8 +5,8 @@ from __future__ import annotations
 from rich.style import Style
 from textual.geometry import Offset
 
+from raftviz.api.lab import NOT_FORKING
 from raftviz.commands import language
-from raftviz.lab.api import NOT_FORKING
 from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.text.events import milliseconds
 from raftviz.model.text.links import end_text

@@ -12,7 +12,7 @@ from textual.content import Content
 from textual.geometry import Offset
 
 from raft.printable import printable
-from raftviz.lab.api import Lab
+from raftviz.api.lab import Lab
 from raftviz.script import Line
 from raftviz.story import Story, StoryRun
 from raftviz.tui.canvas import Canvas, width_of

@@ -49,7 +49,7 @@ from raft.wire.frames import (
     SetClock,
 )
 from raft.wire.schema import load_schema
-from raftviz.lab.api import VIEWER_FRAMES, ViewerFrame
+from raftviz.api.frames import VIEWER_FRAMES, ViewerFrame
 from raftviz.model.events import Event
 from tests.paths import ROOT
 from tests.raft.wire.samples import GOLDEN, SAMPLES, any_value, golden_lines

@@ -14,7 +14,7 @@ from raft.wire.codec import DecodeError, UnionCodec
 from raft.wire.encoding import decode, encode
 from raft.wire.frames import Frame
 from raft.wire.schema import layouts
-from raftviz.lab.api import VIEWER_FRAMES, ViewerFrame
+from raftviz.api.frames import VIEWER_FRAMES, ViewerFrame
 from tests.fake_lab import Stream, cluster
 from tests.raft.wire.samples import ENTRIES, SAMPLES, any_value
 

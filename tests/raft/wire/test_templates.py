@@ -37,8 +37,8 @@ from raft.wire.frames import (
 )
 from raft.wire.schema import KjException, load_schema
 from raft.wire.templates import DATA, NUMBER, SIZE, TIME, FrameCodec, Template
-from raftviz.lab.api import ViewerFrame
-from raftviz.model.forms import EVENTS
+from raftviz.api.frames import ViewerFrame
+from raftviz.api.templates import EVENTS
 
 PLAIN: UnionCodec[Frame] = UnionCodec(load_schema("raft").Envelope, Frame)
 TO_VIEWERS = UnionCodec(load_schema("lab").ViewerFrame, ViewerFrame)

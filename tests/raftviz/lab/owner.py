@@ -4,8 +4,9 @@ import asyncio
 import json
 import sys
 
+from raftviz.api.client import LabClient
+from raftviz.api.options import LabOptions
 from raftviz.lab.__main__ import live_forked
-from raftviz.lab.api import LabClient, LabOptions
 from raftviz.model.events import ServerExited, ServerSpawned
 
 

@@ -11,10 +11,13 @@ import pytest_asyncio
 
 from raft.core.events import Role, RoleChanged
 from raft.deterministic.lockstep import ServerLoop
+from raftviz.api.client import STOP_SECONDS, LabClient
+from raftviz.api.lab import NOT_FORKING
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.commands.language import parse
 from raftviz.lab import in_process
 from raftviz.lab import paced as paced_module
-from raftviz.lab.api import NOT_FORKING, STOP_SECONDS, LabClient, LabOptions
 from raftviz.lab.laboratory import REPLACED
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab, _place
@@ -24,7 +27,6 @@ from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.memory import clusters_of, comparison
-from raftviz.trust import Trusted
 
 STORY = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
 

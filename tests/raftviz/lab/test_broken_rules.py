@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from raft.core.events import Role
-from raftviz.lab.api import LabClient
+from raftviz.api.client import LabClient
 from raftviz.model.checkers.safety import Invariants
 from raftviz.model.events import RuleBroken, RuleMended
 from raftviz.model.view import ClusterView

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 import pytest
 
+from raftviz.api.options import LabOptions
 from raftviz.commands.language import TABLE, LabCommand, Load, MemberCommand, parse
-from raftviz.lab.api import LabOptions
 from raftviz.lab.commands.members import CHANGE_SECONDS
 from raftviz.lab.local import run_here
 from raftviz.model.events import CommandGiven

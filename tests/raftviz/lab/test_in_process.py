@@ -7,8 +7,8 @@ import pytest
 from click.testing import CliRunner
 
 from raftviz import scenarios
+from raftviz.api.options import MAX_SERVERS_IN_PROCESS, LabOptions
 from raftviz.cli import main
-from raftviz.lab.api import MAX_SERVERS_IN_PROCESS, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.model.checkers.protocol import Promise
 

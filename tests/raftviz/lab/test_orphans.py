@@ -11,7 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.lab.api import Attach, LabClient, encode_frame
+from raftviz.api.client import LabClient
+from raftviz.api.frames import Attach, encode_frame
 from raftviz.lab.run_directory import running
 from tests.cases import few
 from tests.processes import SECONDS, all_end, of_run

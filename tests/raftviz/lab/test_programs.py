@@ -8,10 +8,10 @@ from click.testing import CliRunner
 
 from raft.wire.encoding import encode
 from raft.wire.frames import Resting, Turn
+from raftviz.api.trust import Trusted
 from raftviz.cli import main
 from raftviz.lab import held_process
 from raftviz.model.events import Program
-from raftviz.trust import Trusted
 
 SERVE = f"{sys.executable} -m raft serve"
 OWN_SERVER = f"{sys.executable} {Path(__file__).parent / 'own_server.py'}"

@@ -11,8 +11,11 @@ import psutil
 import pytest
 
 from raft import read_secret
+from raftviz.api.frames import events_of
+from raftviz.api.lab import NOT_FORKING, LabError, RecordingError
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.lab import local, replay
-from raftviz.lab.api import NOT_FORKING, LabError, LabOptions, RecordingError, events_of
 from raftviz.lab.local import run_here
 from raftviz.lab.recording import (
     BEGINS,
@@ -35,7 +38,6 @@ from raftviz.model.explain.timeline import MarkKind
 from raftviz.model.view import ClusterView
 from raftviz.recorded.memory import clusters_of
 from raftviz.recorded.scenario import scenario
-from raftviz.trust import Trusted
 
 
 def folded(events):

@@ -9,8 +9,9 @@ import pytest
 
 from raft.core.events import EntriesAppended
 from raft.core.messages import Entry
+from raftviz.api.frames import LogPart, Recalled, encode_frame
+from raftviz.api.lab import LabError, RecordingError
 from raftviz.lab import chapter_limits, recording
-from raftviz.lab.api import LabError, LogPart, Recalled, RecordingError, encode_frame
 from raftviz.lab.recording import BEGINS, GOES_ON, LOGS, MAGIC, Recorder, read, record
 from raftviz.model import events as ev
 from raftviz.model.view import ClusterView

@@ -8,8 +8,8 @@ import sys
 
 import pytest
 
+from raftviz.api.trust import Trusted
 from raftviz.lab.run_directory import RunDirectory, remove_stale, running
-from raftviz.trust import Trusted
 
 
 @pytest.fixture

@@ -9,7 +9,8 @@ from asyncio.subprocess import DEVNULL, PIPE
 
 import pytest
 
-from raftviz.lab.api import NOT_FORKING, LabClient
+from raftviz.api.client import LabClient
+from raftviz.api.lab import NOT_FORKING
 from raftviz.model.events import CommandGiven
 from raftviz.model.view import ClusterView
 

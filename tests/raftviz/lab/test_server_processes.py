@@ -12,14 +12,14 @@ import pytest
 from raft.deterministic.loop import MachineLoop
 from raft.transport import Identity, connect
 from raft.wire.frames import Caller, Campaign, CutPower, SetDisk
-from raftviz.children import LastWords
+from raftviz.api.options import CLUSTER, LabOptions
+from raftviz.api.subprocess import LastWords
 from raftviz.lab import held_process
-from raftviz.lab.api import LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.pacer import Pacer
 from raftviz.lab.run_directory import RunDirectory
 from raftviz.lab.server_processes import ServerProcesses
-from raftviz.lab.supervisor import CLUSTER, Seeds, ServerStartError
+from raftviz.lab.supervisor import Seeds, ServerStartError
 
 PEERS = {1: "127.0.0.1:1", 2: "127.0.0.1:2", 3: "127.0.0.1:3"}
 

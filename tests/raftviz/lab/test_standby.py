@@ -11,8 +11,8 @@ import psutil
 import pytest
 
 from raft.deterministic.loop import MachineLoop
+from raftviz.api.options import LabOptions
 from raftviz.lab import laboratory, paced, standby
-from raftviz.lab.api import LabOptions
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.generation import Place
 from raftviz.lab.pacer import Pacer

@@ -7,9 +7,9 @@ import pytest
 from click.testing import CliRunner
 
 from raftviz import scenarios
+from raftviz.api.options import LabOptions
 from raftviz.cli import main
 from raftviz.commands.rules import rule_names
-from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.explain.timeline import MarkKind

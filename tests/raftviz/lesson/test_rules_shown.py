@@ -6,7 +6,8 @@ import pytest
 
 from raft.core.messages import AppendEntriesReply, Mismatch
 from raftviz import lesson
-from raftviz.lab.api import Lab, LabOptions
+from raftviz.api.lab import Lab
+from raftviz.api.options import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lesson import LessonRun
 from raftviz.model.events import Event, MessageSent

@@ -44,7 +44,7 @@ from raft.machine.batch import encode_batch
 from raft.machine.kv import Append, Cas, Delete, Increment, Put, Value, encode_command
 from raft.machine.sessions import OpenSession, Perform, encode_request
 from raft.wire.frames import FollowerProgress, ObservationsLost
-from raftviz.lab.api import decode_frame, encode_frame
+from raftviz.api.frames import decode_frame, encode_frame
 from raftviz.model import server_view
 from raftviz.model.conditions.variables import server_values
 from raftviz.model.events import (

@@ -17,7 +17,7 @@ from websockets.exceptions import InvalidStatus
 from raft.core.events import Role, RoleChanged, RoleReason
 from raft.core.messages import Term
 from raft.transport import parse_address
-from raftviz.lab.api import encode_event
+from raftviz.api.frames import encode_event
 from raftviz.model.events import StepTaught
 from raftviz.model.view import ClusterView
 from raftviz.share import files

@@ -7,11 +7,11 @@ from contextlib import suppress
 import pytest
 from websockets.exceptions import ConnectionClosed
 
+from raftviz.api.trust import Trusted
 from raftviz.share import commands, tls
 from raftviz.share import room as room_module
 from raftviz.share.place import ShareError, listen
 from raftviz.share.room import Room
-from raftviz.trust import Trusted
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.share.test_page import RED

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 
 from textual.pilot import Pilot
 
-from raftviz.lab.api import Lab
+from raftviz.api.lab import Lab
 from raftviz.lesson import Lesson
 from raftviz.progress import Progress
 from raftviz.story import Story

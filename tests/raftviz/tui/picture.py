@@ -12,7 +12,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 from raft.core.messages import AppendEntries
-from raftviz.lab.api import LabClient, LabOptions
+from raftviz.api.client import LabClient
+from raftviz.api.options import LabOptions
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.frame_rate import Pace
 from raftviz.tui.message_looks import progress

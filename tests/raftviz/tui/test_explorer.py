@@ -12,7 +12,7 @@ import pytest
 
 from raft.core.events import Role, RoleChanged, RoleReason, TermChanged
 from raft.core.messages import Term
-from raftviz.lab.api import Lab, LabError
+from raftviz.api.lab import Lab, LabError
 from raftviz.model.events import Verdict, Warned
 from raftviz.tui.explorer import EVENTS_AT_ONCE, Explorer
 from raftviz.tui.frame_rate import Pace

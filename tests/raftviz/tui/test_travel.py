@@ -6,15 +6,15 @@ from itertools import pairwise
 import pytest
 
 from raft.core.events import Role, RoleChanged, RoleReason
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.commands.language import parse
-from raftviz.lab.api import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab
 from raftviz.lab.recording import CHAPTER_EVENTS
 from raftviz.lab.replay import RecordedLab
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.explain.timeline import MarkKind
-from raftviz.trust import Trusted
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.message_looks import LOOK
 from raftviz.tui.picture import Picture

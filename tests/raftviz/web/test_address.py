@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import pytest
 
+from raftviz.api.options import LabOptions
 from raftviz.commands.syntax.reader import MAX_SCRIPT
-from raftviz.lab.api import LabOptions
 from raftviz.lesson import Lesson
 from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView

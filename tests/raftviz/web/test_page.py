@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from raftviz import lesson
-from raftviz.lab.api import encode_event
+from raftviz.api.frames import encode_event
 from raftviz.share.files import Files
 from raftviz.share.place import listen
 from raftviz.share.poll import Poll

@@ -7,9 +7,10 @@ import subprocess
 import sys
 from pathlib import Path
 
-from raftviz.lab.api import Lab, LabOptions
+from raftviz.api.lab import Lab
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.lab.local import run_here
-from raftviz.trust import Trusted
 from raftviz.web.build import gather
 
 PLAY = """

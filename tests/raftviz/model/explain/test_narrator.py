@@ -3,7 +3,7 @@
 import asyncio
 from itertools import pairwise
 
-from raftviz.lab.api import LabOptions
+from raftviz.api.options import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.explain.narrator import WORDS_A_SECOND, Narrator, narrate

@@ -11,6 +11,8 @@ import click
 
 from raft.core.messages import ServerId
 from raft.printable import printable
+from raftviz.api.options import MAX_SERVERS_IN_PROCESS, SLOW_MOTION, LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.commands.rules import rule_names
 from raftviz.commands.syntax.reader import (
     DURATION,
@@ -21,10 +23,8 @@ from raftviz.commands.syntax.reader import (
     read_rate,
     read_timeouts,
 )
-from raftviz.lab.api import MAX_SERVERS_IN_PROCESS, SLOW_MOTION, LabOptions
 from raftviz.model.events import Program
 from raftviz.model.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
-from raftviz.trust import Trusted
 
 MAX_SERVER_NUMBER = 9999
 

@@ -15,26 +15,26 @@ import pytest
 
 from raft.clock import VirtualClock
 from raft.wire.encoding import FrameSplitter
-from raftviz.commands.syntax.reader import MAX_LENGTH
-from raftviz.lab import api
-from raftviz.lab import viewers as viewers_module
-from raftviz.lab.api import (
-    Answer,
+from raftviz.api import client as api
+from raftviz.api.client import LabClient
+from raftviz.api.frames import (
     Attach,
     CommandAnswer,
     CommandRequest,
-    LabClient,
-    LabError,
-    LabOptions,
     MachineClock,
     decode_frame,
     encode_frame,
 )
+from raftviz.api.lab import Answer, LabError
+from raftviz.api.options import LabOptions, beginning
+from raftviz.api.trust import Trusted
+from raftviz.commands.syntax.reader import MAX_LENGTH
+from raftviz.lab import viewers as viewers_module
 from raftviz.lab.cluster_time import ClusterTime
 from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk
 from raftviz.lab.paced import PacedLab
-from raftviz.lab.run import Run, beginning
+from raftviz.lab.run import Run
 from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import ServerStartError
 from raftviz.lab.viewers import Lag, Viewers
@@ -47,7 +47,6 @@ from raftviz.model.events import (
     Warned,
 )
 from raftviz.model.view import ClusterView
-from raftviz.trust import Trusted
 
 pytestmark = pytest.mark.processes
 

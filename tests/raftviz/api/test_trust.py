@@ -10,8 +10,10 @@ from urllib.parse import quote
 
 import pytest
 
+from raftviz.api.lab import LabError
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
 from raftviz.cli import main
-from raftviz.lab.api import LabError, LabOptions
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab
 from raftviz.lab.recording import Recorder, happened, open_recording
@@ -19,7 +21,6 @@ from raftviz.model.events import CommandBegun, CommandGiven, LabStarted, Program
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.share.commands import GuestCommands
-from raftviz.trust import Trusted
 from raftviz.tui import app, still
 from raftviz.web.address import AddressError, opened
 from raftviz.web.lab import PageLab
@@ -251,8 +252,8 @@ def test_only_the_readers_of_the_command_line_create_trusted_values():
     creators = {name(path) for path in users if any(map(creates_trusted, nodes(path)))}
     assert creators == {
         "raftviz.cli",
-        "raftviz.options",
+        "raftviz.api.flags",
         "raftviz.recorded.command",
         "raftviz.tui.explorer",  # the : line
-        "raftviz.lab.api",  # the lab process receives its parent's options
+        "raftviz.api.client",  # the lab process receives its parent's options
     }

@@ -1,0 +1,1 @@
+"""How does a viewer talk to a lab?"""
