@@ -13,8 +13,8 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.in_process import InProcess
 from raftviz.lab.laboratory import Desk, Laboratory
 from raftviz.lab.pacer import Life, Pacer
-from raftviz.lab.retelling import Retelling
 from raftviz.lab.supervisor import Processes
+from raftviz.recording.replay_plan import Retelling
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -17,14 +17,14 @@ from raftviz.api.options import LabOptions
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
 from raftviz.lab.cluster_time import ClusterTime
-from raftviz.lab.recording import Recorder
-from raftviz.lab.retelling import OTHER_PROGRAMS, Order, Retelling, as_it_was, too_late
 from raftviz.lab.run import Run
 from raftviz.lab.stream import Stream
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
-from raftviz.lab.verification import Verifier
 from raftviz.model.events import Warned
 from raftviz.model.text.events import unused_programs
+from raftviz.recording.chapters import Recorder
+from raftviz.recording.replay_plan import OTHER_PROGRAMS, Order, Retelling, as_it_was, too_late
+from raftviz.recording.verification import Verifier
 
 REPLACED = "another cluster has taken the place of this one"
 UNREPEATABLE = "not all servers can be held: time is real, and this run cannot be repeated"

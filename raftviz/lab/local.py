@@ -16,11 +16,11 @@ from raftviz.lab.in_process import InProcess
 from raftviz.lab.paced import LocalLab
 from raftviz.lab.pacer import Life
 from raftviz.lab.real_time import pacer_for
-from raftviz.lab.recording import recorder_for
-from raftviz.lab.retelling import Retelling
 from raftviz.lab.run_directory import RunDirectory
 from raftviz.lab.server_processes import ServerProcesses
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
+from raftviz.recording.chapters import recorder_for
+from raftviz.recording.replay_plan import Retelling
 
 SECRET = b"nobody else has it"
 """Of a cluster whose connections never leave this process."""

@@ -16,12 +16,12 @@ from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past
 from raftviz.api.options import LabOptions
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.laboratory import Desk, Laboratory
-from raftviz.lab.recording import Recorder, recorder_for
-from raftviz.lab.retelling import Retelling, Sequel
 from raftviz.lab.stream import Stream
 from raftviz.lab.succession import Succession
 from raftviz.lab.supervisor import Processes, ServerStartError, first_of
 from raftviz.model.events import Event
+from raftviz.recording.chapters import Recorder, recorder_for
+from raftviz.recording.replay_plan import Retelling, Sequel
 
 SECRET = b"known to nobody else"
 

@@ -19,13 +19,13 @@ from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.pacer import AwakeTasks
 from raftviz.lab.real_time import pacer_for
-from raftviz.lab.recording import recorder_for
-from raftviz.lab.retelling import Sequel
 from raftviz.lab.run_directory import RunDirectory
 from raftviz.lab.server_processes import ServerProcesses
 from raftviz.lab.succession import Succession
 from raftviz.lab.supervisor import ServerStartError, first_of
 from raftviz.lab.viewers import Viewers
+from raftviz.recording.chapters import recorder_for
+from raftviz.recording.replay_plan import Sequel
 
 
 def run(line: bytes, forks: ForkServer, sequel: bytes = b"") -> int:

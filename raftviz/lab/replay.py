@@ -18,9 +18,9 @@ from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandError, parse
 from raftviz.commands.members import Add
 from raftviz.lab.paced import PacedLab
-from raftviz.lab.recording import Chapter, chapter_of, marks_of, open_recording
-from raftviz.lab.retelling import OTHER_PROGRAMS, Retelling, Sequel, as_it_was
 from raftviz.model.events import Event
+from raftviz.recording.chapters import Chapter, chapter_of, marks_of, open_recording
+from raftviz.recording.replay_plan import OTHER_PROGRAMS, Retelling, Sequel, as_it_was
 
 ONLY_SHOWN = "this is a recording: to change something, begin again from one of its moments (f)"
 

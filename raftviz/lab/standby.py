@@ -20,8 +20,8 @@ from dataclasses import dataclass
 
 from raftviz.api.options import LabOptions
 from raftviz.lab.generation import Generation
-from raftviz.lab.retelling import Retelling
 from raftviz.lab.supervisor import ServerStartError
+from raftviz.recording.replay_plan import Retelling
 
 DISTANCE = 20
 """Milestones between two states: 10,000 events, which five idle servers have in 24 seconds."""

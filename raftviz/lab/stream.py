@@ -13,7 +13,7 @@ from raftviz.model.events import Event, Happening
 from raftviz.model.view import ClusterView
 
 if TYPE_CHECKING:
-    from raftviz.lab.recording import Recorder
+    from raftviz.recording.chapters import Recorder
 
 LAB = ServerId(0)
 """The source of what the lab itself tells."""

@@ -22,10 +22,10 @@ from raftviz.api.lab import NOT_FORKING, Answer, LabError
 from raftviz.api.options import LabOptions
 from raftviz.lab.generation import Generation, Place
 from raftviz.lab.laboratory import Desk, Laboratory
-from raftviz.lab.recording import Recorder
-from raftviz.lab.retelling import Retelling, Sequel
 from raftviz.lab.standby import Standbys
 from raftviz.lab.supervisor import ServerStartError, first_of
+from raftviz.recording.chapters import Recorder
+from raftviz.recording.replay_plan import Retelling, Sequel
 
 STANDING = 1e-9
 """How much faster than real time a machine runs that waits for its successor."""

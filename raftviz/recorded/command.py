@@ -29,9 +29,9 @@ _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 
 
 def _json(file: Path) -> Iterator[str]:
-    from raftviz.lab.recording import happened, open_recording
     from raftviz.model.text.json import event_json
     from raftviz.model.view import ClusterView
+    from raftviz.recording.chapters import happened, open_recording
 
     view = ClusterView()
     for event in happened(open_recording(file)):
@@ -40,7 +40,7 @@ def _json(file: Path) -> Iterator[str]:
 
 
 def _last(file: Path) -> Iterator[Event]:
-    from raftviz.lab.recording import happened, last_cluster, open_recording
+    from raftviz.recording.chapters import happened, last_cluster, open_recording
 
     return happened(last_cluster(open_recording(file)))
 
@@ -72,8 +72,8 @@ def _verify(events: Iterable[Event]) -> None:
     import asyncio
 
     from raftviz.lab.local import verify
-    from raftviz.lab.retelling import Retelling
     from raftviz.model.events import LabStarted
+    from raftviz.recording.replay_plan import Retelling
 
     events = iter(events)
     first = next(events, None)
@@ -153,7 +153,7 @@ def export(
 
 def _page(file: Path, folder: Path) -> int:
     """Write a web page that opens with the run; return the exit status."""
-    from raftviz.lab.recording import open_recording
+    from raftviz.recording.chapters import open_recording
     from raftviz.web.build import BuildError, build
 
     try:
@@ -182,7 +182,7 @@ def _lesson(file: Path, at: float | None) -> Iterator[str]:
 def _picture(file: Path, at: float | None) -> str:
     import asyncio
 
-    from raftviz.lab.recording import moment, open_recording
+    from raftviz.recording.chapters import moment, open_recording
     from raftviz.tui.still import draw
 
     return asyncio.run(draw(*moment(open_recording(file), at)))
@@ -260,7 +260,7 @@ def _change(
 
     from raftviz.commands.language import CommandError, Fork, parse
     from raftviz.lab.local import run_here, verify
-    from raftviz.lab.retelling import Retelling
+    from raftviz.recording.replay_plan import Retelling
 
     try:
         fork = parse(f"fork now {change}")

@@ -19,8 +19,8 @@ from raftviz.commands.language import (
 )
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.commands.time import Advance, Run, Step, StepUntil
-from raftviz.lab.legacy_commands import with_current_commands
 from raftviz.model import events as ev
+from raftviz.recording.legacy_commands import with_current_commands
 from raftviz.script import MAX_BYTES, first_line
 
 NANOSECOND = 9

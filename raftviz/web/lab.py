@@ -8,9 +8,9 @@ from urllib.parse import quote, urlencode
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.lab.paced import PacedLab
-from raftviz.lab.recording import happened, last_cluster
 from raftviz.model.events import LabStarted
 from raftviz.recorded.scenario import scenario
+from raftviz.recording.chapters import happened, last_cluster
 from raftviz.script import options as options_of
 
 

@@ -14,9 +14,9 @@ from contextlib import suppress
 
 from raftviz.api.frames import events_of, past_of
 from raftviz.api.lab import NOT_FORKING, Answer, LabError, Past, RecordingError
-from raftviz.lab.recording import Recorder
 from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
+from raftviz.recording.chapters import Recorder
 
 LATER, MOST = 0.2, 0.5
 """Real seconds that events are shown after they came, and at most."""

@@ -18,7 +18,6 @@ import pytest
 from raftviz import scenarios
 from raftviz.api.options import LabOptions
 from raftviz.lab.local import run_here
-from raftviz.lab.recording import happened, open_recording
 from raftviz.lesson import load, names
 from raftviz.lesson.options import with_lesson
 from raftviz.lesson.run import LessonRun
@@ -26,6 +25,7 @@ from raftviz.model import simulation
 from raftviz.model.events import LabStarted
 from raftviz.model.trace import trace_of
 from raftviz.model.view import ClusterView
+from raftviz.recording.chapters import happened, open_recording
 from raftviz.script_loader import load_script
 from raftviz.tui.explorer import Explorer
 from raftviz.web.address import opened

@@ -19,9 +19,9 @@ from pathlib import Path
 import pytest
 
 from raft.core.rules import Rules
-from raftviz.lab.recording import happened, open_recording
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.model.trace import Change, TraceCheck, trace_of
+from raftviz.recording.chapters import happened, open_recording
 from tests.raftviz.test_cli import raftviz
 
 GOLDEN = Path(__file__).parent / "golden" / "traces"

@@ -8,7 +8,6 @@ from pathlib import Path
 
 from raft.wire.frames import ServerState
 from raftviz.api.lab import RecordingError
-from raftviz.lab.recording import happened, open_recording
 from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import LabStarted, ServerSpawned
 from raftviz.model.text.events import describe
@@ -19,6 +18,7 @@ from raftviz.recorded.lesson import lesson
 from raftviz.recorded.perfetto import perfetto_trace
 from raftviz.recorded.scenario import scenario
 from raftviz.recorded.shiviz import shiviz_log
+from raftviz.recording.chapters import happened, open_recording
 
 RECORDINGS = Path(__file__).parents[1] / "compatibility" / "golden" / "recordings"
 FOLLOWING = 8

@@ -10,8 +10,8 @@ from capnp import KjException
 
 from raftviz.api.frames import Recalled, encode_frame
 from raftviz.api.lab import RecordingError
-from raftviz.lab.log_parts import LogPacker
-from raftviz.lab.recording import (
+from raftviz.model.explain.timeline import mark_of
+from raftviz.recording.chapters import (
     BEGINS,
     GOES_ON,
     HEAD,
@@ -25,7 +25,7 @@ from raftviz.lab.recording import (
     read,
     record,
 )
-from raftviz.model.explain.timeline import mark_of
+from raftviz.recording.log_parts import LogPacker
 from raftviz.tui.picture import Picture
 from tests.fuzz.event_streams import consume, mutate_events, streams
 from tests.fuzz.mutations import BINARY, flip_bit, fuzz, mutate, randomize_span
@@ -36,7 +36,7 @@ IN_PLACE = (flip_bit, flip_bit, randomize_span, *BINARY)
 def records_of(events):
     """Return the records of one chapter as [kind, first, time, content], not yet packed."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("raftviz.lab.log_parts.PART_ENTRIES", 3)
+        patch.setattr("raftviz.recording.log_parts.PART_ENTRIES", 3)
         events, logs, _ = LogPacker().take_out(events)
     frames, half = list(map(encode_frame, events)), len(events) // 2
     marks = tuple(filter(None, map(mark_of, events)))

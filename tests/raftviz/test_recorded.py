@@ -16,13 +16,13 @@ from raftviz.api.lab import RecordingError
 from raftviz.api.options import LabOptions, beginning
 from raftviz.api.trust import Trusted
 from raftviz.lab.local import run_here
-from raftviz.lab.recording import happened, last_cluster, open_recording
 from raftviz.lesson import load
 from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Program
 from raftviz.model.explain.summary import Summary
 from raftviz.model.view import ClusterView
 from raftviz.recorded.lesson import lesson as as_lesson
+from raftviz.recording.chapters import happened, last_cluster, open_recording
 from tests.fake_lab import Stream, cluster
 from tests.raftviz.test_cli import raftviz
 from tests.raftviz.tui.scenes import put

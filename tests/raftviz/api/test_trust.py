@@ -16,10 +16,10 @@ from raftviz.api.trust import Trusted
 from raftviz.cli import main
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab
-from raftviz.lab.recording import Recorder, happened, open_recording
 from raftviz.model.events import CommandBegun, CommandGiven, LabStarted, Program
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
+from raftviz.recording.chapters import Recorder, happened, open_recording
 from raftviz.share.commands import GuestCommands
 from raftviz.tui import app, still
 from raftviz.web.address import AddressError, opened

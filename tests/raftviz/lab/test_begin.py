@@ -21,12 +21,12 @@ from raftviz.lab import paced as paced_module
 from raftviz.lab.laboratory import REPLACED
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab, _place
-from raftviz.lab.retelling import Retelling
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, OperationReturned
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.memory import clusters_of, comparison
+from raftviz.recording.replay_plan import Retelling
 
 STORY = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
 

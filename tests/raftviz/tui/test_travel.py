@@ -11,10 +11,10 @@ from raftviz.api.trust import Trusted
 from raftviz.commands.language import parse
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab
-from raftviz.lab.recording import CHAPTER_EVENTS
 from raftviz.lab.replay import RecordedLab
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.explain.timeline import MarkKind
+from raftviz.recording.chapters import CHAPTER_EVENTS
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.message_looks import LOOK
 from raftviz.tui.picture import Picture
@@ -115,7 +115,7 @@ async def test_one_can_ask_what_if_a_command_had_not_been_given():
 @pytest.fixture
 async def long_run(monkeypatch):
     """A real laboratory in which S2 was killed long ago, in its first chapter; and its screen."""
-    monkeypatch.setattr("raftviz.lab.recording.CHAPTER_EVENTS", 200)
+    monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_EVENTS", 200)
     monkeypatch.setattr("raftviz.tui.travel.RUN_UP", 100)
     lab = await PacedLab().start(LabOptions(servers=3, seed=1, rate=0.0))
     await lab.command("thaw\ntimeout 1\nwait settled\nput x 1\nkill 2\nwait 6s\nadd 4\nfreeze")

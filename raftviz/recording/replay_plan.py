@@ -26,12 +26,12 @@ from raftviz.commands.language import (
     parse,
 )
 from raftviz.commands.syntax.reader import MAX_ECHO
-from raftviz.lab.legacy_commands import with_current_commands
-from raftviz.lab.recording import Chapter, happened, last_cluster
-from raftviz.lab.verification import RecordedTrace
 from raftviz.model import events as ev
 from raftviz.model.text.events import clock_text
 from raftviz.model.trace import Change, change_of
+from raftviz.recording.chapters import Chapter, happened, last_cluster
+from raftviz.recording.legacy_commands import with_current_commands
+from raftviz.recording.verification import RecordedTrace
 
 MAX_LISTED = 8
 """Commands that are named if the one that is meant is not among them."""

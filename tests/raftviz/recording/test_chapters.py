@@ -17,7 +17,13 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lab import local, replay
 from raftviz.lab.local import run_here
-from raftviz.lab.recording import (
+from raftviz.lab.replay import RecordedLab
+from raftviz.model.events import Warned
+from raftviz.model.explain.timeline import MarkKind
+from raftviz.model.view import ClusterView
+from raftviz.recorded.memory import clusters_of
+from raftviz.recorded.scenario import scenario
+from raftviz.recording.chapters import (
     BEGINS,
     CHAPTER_EVENTS,
     GOES_ON,
@@ -32,12 +38,6 @@ from raftviz.lab.recording import (
     read,
     record,
 )
-from raftviz.lab.replay import RecordedLab
-from raftviz.model.events import Warned
-from raftviz.model.explain.timeline import MarkKind
-from raftviz.model.view import ClusterView
-from raftviz.recorded.memory import clusters_of
-from raftviz.recorded.scenario import scenario
 
 
 def folded(events):
@@ -149,11 +149,11 @@ def test_a_file_from_before_the_checksums_can_be_read(recorded):
 
 def test_long_logs_are_kept_once_and_every_chapter_begins_exactly(tmp_path, monkeypatch):
     """Also where logs differ, begin at snapshots, and are those of the dead."""
-    monkeypatch.setattr("raftviz.lab.log_parts.PART_ENTRIES", 7)
+    monkeypatch.setattr("raftviz.recording.log_parts.PART_ENTRIES", 7)
     monkeypatch.setattr("raftviz.model.server_view.KEPT", 20)
     monkeypatch.setattr("raftviz.model.server_view.MAX_APPLIED_AGAIN", 5)
-    monkeypatch.setattr("raftviz.lab.recording.CHAPTER_EVENTS", 300)
-    monkeypatch.setattr("raftviz.lab.recording.CHAPTER_SHARE", 0)
+    monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_EVENTS", 300)
+    monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_SHARE", 0)
     script = "load 100/s\nwait 1s\nisolate leader\nwait 600ms\nkill 2\nheal all\nwait 600ms"
 
     async def main(lab):

@@ -13,9 +13,9 @@ from collections.abc import Iterable, Iterator, Sequence
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError, FrameSplitter
 from raftviz.api.frames import MAX_CHAPTER, LogPart, events_of
 from raftviz.api.lab import RecordingError
-from raftviz.lab.log_parts import PART_ENTRIES
 from raftviz.model.events import Event
 from raftviz.model.validation import MAX_CLUSTER_SIZE, EventValidator, InvalidEventError
+from raftviz.recording.log_parts import PART_ENTRIES
 
 MAX_CHAPTER_EVENTS = 1_000_000
 """A usual chapter has 2,000."""

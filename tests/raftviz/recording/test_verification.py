@@ -12,10 +12,10 @@ from raftviz import __version__
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lab.local import run_here
-from raftviz.lab.recording import happened, open_recording
 from raftviz.lab.replay import RecordedLab
-from raftviz.lab.verification import RecordedTrace, Verifier
 from raftviz.model.trace import trace_of
+from raftviz.recording.chapters import happened, open_recording
+from raftviz.recording.verification import RecordedTrace, Verifier
 from tests.raftviz.test_cli import raftviz
 
 SCRIPT = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nget x"

@@ -11,10 +11,10 @@ from raft.core.events import EntriesAppended
 from raft.core.messages import Entry
 from raftviz.api.frames import LogPart, Recalled, encode_frame
 from raftviz.api.lab import LabError, RecordingError
-from raftviz.lab import chapter_limits, recording
-from raftviz.lab.recording import BEGINS, GOES_ON, LOGS, MAGIC, Recorder, read, record
 from raftviz.model import events as ev
 from raftviz.model.view import ClusterView
+from raftviz.recording import chapters, limits
+from raftviz.recording.chapters import BEGINS, GOES_ON, LOGS, MAGIC, Recorder, read, record
 
 STARTED = ev.LabStarted("test", (1, 2, 3), 0.15, 0.3, 0.05, 7)
 APPENDED = EntriesAppended(1, (Entry(1),) * 60)
@@ -39,11 +39,11 @@ def test_a_2_gib_file_is_refused_before_it_is_read(tmp_path):
         file.write(MAGIC + chapter(STARTED))
         file.truncate(2**31)
     with pytest.raises(LabError, match="larger than the limit of 512 MiB"):
-        recording.open_recording(path)
+        chapters.open_recording(path)
 
 
 def test_a_compression_bomb_is_refused_without_being_held_in_memory(monkeypatch):
-    monkeypatch.setattr(chapter_limits, "MAX_CHAPTER", 20 << 20)
+    monkeypatch.setattr(limits, "MAX_CHAPTER", 20 << 20)
     bomb = chapter(STARTED, *[ev.Warned("x" * 2**16)] * 400)
     tracemalloc.start()
     try:
@@ -77,20 +77,20 @@ def logs(*parts):
     ids=lambda value: value if isinstance(value, str) else "",
 )
 def test_the_reason_is_named(records, reason, monkeypatch):
-    monkeypatch.setattr(chapter_limits, "MAX_CHAPTER_EVENTS", 100)
-    monkeypatch.setattr(chapter_limits, "MAX_CHAPTER_ENTRIES", 100)
-    monkeypatch.setattr(chapter_limits, "SMALL_LOGS", 100)
-    monkeypatch.setattr(recording, "MAX_RECORDS", 100)
+    monkeypatch.setattr(limits, "MAX_CHAPTER_EVENTS", 100)
+    monkeypatch.setattr(limits, "MAX_CHAPTER_ENTRIES", 100)
+    monkeypatch.setattr(limits, "SMALL_LOGS", 100)
+    monkeypatch.setattr(chapters, "MAX_RECORDS", 100)
     with pytest.raises(RecordingError, match=reason):
         events_in(records)
 
 
 def test_a_recorder_ends_its_file_while_it_can_still_be_opened(tmp_path, monkeypatch):
-    monkeypatch.setattr(recording, "MAX_FILE", 1000)
+    monkeypatch.setattr(chapters, "MAX_FILE", 1000)
     recorder, warnings = Recorder((tmp_path / "run").open("wb")), []
     recorder.warn = warnings.append
     for number in range(1, 20):
         recorder.take(ev.Event(number, 0.0, 0.0, 0, STARTED), ClusterView())
     recorder.close()
     assert warnings == ["the recording ends here: a larger one could not be opened"]
-    assert 1 < len(recording.open_recording(tmp_path / "run")) < 19
+    assert 1 < len(chapters.open_recording(tmp_path / "run")) < 19

@@ -1,7 +1,7 @@
 """What a laboratory remembers: its stream of events, in chapters that each begin with all there is.
 
 So any moment is a chapter and a fold of a few thousand events away. Long logs are kept apart
-(``raftviz.lab.log_parts``). A recording in a file is the same chapters, one after the other::
+(``raftviz.recording.log_parts``). A recording in a file is the same chapters, one after the other::
 
     MAGIC   [logs]  piece  piece  …  marks   [logs]  piece  piece  …  marks   …
 
@@ -41,13 +41,13 @@ from raftviz.api.frames import (
 )
 from raftviz.api.lab import LabError, Past, RecordingError
 from raftviz.api.options import LabOptions
-from raftviz.lab.chapter_limits import MAX_CHAPTER_EVENTS, check_logs, checked_events
-from raftviz.lab.log_parts import LogPacker, abridged, completed
 from raftviz.model.events import Event, LabStarted, Warned
 from raftviz.model.explain.timeline import Mark, MarkKind, mark_of
 from raftviz.model.text.events import clock_text
 from raftviz.model.validation import InvalidEventError, check_number
 from raftviz.model.view import ClusterView
+from raftviz.recording.limits import MAX_CHAPTER_EVENTS, check_logs, checked_events
+from raftviz.recording.log_parts import LogPacker, abridged, completed
 
 NAME = b"raftviz recording "
 VERSION = 2

@@ -1,0 +1,1 @@
+"""How is a run stored, and how is it replayed?"""
