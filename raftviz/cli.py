@@ -34,12 +34,12 @@ from raftviz.recorded.command import compare, export
 from raftviz.running import attach, do, watch
 
 if TYPE_CHECKING:
-    from raftviz.headless import Transcript
     from raftviz.lab.fork_server import ForkServer
     from raftviz.lesson import Lesson
-    from raftviz.script import Line
-    from raftviz.script_loader import Script
-    from raftviz.story import Story
+    from raftviz.script.loader import Script
+    from raftviz.script.parser import Line
+    from raftviz.script.runner import Transcript
+    from raftviz.script.walkthrough import Story
 
 ENDED_BY_SIGNAL = 128
 """Added to a signal's number it is the exit status of what that signal ended, as shells count."""
@@ -252,7 +252,7 @@ def run(
     those. FILE may also be the name of a scenario. The exit status is 0 when all expectations
     held, 1 when one did not or a command was refused, 2 when FILE cannot be used.
     """
-    from raftviz.headless import Transcript
+    from raftviz.script.runner import Transcript
 
     if file is None:
         _list_scenarios()
@@ -277,7 +277,7 @@ def play(context: click.Context, /, file: str | None, **given: Any) -> None:
         _list_scenarios()
         return
     script = _load_script(context, given, file, on_screen=True)
-    from raftviz.story import tell
+    from raftviz.script.walkthrough import tell
 
     context.exit(_explore(script.options, tell(script.text, script.lines)))
 
@@ -490,8 +490,8 @@ def _load_script(
     context: click.Context, given: dict[str, Any], file: str, *, on_screen: bool = False
 ) -> Script:
     """Load a script, or report why it cannot be used and exit."""
-    from raftviz.script import ScriptError
-    from raftviz.script_loader import load_script
+    from raftviz.script.loader import load_script
+    from raftviz.script.parser import ScriptError
 
     try:
         script = load_script(file, on_command_line(context, given), on_screen=on_screen)
@@ -528,8 +528,8 @@ async def _play_here(
     forks: ForkServer | None = None,
 ) -> int:
     """Play a script and return the exit status; after a signal everything is in order, too."""
-    from raftviz.headless import Headless
     from raftviz.lab.local import run_here
+    from raftviz.script.runner import Headless
 
     play = asyncio.create_task(
         run_here(options, lambda lab: Headless(lab, lines, transcript).play(), forks)

@@ -20,8 +20,8 @@ from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.table import Source, Table
 from raftviz.model.cel.expression import compiled
 from raftviz.model.text.typography import normalize
-from raftviz.script import ScriptError, read_script
-from raftviz.text_file import KIB, TextError, read_text
+from raftviz.script.parser import ScriptError, read_script
+from raftviz.script.text_file import KIB, TextError, read_text
 
 MAX_BYTES = 64 * KIB
 MAX_TRIALS = 100_000

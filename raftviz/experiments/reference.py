@@ -6,7 +6,7 @@ from pathlib import Path
 
 from raft.printable import printable
 from raftviz.experiments.spreadsheet import CsvError, Sheet
-from raftviz.text_file import MIB
+from raftviz.script.text_file import MIB
 
 COLUMNS = ("line", "fraction", "ms")
 MAX_BYTES = 4 * MIB

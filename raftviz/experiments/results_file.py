@@ -17,7 +17,7 @@ from raftviz.experiments.experiment import Series, number_text
 from raftviz.experiments.spreadsheet import CsvError, Sheet, quote_formula
 from raftviz.experiments.trials import Key, Order, Results, Trial
 from raftviz.model.simulation import SIMULATION_VERSION, UNSTATED_VERSION
-from raftviz.text_file import MIB
+from raftviz.script.text_file import MIB
 
 COLUMNS = ("line", "x", "trial", "value", "commands")
 MAX_BYTES = 64 * MIB

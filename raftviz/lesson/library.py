@@ -9,7 +9,7 @@ from pathlib import Path
 
 from raftviz.lesson.lesson import Lesson, LessonError, Outline
 from raftviz.lesson.parser import MAX_PLACE, outline, parse
-from raftviz.text_file import KIB, TextError, text_of
+from raftviz.script.text_file import KIB, TextError, text_of
 
 MAX_BYTES = 256 * KIB
 SUFFIX = ".md"

@@ -21,7 +21,7 @@ from raftviz.commands.syntax.reader import format_duration
 from raftviz.commands.time import Advance, Run, Step, StepUntil
 from raftviz.model import events as ev
 from raftviz.recording.legacy_commands import with_current_commands
-from raftviz.script import MAX_BYTES, first_line
+from raftviz.script.parser import MAX_BYTES, first_line
 
 NANOSECOND = 9
 """Digits behind the point: what is due this close together is due together."""

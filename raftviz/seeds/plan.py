@@ -17,7 +17,7 @@ from raftviz.commands.chaos import CHAOS_KINDS
 from raftviz.commands.load import Load, Mix
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.lab.commands.chaos import Chaos, Fault
-from raftviz.script import first_line
+from raftviz.script.parser import first_line
 
 SECONDS = 3.0
 """Seconds of the cluster's time during which faults begin."""

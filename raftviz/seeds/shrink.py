@@ -10,7 +10,7 @@ from dataclasses import replace
 
 from raft.testing.sim.shrink import drop_needless
 from raftviz.commands.load import Load
-from raftviz.script import ScriptError
+from raftviz.script.parser import ScriptError
 from raftviz.seeds.plan import Plan
 from raftviz.seeds.run import Outcome, run
 

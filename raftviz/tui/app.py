@@ -22,7 +22,7 @@ from raftviz.progress import Progress
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.story import Story
+    from raftviz.script.walkthrough import Story
 
 ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 

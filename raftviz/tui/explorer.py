@@ -46,7 +46,7 @@ from raftviz.tui.widgets.timeline import Timeline
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.progress import Progress
-    from raftviz.story import Story
+    from raftviz.script.walkthrough import Story
     from raftviz.tui.widgets.lesson import LessonPanel
 
 EVENTS_AT_ONCE, PORTIONS = 200, 25

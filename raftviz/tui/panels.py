@@ -33,7 +33,7 @@ from raftviz.tui.widgets.why import WhyPanel
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.progress import Progress
-    from raftviz.story import Story
+    from raftviz.script.walkthrough import Story
     from raftviz.tui.widgets.lesson import LessonPanel
     from raftviz.tui.widgets.story import StoryPanel
 
@@ -105,7 +105,7 @@ class Panels:
         return self.lesson
 
     def _guide(self, lesson: Lesson | Story) -> LessonPanel | StoryPanel:
-        from raftviz.story import Story
+        from raftviz.script.walkthrough import Story
 
         if isinstance(lesson, Story):
             from raftviz.tui.widgets.story import StoryPanel

@@ -19,7 +19,7 @@ from raftviz.model.simulation import UNSTATED_VERSION
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.story import Story
+    from raftviz.script.walkthrough import Story
 
 MAX_SHOWN = 200
 MAX_ADDRESS = 2 * 1024 * 1024
@@ -142,9 +142,9 @@ def _with_options(
 
 def _story(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Story]:
     from raftviz.scenarios import names
-    from raftviz.script import ScriptError
-    from raftviz.script_loader import load_script
-    from raftviz.story import tell
+    from raftviz.script.loader import load_script
+    from raftviz.script.parser import ScriptError
+    from raftviz.script.walkthrough import tell
 
     if name not in names():
         known = ", ".join(names())

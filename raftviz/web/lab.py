@@ -11,7 +11,7 @@ from raftviz.lab.paced import PacedLab
 from raftviz.model.events import LabStarted
 from raftviz.recorded.scenario import scenario
 from raftviz.recording.chapters import happened, last_cluster
-from raftviz.script import options as options_of
+from raftviz.script.parser import options as options_of
 
 
 class PageLab(PacedLab):

@@ -12,13 +12,13 @@ from collections.abc import Callable
 
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.headless import Headless, Transcript
 from raftviz.lab.local import run_here
 from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import Recorder
-from raftviz.script import read_script
+from raftviz.script.parser import read_script
+from raftviz.script.runner import Headless, Transcript
 from tests.bench.machine import asked, describe
 
 Look = Callable[[Event, ClusterView], object]

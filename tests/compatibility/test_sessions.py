@@ -26,7 +26,7 @@ from raftviz.model.events import LabStarted
 from raftviz.model.trace import trace_of
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import happened, open_recording
-from raftviz.script_loader import load_script
+from raftviz.script.loader import load_script
 from raftviz.tui.explorer import Explorer
 from raftviz.web.address import opened
 from raftviz.web.lab import PageLab

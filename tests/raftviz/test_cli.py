@@ -278,7 +278,7 @@ def test_a_laboratory_that_does_not_start_says_why(monkeypatch: pytest.MonkeyPat
 
 
 def test_a_closed_standard_input_is_an_empty_script(monkeypatch: pytest.MonkeyPatch) -> None:
-    from raftviz.script_loader import _read
+    from raftviz.script.loader import _read
 
     monkeypatch.setattr("sys.stdin", None)
     assert _read("-") == b""

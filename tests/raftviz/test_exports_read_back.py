@@ -10,7 +10,7 @@ from raftviz.lesson.library import read
 from raftviz.model.events import CommandBegun, Event
 from raftviz.recorded.lesson import lesson
 from raftviz.recorded.scenario import scenario
-from raftviz.script import read_script
+from raftviz.script.parser import read_script
 from tests.raftviz.commands.test_conventions import DATA
 
 

@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 from raftviz import lesson, scenarios
 from raftviz.lesson import LessonError
 from raftviz.lesson.library import folder, read
-from raftviz.script import ScriptError, options, read_script
+from raftviz.script.parser import ScriptError, options, read_script
 
 LESSONS = {name: (folder() / f"{name}.md").read_text() for name in lesson.names()}
 SCENARIOS = {name: scenarios.path(name).read_text() for name in scenarios.names()}

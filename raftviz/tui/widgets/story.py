@@ -13,8 +13,8 @@ from textual.geometry import Offset
 
 from raft.printable import printable
 from raftviz.api.lab import Lab
-from raftviz.script import Line
-from raftviz.story import Story, StoryRun
+from raftviz.script.parser import Line
+from raftviz.script.walkthrough import Story, StoryRun
 from raftviz.tui.canvas import Canvas, width_of
 from raftviz.tui.state import ScreenState
 from raftviz.tui.widgets.panel import Panel

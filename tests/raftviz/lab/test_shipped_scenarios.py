@@ -6,7 +6,7 @@ from click.testing import CliRunner
 from raftviz import scenarios
 from raftviz.cli import main
 from raftviz.commands.language import Expect
-from raftviz.script import options, read_script
+from raftviz.script.parser import options, read_script
 
 OFTEN = {"figure-8", "rolling-replacement"}
 """Played on processes in every run; the others in the longer one, and within one process always

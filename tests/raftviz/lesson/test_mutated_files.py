@@ -8,7 +8,7 @@ import pytest
 from raftviz import scenarios
 from raftviz.lesson import LessonError, names
 from raftviz.lesson.library import folder, read
-from raftviz.script import ScriptError, read_script
+from raftviz.script.parser import ScriptError, read_script
 
 LESSONS = {name: (folder() / f"{name}.md").read_bytes() for name in names()}
 SCRIPTS = {name: scenarios.path(name).read_bytes() for name in scenarios.names()}

@@ -8,7 +8,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftviz.cli import main
-from raftviz.script import options, read_script
+from raftviz.script.parser import options, read_script
 from raftviz.seeds.plan import planned
 from raftviz.seeds.run import Order, run
 from raftviz.seeds.shrink import shrink

@@ -1,7 +1,7 @@
 """A story in the explorer: the keys, the caption, and how a line went."""
 
-from raftviz.script import read_script
-from raftviz.story import tell
+from raftviz.script.parser import read_script
+from raftviz.script.walkthrough import tell
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 

@@ -7,7 +7,7 @@ from raftviz.commands.syntax.reader import MAX_SCRIPT
 from raftviz.lesson import Lesson
 from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView
-from raftviz.story import Story
+from raftviz.script.walkthrough import Story
 from raftviz.web.address import AddressError, at_step, opened
 from raftviz.web.lab import PageLab
 

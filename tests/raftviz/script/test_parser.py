@@ -6,7 +6,7 @@ from hypothesis import strategies as st
 
 from raft.printable import printable
 from raftviz.commands import language as cmd
-from raftviz.script import MAX_BYTES, Line, ScriptError, read_script
+from raftviz.script.parser import MAX_BYTES, Line, ScriptError, read_script
 
 
 def problems_of(text: str | bytes, servers: int = 5) -> list[tuple[int, int, str, str]]:

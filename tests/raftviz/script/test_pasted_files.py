@@ -7,9 +7,9 @@ import pytest
 from raftviz.lesson import LessonError
 from raftviz.lesson.library import read
 from raftviz.lesson.parser import MAX_TEXT
-from raftviz.script import MAX_CHECKED, ScriptError, options, read_script
-from raftviz.story import tell
-from raftviz.text_file import text_of
+from raftviz.script.parser import MAX_CHECKED, ScriptError, options, read_script
+from raftviz.script.text_file import text_of
+from raftviz.script.walkthrough import tell
 from tests.raftviz.lesson.test_parser import WHOLE
 
 SCRIPT = """\

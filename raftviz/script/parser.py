@@ -27,7 +27,7 @@ from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import Event, LabStarted, ServerAdded
 from raftviz.model.text.typography import DASHES, normalize, visible
 from raftviz.model.view import ClusterView
-from raftviz.text_file import MIB, TextError, text_of
+from raftviz.script.text_file import MIB, TextError, text_of
 
 MAX_BYTES = MIB
 MAX_FIRST_LINE = 1000

@@ -12,9 +12,9 @@ from typing import Any
 from raftviz import scenarios
 from raftviz.api.flags import SettingsError, chosen, read_settings
 from raftviz.api.options import LabOptions
-from raftviz.script import MAX_BYTES, Line, Problem, ScriptError, read_script
-from raftviz.script import options as option_words
-from raftviz.text_file import text_of
+from raftviz.script.parser import MAX_BYTES, Line, Problem, ScriptError, read_script
+from raftviz.script.parser import options as option_words
+from raftviz.script.text_file import text_of
 
 
 @dataclass(frozen=True, slots=True)

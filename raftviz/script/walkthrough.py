@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from raftviz.api.lab import Answer, Lab
 from raftviz.commands.language import Expect, is_blank
 from raftviz.model.text.typography import visible
-from raftviz.script import Line
+from raftviz.script.parser import Line
 
 COMMENT = "#"
 SHEBANG = "#!"

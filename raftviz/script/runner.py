@@ -34,7 +34,7 @@ from raftviz.model.text.events import clock_text, describe, duration_text, proof
 from raftviz.model.text.faults import broken_text
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.script import Line
+from raftviz.script.parser import Line
 
 PASSED, FAILED, UNUSABLE = 0, 1, 2
 """Exit statuses: all expectations held; one did not, or a command was refused; nothing was run."""

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftviz.text_file import EncodingError, TooLargeError, read_text, text_of
+from raftviz.script.text_file import EncodingError, TooLargeError, read_text, text_of
 
 TEXT = "put x “é”\nget x\n"
 

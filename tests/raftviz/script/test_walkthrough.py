@@ -8,8 +8,8 @@ from raftviz import scenarios
 from raftviz.api.options import LabOptions
 from raftviz.lab.local import run_here
 from raftviz.model.view import ClusterView
-from raftviz.script import read_script
-from raftviz.story import StoryRun, tell
+from raftviz.script.parser import read_script
+from raftviz.script.walkthrough import StoryRun, tell
 
 TEXT = """\
 #!/usr/bin/env -S raftviz run --rate 0

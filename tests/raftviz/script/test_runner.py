@@ -13,7 +13,6 @@ from raft.clock import machine_time
 from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Index, ServerId, Term
 from raft.deterministic.loop import simulate
-from raftviz.headless import FAILED, PASSED, Headless, Transcript
 from raftviz.model.events import (
     ClockChanged,
     OperationReturned,
@@ -24,7 +23,8 @@ from raftviz.model.events import (
     Verdict,
     Warned,
 )
-from raftviz.script import read_script
+from raftviz.script.parser import read_script
+from raftviz.script.runner import FAILED, PASSED, Headless, Transcript
 from tests.fake_lab import FakeLab, Told, cluster, entries, server_state
 
 FIVE = cluster(5, leader=2, term=3)
@@ -269,15 +269,15 @@ def test_headless_code_loads_nothing_for_terminals() -> None:
     """Playing a script too, which loads more than the import of the module."""
     code = (
         "import asyncio, io, sys\n"
-        "from raftviz.headless import Headless, Transcript\n"
-        "from raftviz.script import read_script\n"
+        "from raftviz.script.runner import Headless, Transcript\n"
+        "from raftviz.script.parser import read_script\n"
         "from tests.fake_lab import FakeLab, cluster\n"
         "async def play():\n"
         "    lab = FakeLab(*cluster(5, leader=2, term=3))\n"
         "    lines = read_script(b'kill 1\\nexpect leader == 2 within 9s', 5)\n"
         "    return await Headless(lab, lines, Transcript(io.StringIO())).play()\n"
         "assert asyncio.run(play()) == 0\n"
-        "import raftviz.cli, raftviz.script\n"
+        "import raftviz.cli, raftviz.script.parser\n"
         "assert not {'textual', 'prompt_toolkit', 'typer', 'cel'} & set(sys.modules)\n"
     )
     subprocess.run([sys.executable, "-W", "error", "-c", code], check=True)
