@@ -17,7 +17,7 @@ def main() -> NoReturn:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
     gc.disable()  # what is loaded is no garbage: to look for some takes a tenth of the time
     from raft.process import streams
-    from raftviz.cli import main
+    from raftviz.cli.main import main
 
     gc.enable()
     gc.set_threshold(10_000)  # a cluster in this process makes much, and little of it is garbage

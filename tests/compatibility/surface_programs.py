@@ -26,7 +26,7 @@ import click
 import raft.cli
 from raft.cli.command_line import _parser as raft_parser
 from raft.core import TermChanged
-from raftviz.cli import main as raftviz_group
+from raftviz.cli.main import main as raftviz_group
 from raftviz.commands.language import TABLE, parse
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.lesson import names as lesson_names

@@ -8,7 +8,7 @@ standard input::
 
 from pathlib import Path
 
-from tests.raftviz.test_cli import raftviz
+from tests.raftviz.cli.test_main import raftviz
 
 RECORDING = str(Path(__file__).parent / "golden/recorded-commands/9a1ba67/quotes.raftviz")
 SCRIPT = """\

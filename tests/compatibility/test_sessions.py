@@ -31,7 +31,7 @@ from raftviz.tui.explorer import Explorer
 from raftviz.web.address import opened
 from raftviz.web.lab import PageLab
 from tests.fake_lab import FakeLab
-from tests.raftviz.test_cli import raftviz
+from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.harness import promise
 
 GOLDEN = Path(__file__).parent / "golden" / "sessions" / "9a1ba67"

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from click.testing import CliRunner
 
-from raftviz.cli import main
+from raftviz.cli.main import main
 
 GOLDEN = Path(__file__).parent / "golden" / "experiment" / "9a1ba67"
 

@@ -22,7 +22,7 @@ from raft.core.rules import Rules
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.model.trace import Change, TraceCheck, trace_of
 from raftviz.recording.chapters import happened, open_recording
-from tests.raftviz.test_cli import raftviz
+from tests.raftviz.cli.test_main import raftviz
 
 GOLDEN = Path(__file__).parent / "golden" / "traces"
 

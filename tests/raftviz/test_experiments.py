@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import pytest
 from click.testing import CliRunner
 
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.experiments.experiment import load, names, parse
 from raftviz.experiments.report import table
 from raftviz.experiments.trials import Results, Trial

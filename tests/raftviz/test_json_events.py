@@ -10,7 +10,7 @@ from raftviz.recorded import json_events
 from raftviz.recorded.comparison import Run, compare
 from raftviz.recorded.json_events import is_json_events, open_json_events
 from raftviz.recorded.shiviz import shiviz_log
-from tests.raftviz.test_cli import raftviz
+from tests.raftviz.cli.test_main import raftviz
 
 GOLDEN = Path(__file__).parents[1] / "compatibility" / "golden" / "json-events" / "9a1ba67"
 LINES = (GOLDEN / "failover.jsonl").read_text().splitlines()

@@ -24,7 +24,7 @@ from raftviz.model.view import ClusterView
 from raftviz.recorded.lesson import lesson as as_lesson
 from raftviz.recording.chapters import happened, last_cluster, open_recording
 from tests.fake_lab import Stream, cluster
-from tests.raftviz.test_cli import raftviz
+from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.scenes import put
 
 STORY = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nput x 2\nwait 300ms"

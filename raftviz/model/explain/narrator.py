@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Callable
-
 from raft.core.value import value
-from raftviz.api.lab import Lab
 from raftviz.model.events import CommandGiven, Event, LabStarted, Verdict
 from raftviz.model.text.events import Weight, describe, weight_of
 from raftviz.model.view import ClusterView
@@ -70,29 +66,3 @@ class Narrator:
         still = "" if view.clock.rate else "; time stands still"
         state = f"{alive} of {len(view.servers)} servers are alive, and {leader} leads"
         return f"{state}; the term is {view.term}{still}{''.join(violated)}"
-
-
-async def narrate(lab: Lab, say: Callable[[str], object]) -> None:
-    """Tell what happens until the laboratory ends, no faster than it can be read out."""
-    narrator, news = Narrator(), asyncio.Event()
-
-    async def listen() -> None:
-        while events := await lab.next_events():
-            for event in events:
-                narrator.hear(event)
-            news.set()
-
-    listening = asyncio.create_task(listen())
-    listening.add_done_callback(lambda _: news.set())
-    try:
-        while (sentence := narrator.next_sentence()) is not None or not listening.done():
-            if sentence is None:
-                news.clear()
-                await news.wait()
-            else:
-                say(sentence)
-                await asyncio.wait({listening}, timeout=len(sentence.split()) / WORDS_A_SECOND)
-        listening.result()
-    finally:
-        listening.cancel()
-    say("the laboratory has ended")

@@ -13,7 +13,7 @@ import pytest
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.lab.local import run_here
 from raftviz.lab.paced import PacedLab
 from raftviz.model.events import CommandBegun, CommandGiven, LabStarted, Program
@@ -24,7 +24,7 @@ from raftviz.share.commands import GuestCommands
 from raftviz.tui import app, still
 from raftviz.web.address import AddressError, opened
 from raftviz.web.lab import PageLab
-from tests.raftviz.test_cli import raftviz
+from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.harness import explorer, lab_of
 from tests.raftviz.tui.scenes import replication
 from tests.test_borders import MODULES, name, nodes
@@ -171,7 +171,7 @@ def without_screen(monkeypatch):
     async def draw(past, at):
         return "<svg/>"
 
-    monkeypatch.setattr("raftviz.cli.can_draw", lambda: True)
+    monkeypatch.setattr("raftviz.cli.main.can_draw", lambda: True)
     monkeypatch.setattr(app, "show", lambda lab: asyncio.run(fork(lab)))
     monkeypatch.setattr(app, "run", lambda options, _, start, **__: app.show(start(options)))
     monkeypatch.setattr(still, "draw", draw)
@@ -251,9 +251,9 @@ def test_only_the_readers_of_the_command_line_create_trusted_values():
     users = [path for path in MODULES if "Trusted" in path.read_text()]
     creators = {name(path) for path in users if any(map(creates_trusted, nodes(path)))}
     assert creators == {
-        "raftviz.cli",
+        "raftviz.cli.main",
         "raftviz.api.flags",
-        "raftviz.recorded.command",
+        "raftviz.cli.export",
         "raftviz.tui.explorer",  # the : line
         "raftviz.api.client",  # the lab process receives its parent's options
     }

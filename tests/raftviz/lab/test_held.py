@@ -15,7 +15,7 @@ from click.testing import CliRunner
 
 from raft.deterministic.loop import MachineLoop
 from raftviz import lesson, scenarios
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.lab import held_process
 from raftviz.lab.pacer import Pacer
 from raftviz.lesson.rehearsal import rehearse

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from raftviz import scenarios
 from raftviz.api.options import MAX_SERVERS_IN_PROCESS, LabOptions
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.lab.local import run_here
 from raftviz.model.checkers.protocol import Promise
 

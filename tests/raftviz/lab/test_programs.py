@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from raft.wire.encoding import encode
 from raft.wire.frames import Resting, Turn
 from raftviz.api.trust import Trusted
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.lab import held_process
 from raftviz.model.events import Program
 

@@ -4,7 +4,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftviz import scenarios
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.commands.language import Expect
 from raftviz.script.parser import options, read_script
 

@@ -8,7 +8,7 @@ from click.testing import CliRunner
 
 from raftviz import scenarios
 from raftviz.api.options import LabOptions
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.commands.rules import rule_names
 from raftviz.lab.local import run_here
 from raftviz.model.events import ServerExited, Verdict

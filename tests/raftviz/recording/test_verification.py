@@ -16,7 +16,7 @@ from raftviz.lab.replay import RecordedLab
 from raftviz.model.trace import trace_of
 from raftviz.recording.chapters import happened, open_recording
 from raftviz.recording.verification import RecordedTrace, Verifier
-from tests.raftviz.test_cli import raftviz
+from tests.raftviz.cli.test_main import raftviz
 
 SCRIPT = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nget x"
 DIVERGES = (

@@ -277,7 +277,7 @@ def test_headless_code_loads_nothing_for_terminals() -> None:
         "    lines = read_script(b'kill 1\\nexpect leader == 2 within 9s', 5)\n"
         "    return await Headless(lab, lines, Transcript(io.StringIO())).play()\n"
         "assert asyncio.run(play()) == 0\n"
-        "import raftviz.cli, raftviz.script.parser\n"
+        "import raftviz.cli.main, raftviz.script.parser\n"
         "assert not {'textual', 'prompt_toolkit', 'typer', 'cel'} & set(sys.modules)\n"
     )
     subprocess.run([sys.executable, "-W", "error", "-c", code], check=True)

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 from click.testing import CliRunner
 
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.script.parser import options, read_script
 from raftviz.seeds.plan import planned
 from raftviz.seeds.run import Order, run

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 from click.testing import CliRunner
 
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.web import build as building
 from raftviz.web import pack, start
 from raftviz.web.build import LOCK, MADE, PARTS, BuildError, build

@@ -27,11 +27,11 @@ from raftviz.api.flags import chosen, lab_options, on_command_line, page_option
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
+from raftviz.cli.attach import attach, do, watch
+from raftviz.cli.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
+from raftviz.cli.export import compare, export
 from raftviz.commands.syntax.reader import MAX_ECHO
-from raftviz.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
-from raftviz.recorded.command import compare, export
-from raftviz.running import attach, do, watch
 
 if TYPE_CHECKING:
     from raftviz.lab.fork_server import ForkServer
@@ -136,11 +136,12 @@ def lesson(
     writes one to begin with, and `check mine.md` plays a lesson without you, and says what is wrong
     with it.
     """
-    from raftviz.lesson import LessonError, command
+    from raftviz.cli.lessons import ON_FILES, print_path
+    from raftviz.lesson import LessonError
     from raftviz.lesson.options import with_lesson
 
-    if len(words) == 2 and words[0] in command.ON_FILES:
-        context.exit(command.ON_FILES[words[0]](words[1]))
+    if len(words) == 2 and words[0] in ON_FILES:
+        context.exit(ON_FILES[words[0]](words[1]))
     if len(words) > 1:
         raise click.UsageError("one lesson at a time; or new, or check, and a file")
     for name in words:
@@ -158,15 +159,15 @@ def lesson(
         context.exit(_explore(options, found, in_class=in_class, first=first))
     if address is not None:
         raise click.UsageError("--share wants an address, and then the name of a lesson")
-    command.print_path()
+    print_path()
 
 
 @main.command()
 def lessons() -> None:
     """List the lessons in the order to read them, with what you have done of each."""
-    from raftviz.lesson import command
+    from raftviz.cli.lessons import print_path
 
-    command.print_path()
+    print_path()
 
 
 def _complete_topic(
@@ -346,7 +347,7 @@ def seeds(context: click.Context, /, seeds: range, jobs: int, broken: str | None
     error. The exit status is 0 when nothing is wrong, 1 when a seed failed, 3 when not all seeds
     were judged.
     """
-    from raftviz.seeds.command import run_seeds
+    from raftviz.cli.seeds import run_seeds
 
     context.exit(run_seeds(seeds, jobs, broken))
 
@@ -380,12 +381,12 @@ def experiment(context: click.Context, /, name: str | None, **given: Any) -> Non
     Each trial is a cluster of its own, in one process and in its own time. NAME may be a file of
     your own: the README says how to write one.
     """
-    from raftviz.experiments import command
+    from raftviz.cli import experiments
 
     if name is None:
-        command.show_experiments()
+        experiments.show_experiments()
     else:
-        context.exit(command.experiment(name, **given))
+        context.exit(experiments.experiment(name, **given))
 
 
 @main.command()

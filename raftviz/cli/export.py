@@ -18,10 +18,10 @@ from raft.process.signals import interruptible
 from raftviz.api.flags import in_words, program_option
 from raftviz.api.lab import LabError, RecordingError
 from raftviz.api.trust import Trusted
+from raftviz.cli.console import progress_bar
 from raftviz.commands.syntax.reader import DURATION, read_duration
 from raftviz.model.events import Event, Program
 from raftviz.model.text.events import clock_text
-from raftviz.one_command import progress_bar
 
 DIFFERENT, UNUSABLE = 1, 2
 

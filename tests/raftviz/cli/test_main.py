@@ -10,7 +10,7 @@ from click.testing import CliRunner, Result
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.cli import main
+from raftviz.cli.main import main
 from raftviz.commands.language import TABLE
 from raftviz.lesson import outlines
 from raftviz.progress import Progress, Reading
@@ -197,7 +197,7 @@ def test_without_a_terminal_it_says_what_works_there(arguments: list[str]) -> No
 
 
 def test_a_dumb_terminal_is_none(monkeypatch: pytest.MonkeyPatch) -> None:
-    from raftviz.console import can_draw
+    from raftviz.cli.console import can_draw
 
     monkeypatch.setattr("os.isatty", lambda descriptor: True)
     monkeypatch.setenv("TERM", "xterm-256color")

@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
 import click
 from click.shell_completion import CompletionItem
 
+from raft.process.signals import interruptible
 from raftviz.api.client import LabClient
-from raftviz.api.lab import LabError
-from raftviz.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
-from raftviz.one_command import ask
+from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
+from raftviz.cli.console import FAILED, UNUSABLE, can_draw, complain, printable_lines, progress_bar
+from raftviz.model.explain.narrator import WORDS_A_SECOND, Narrator
 
 
 def _complete_lab(context: click.Context, parameter: click.Parameter, begun: str) -> list[str]:
@@ -55,7 +56,6 @@ def watch(context: click.Context, lab: str | None, plain: bool) -> None:
 
 
 async def _tell(socket: Path) -> int:
-    from raftviz.model.explain.narrator import narrate
 
     try:
         client = await LabClient.attach(socket, watching=True)
@@ -128,3 +128,71 @@ def _find(name: str | None) -> Path | None:
 def _listed(labs: Iterable[str]) -> str:
     names = ", ".join(labs)
     return f"these run: {names}" if names else "no laboratory runs"
+
+
+LOOK_SECONDS = 0.1
+"""How often a person hears how much is done."""
+
+
+def ask(socket: Path, command: str) -> Answer:
+    """Give a command and return its answer. If it begins again from the past, Ctrl-C stops that."""
+    is_fork = command.lower().split()[:1] == ["fork"]
+    if is_fork:
+        interruptible()
+    return asyncio.run(_ask(socket, command, is_fork))
+
+
+async def _ask(socket: Path, command: str, is_fork: bool) -> Answer:
+    try:
+        client = await LabClient.attach(socket)
+    except LabError as error:
+        return Answer(False, str(error))
+    try:
+        if not is_fork:
+            return await client.command(command)
+        answering = asyncio.create_task(client.command(command))
+        try:
+            await _watch_fork(client, answering)
+        except asyncio.CancelledError:  # Ctrl-C
+            if not (await client.command("fork off")).ok:
+                raise
+        return await answering
+    finally:
+        await client.close()
+
+
+async def _watch_fork(client: LabClient, answering: asyncio.Task[Answer]) -> None:
+    """Wait for an answer; on a terminal, show how much is done of what takes long."""
+    while client.forking == NOT_FORKING:
+        if (await asyncio.wait({answering}, timeout=LOOK_SECONDS))[0]:
+            return
+    with progress_bar("what was happens once more (Ctrl-C stops it)") as show:
+        while not answering.done():
+            show(client.forking)
+            await asyncio.wait({answering}, timeout=LOOK_SECONDS)
+
+
+async def narrate(lab: Lab, say: Callable[[str], object]) -> None:
+    """Tell what happens until the laboratory ends, no faster than it can be read out."""
+    narrator, news = Narrator(), asyncio.Event()
+
+    async def listen() -> None:
+        while events := await lab.next_events():
+            for event in events:
+                narrator.hear(event)
+            news.set()
+
+    listening = asyncio.create_task(listen())
+    listening.add_done_callback(lambda _: news.set())
+    try:
+        while (sentence := narrator.next_sentence()) is not None or not listening.done():
+            if sentence is None:
+                news.clear()
+                await news.wait()
+            else:
+                say(sentence)
+                await asyncio.wait({listening}, timeout=len(sentence.split()) / WORDS_A_SECOND)
+        listening.result()
+    finally:
+        listening.cancel()
+    say("the laboratory has ended")

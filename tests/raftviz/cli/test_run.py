@@ -14,9 +14,9 @@ import psutil
 import pytest
 
 from tests.cases import few
+from tests.paths import ROOT
 from tests.processes import all_end, of_run
 
-ROOT = Path(__file__).parents[2]
 COMMAND = [sys.executable, "-m", "raftviz", "run"]
 
 
