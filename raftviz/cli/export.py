@@ -46,19 +46,19 @@ def _last(file: Path) -> Iterator[Event]:
 
 
 def _shiviz(file: Path) -> Iterator[str]:
-    from raftviz.recorded.shiviz import shiviz_log
+    from raftviz.export.shiviz import shiviz_log
 
     return shiviz_log(_last(file))
 
 
 def _perfetto(file: Path) -> Iterator[str]:
-    from raftviz.recorded.perfetto import perfetto_trace
+    from raftviz.export.perfetto import perfetto_trace
 
     return perfetto_trace(_last(file))
 
 
 def _scenario(file: Path) -> Iterator[str]:
-    from raftviz.recorded.scenario import scenario
+    from raftviz.export.scenario import scenario
 
     yield from scenario(_last(file))
     try:
@@ -167,7 +167,7 @@ def _page(file: Path, folder: Path) -> int:
 
 
 def _lesson(file: Path, at: float | None) -> Iterator[str]:
-    from raftviz.recorded.lesson import lesson
+    from raftviz.export.lesson import lesson
 
     events = list(_last(file))
     end = events[-1].virtual_time
@@ -288,8 +288,8 @@ async def _nothing(lab: object) -> None:
 
 
 def _compare(context: click.Context, one: Path, other: Path, names: tuple[str, str]) -> None:
-    from raftviz.recorded.comparison import Run
-    from raftviz.recorded.comparison import compare as compared
+    from raftviz.export.comparison import Run
+    from raftviz.export.comparison import compare as compared
 
     names = ("A", "B") if names[0] == names[1] else names
     try:
@@ -308,7 +308,7 @@ def _compare(context: click.Context, one: Path, other: Path, names: tuple[str, s
 
 def _events(file: Path) -> Iterator[Event]:
     """Yield what happened in the last cluster of a recording, or of lines of JSON."""
-    from raftviz.recorded.json_events import is_json_events, open_json_events
+    from raftviz.export.json_events import is_json_events, open_json_events
 
     return open_json_events(file) if is_json_events(file) else _last(file)
 

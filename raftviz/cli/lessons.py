@@ -11,8 +11,8 @@ import click
 from raft.printable import printable
 from raftviz.lesson.lesson import LessonError, Step
 from raftviz.lesson.library import SUFFIX, folder, load, outlines
+from raftviz.lesson.progress import Progress
 from raftviz.model.simulation import version_notice
-from raftviz.progress import Progress
 
 FAILED, UNUSABLE = 1, 2
 

@@ -19,11 +19,11 @@ from raftviz.api.lab import Lab
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, format_rate
 from raftviz.lesson.lesson import Advice, Lesson, Step
+from raftviz.lesson.progress import Reading
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import LabStarted
 from raftviz.model.text.quoting import on_one_line
 from raftviz.model.view import ClusterView
-from raftviz.progress import Reading
 
 WHOLE_WITHIN = 10.0
 """Seconds of cluster time in which a whole cluster must have elected and repaired its logs, or a

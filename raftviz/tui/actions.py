@@ -446,7 +446,7 @@ class Actions:
 
     async def _compare(self, text: str) -> None:
         """Show what is otherwise than in the cluster before."""
-        from raftviz.recorded.memory import comparison
+        from raftviz.export.from_lab import comparison
 
         if self.lab is None:
             return
@@ -459,9 +459,9 @@ class Actions:
 
     async def _save(self, file: str, text: str) -> None:
         """Write what was done into a new file: as a scenario, or as a lesson that opens here."""
+        from raftviz.export.from_lab import clusters_of
+        from raftviz.export.scenario import scenario
         from raftviz.lesson.library import SUFFIX
-        from raftviz.recorded.memory import clusters_of
-        from raftviz.recorded.scenario import scenario
 
         if self.lab is None:
             return
@@ -469,7 +469,7 @@ class Actions:
         try:
             events = (await clusters_of(self.lab))[-1]
             if is_lesson:
-                from raftviz.recorded.lesson import lesson
+                from raftviz.export.lesson import lesson
 
                 seen = self._state.view.sequence
                 lines = list(lesson(event for event in events if event.sequence <= seen))

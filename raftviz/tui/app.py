@@ -17,8 +17,8 @@ from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
+from raftviz.lesson.progress import Progress
 from raftviz.model.simulation import SIMULATION_VERSION
-from raftviz.progress import Progress
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson

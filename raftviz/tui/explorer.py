@@ -45,7 +45,7 @@ from raftviz.tui.widgets.timeline import Timeline
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.progress import Progress
+    from raftviz.lesson.progress import Progress
     from raftviz.script.walkthrough import Story
     from raftviz.tui.widgets.lesson import LessonPanel
 

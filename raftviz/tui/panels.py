@@ -32,7 +32,7 @@ from raftviz.tui.widgets.why import WhyPanel
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.progress import Progress
+    from raftviz.lesson.progress import Progress
     from raftviz.script.walkthrough import Story
     from raftviz.tui.widgets.lesson import LessonPanel
     from raftviz.tui.widgets.story import StoryPanel

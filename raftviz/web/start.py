@@ -13,8 +13,8 @@ from textual.driver import Driver
 
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError, RecordingError
+from raftviz.lesson.progress import Progress
 from raftviz.model.simulation import SIMULATION_VERSION
-from raftviz.progress import Progress
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.frame_rate import Pace
 from raftviz.tui.screens.text import TextScreen

@@ -19,9 +19,9 @@ from pathlib import Path
 import pytest
 
 from raftviz.api.lab import RecordingError
+from raftviz.export.json_events import open_json_events
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.recorded.json_events import open_json_events
 from raftviz.recording.chapters import NAME, VERSION, happened, open_recording, read
 
 GOLDEN = Path(__file__).parent / "golden"

@@ -10,7 +10,7 @@ Release 9a1ba67 wrote ``golden/progress/9a1ba67/lessons.json`` with::
 import shutil
 from pathlib import Path
 
-from raftviz.progress import Progress, Reading
+from raftviz.lesson.progress import Progress, Reading
 
 GOLDEN = Path(__file__).parent / "golden" / "progress" / "9a1ba67" / "lessons.json"
 

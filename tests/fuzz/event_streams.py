@@ -8,16 +8,16 @@ from pathlib import Path
 
 from raft.wire.frames import ServerState
 from raftviz.api.lab import RecordingError
+from raftviz.export.comparison import Run, compare
+from raftviz.export.lesson import lesson
+from raftviz.export.perfetto import perfetto_trace
+from raftviz.export.scenario import scenario
+from raftviz.export.shiviz import shiviz_log
 from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import LabStarted, ServerSpawned
 from raftviz.model.text.events import describe
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.recorded.comparison import Run, compare
-from raftviz.recorded.lesson import lesson
-from raftviz.recorded.perfetto import perfetto_trace
-from raftviz.recorded.scenario import scenario
-from raftviz.recorded.shiviz import shiviz_log
 from raftviz.recording.chapters import happened, open_recording
 
 RECORDINGS = Path(__file__).parents[1] / "compatibility" / "golden" / "recordings"

@@ -6,8 +6,8 @@ from functools import cache
 import pytest
 
 from raftviz.api.lab import RecordingError
+from raftviz.export.json_events import read_json_events
 from raftviz.model.text.json import event_json
-from raftviz.recorded.json_events import read_json_events
 from tests.fuzz.event_streams import consume, mutate_events, streams
 from tests.fuzz.mutations import TEXT, fuzz, replace_json_value
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from raftviz.progress import Progress, Reading
+from raftviz.lesson.progress import Progress, Reading
 from tests.fuzz.mutations import JSON, fuzz
 
 ENTRIES = {

@@ -13,7 +13,7 @@ from textual.widgets.option_list import Option
 
 from raft.printable import printable
 from raftviz.lesson import Outline, outlines
-from raftviz.progress import Progress
+from raftviz.lesson.progress import Progress
 
 
 class LessonsScreen(ModalScreen[str | None]):

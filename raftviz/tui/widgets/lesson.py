@@ -17,7 +17,7 @@ from raft.printable import abridged, printable
 from raftviz.api.lab import Lab
 from raftviz.commands.language import Teach
 from raftviz.lesson import Lesson, LessonRun, Outline, SceneError, Step, after
-from raftviz.progress import Progress, Reading
+from raftviz.lesson.progress import Progress, Reading
 from raftviz.share.poll import Poll
 from raftviz.tui.canvas import Run
 from raftviz.tui.screens.steps import StepsScreen

@@ -13,7 +13,7 @@ from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
 from raftviz.commands.language import TABLE
 from raftviz.lesson import outlines
-from raftviz.progress import Progress, Reading
+from raftviz.lesson.progress import Progress, Reading
 
 
 def raftviz(*arguments: str, given: str | None = None) -> Result:

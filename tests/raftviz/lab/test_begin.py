@@ -16,6 +16,8 @@ from raftviz.api.lab import NOT_FORKING
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import parse
+from raftviz.export.comparison import Run, compare
+from raftviz.export.from_lab import clusters_of, comparison
 from raftviz.lab import in_process
 from raftviz.lab import paced as paced_module
 from raftviz.lab.laboratory import REPLACED
@@ -24,8 +26,6 @@ from raftviz.lab.paced import PacedLab, _place
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, OperationReturned
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.recorded.comparison import Run, compare
-from raftviz.recorded.memory import clusters_of, comparison
 from raftviz.recording.replay_plan import Retelling
 
 STORY = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"

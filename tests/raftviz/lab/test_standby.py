@@ -12,13 +12,13 @@ import pytest
 
 from raft.deterministic.loop import MachineLoop
 from raftviz.api.options import LabOptions
+from raftviz.export.from_lab import clusters_of
 from raftviz.lab import laboratory, paced, standby
 from raftviz.lab.fork_server import ForkServer
 from raftviz.lab.generation import Place
 from raftviz.lab.pacer import Pacer
 from raftviz.lab.run_directory import RunDirectory
 from raftviz.lab.server_processes import ServerProcesses
-from raftviz.recorded.memory import clusters_of
 from tests.raftviz.lab.test_begin import without_aside
 
 STORY = "timeout 1\nwait 100ms\nput x 1\nwait 400ms\nkill 3\nwait 1s\nput y 2\nwait 50ms\nfreeze"

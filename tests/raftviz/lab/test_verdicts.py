@@ -10,12 +10,12 @@ from raftviz import scenarios
 from raftviz.api.options import LabOptions
 from raftviz.cli.main import main
 from raftviz.commands.rules import rule_names
+from raftviz.export.from_lab import clusters_of
+from raftviz.export.scenario import scenario
 from raftviz.lab.local import run_here
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.explain.timeline import MarkKind
 from raftviz.model.view import ClusterView
-from raftviz.recorded.memory import clusters_of
-from raftviz.recorded.scenario import scenario
 
 STOPS = "a server stops, for it finds itself in a state that cannot be"
 LED = "timeout 1; wait settled"

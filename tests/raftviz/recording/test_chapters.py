@@ -15,14 +15,14 @@ from raftviz.api.frames import events_of
 from raftviz.api.lab import NOT_FORKING, LabError, RecordingError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
+from raftviz.export.from_lab import clusters_of
+from raftviz.export.scenario import scenario
 from raftviz.lab import local, replay
 from raftviz.lab.local import run_here
 from raftviz.lab.replay import RecordedLab
 from raftviz.model.events import Warned
 from raftviz.model.explain.timeline import MarkKind
 from raftviz.model.view import ClusterView
-from raftviz.recorded.memory import clusters_of
-from raftviz.recorded.scenario import scenario
 from raftviz.recording.chapters import (
     BEGINS,
     CHAPTER_EVENTS,

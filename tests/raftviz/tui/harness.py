@@ -9,7 +9,7 @@ from textual.pilot import Pilot
 
 from raftviz.api.lab import Lab
 from raftviz.lesson import Lesson
-from raftviz.progress import Progress
+from raftviz.lesson.progress import Progress
 from raftviz.script.walkthrough import Story
 from raftviz.tui.explorer import Explorer
 from tests.fake_lab import FakeLab

@@ -12,8 +12,8 @@ from textual.pilot import Pilot
 from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind, ServerId, Term
 from raftviz.lesson import Advice, Lesson, Question, Step, load, names, outlines
+from raftviz.lesson.progress import Progress
 from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
-from raftviz.progress import Progress
 from raftviz.tui.explorer import CHOICES, Explorer
 from raftviz.tui.keys import KEYS, LESSON_KEYS
 from tests.fake_lab import FakeLab, cluster, server_state, started

@@ -15,13 +15,13 @@ from raft.core.messages import Index
 from raftviz.api.lab import RecordingError
 from raftviz.api.options import LabOptions, beginning
 from raftviz.api.trust import Trusted
+from raftviz.export.lesson import lesson as as_lesson
 from raftviz.lab.local import run_here
 from raftviz.lesson import load
 from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Program
 from raftviz.model.explain.summary import Summary
 from raftviz.model.view import ClusterView
-from raftviz.recorded.lesson import lesson as as_lesson
 from raftviz.recording.chapters import happened, last_cluster, open_recording
 from tests.fake_lab import Stream, cluster
 from tests.raftviz.cli.test_main import raftviz

@@ -1,21 +1,20 @@
 """Files of JSON events as shells and editors save them, and files beyond the limits."""
 
-from pathlib import Path
-
 import pytest
 
 from raftviz.api.lab import RecordingError
+from raftviz.export import json_events
+from raftviz.export.comparison import Run, compare
+from raftviz.export.json_events import is_json_events, open_json_events
+from raftviz.export.shiviz import shiviz_log
 from raftviz.model.text.json_reader import event_of
-from raftviz.recorded import json_events
-from raftviz.recorded.comparison import Run, compare
-from raftviz.recorded.json_events import is_json_events, open_json_events
-from raftviz.recorded.shiviz import shiviz_log
+from tests.paths import ROOT
 from tests.raftviz.cli.test_main import raftviz
 
-GOLDEN = Path(__file__).parents[1] / "compatibility" / "golden" / "json-events" / "9a1ba67"
+GOLDEN = ROOT / "tests" / "compatibility" / "golden" / "json-events" / "9a1ba67"
 LINES = (GOLDEN / "failover.jsonl").read_text().splitlines()
 CLEAN = "".join(f"{line}\n" for line in LINES[:20])
-FAILOVER = Path(__file__).parents[1] / "compatibility/golden/recordings/9a1ba67/failover.raftviz"
+FAILOVER = ROOT / "tests" / "compatibility/golden/recordings/9a1ba67/failover.raftviz"
 EVENTS = [event_of(line) for line in LINES[:20]]
 
 

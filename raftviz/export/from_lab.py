@@ -8,8 +8,8 @@ from collections import Counter
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError
 from raftviz.commands.language import only_waits
+from raftviz.export.comparison import Run, compare
 from raftviz.model.events import CommandBegun, Event, LabStarted
-from raftviz.recorded.comparison import Run, compare
 
 LONG = 24
 """Characters of a command in a line."""

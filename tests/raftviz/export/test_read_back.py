@@ -6,10 +6,10 @@ from hypothesis import example, given, settings
 from raftviz.api.lab import RecordingError
 from raftviz.api.options import LabOptions, beginning
 from raftviz.commands.language import Put, Until, parse
+from raftviz.export.lesson import lesson
+from raftviz.export.scenario import scenario
 from raftviz.lesson.library import read
 from raftviz.model.events import CommandBegun, Event
-from raftviz.recorded.lesson import lesson
-from raftviz.recorded.scenario import scenario
 from raftviz.script.parser import read_script
 from tests.raftviz.commands.test_conventions import DATA
 

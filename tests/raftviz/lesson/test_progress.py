@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.progress import MAX_BYTES, Progress, Reading
+from raftviz.lesson.progress import MAX_BYTES, Progress, Reading
 
 HALF = Reading("Two", frozenset({"One", "Two"}), {"One": 1})
 

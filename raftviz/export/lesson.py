@@ -10,12 +10,12 @@ from raftviz.api.lab import RecordingError
 from raftviz.api.options import LabOptions, options_of
 from raftviz.commands.begin import Begin
 from raftviz.commands.syntax.reader import format_rate
+from raftviz.export.scenario import scenario
 from raftviz.lesson.lesson import LessonError
 from raftviz.lesson.library import read
 from raftviz.lesson.parser import MAX_COMMANDS, MAX_SERVERS
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.text.events import clock_text
-from raftviz.recorded.scenario import scenario
 
 
 def lesson(events: Iterable[Event]) -> Iterator[str]:

@@ -1,1 +1,0 @@
-"""What can be made of a recording: files for other programs, pictures, scenarios, comparisons."""
