@@ -17,7 +17,7 @@ from raftviz.model.explain.narrator import WORDS_A_SECOND, Narrator
 
 
 def _complete_lab(context: click.Context, parameter: click.Parameter, begun: str) -> list[str]:
-    from raftviz.lab.run_directory import running
+    from raftviz.lab.backends.run_directory import running
 
     return [name for name in running() if name.startswith(begun)]
 
@@ -110,7 +110,7 @@ def _open(lab: str | None, *, watching: bool) -> int:
 
 def _find(name: str | None) -> Path | None:
     """Return the socket of the laboratory that is meant; if that is not clear, say why: None."""
-    from raftviz.lab.run_directory import running
+    from raftviz.lab.backends.run_directory import running
 
     labs = running()
     if name is not None:

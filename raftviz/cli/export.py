@@ -71,7 +71,7 @@ def _verify(events: Iterable[Event]) -> None:
     """Replay a cluster that an export will run again. Raises LabError if the replay diverges."""
     import asyncio
 
-    from raftviz.lab.local import verify
+    from raftviz.lab.launch.batch import verify
     from raftviz.model.events import LabStarted
     from raftviz.recording.replay_plan import Retelling
 
@@ -259,7 +259,7 @@ def _change(
     import asyncio
 
     from raftviz.commands.language import CommandError, Fork, parse
-    from raftviz.lab.local import run_here, verify
+    from raftviz.lab.launch.batch import run_here, verify
     from raftviz.recording.replay_plan import Retelling
 
     try:

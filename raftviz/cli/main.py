@@ -34,7 +34,7 @@ from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 
 if TYPE_CHECKING:
-    from raftviz.lab.fork_server import ForkServer
+    from raftviz.lab.backends.zygote import ForkServer
     from raftviz.lesson import Lesson
     from raftviz.script.loader import Script
     from raftviz.script.parser import Line
@@ -425,7 +425,7 @@ def replay(context: click.Context, /, file: Path, in_process: bool) -> None:
     if not can_draw():
         complain("raftviz draws on a terminal, and there is none")
         context.exit(UNUSABLE)
-    from raftviz.lab.replay import RecordedLab
+    from raftviz.lab.launch.playback import RecordedLab
     from raftviz.tui import app
 
     context.exit(app.show(RecordedLab.open(file, in_process=in_process)))
@@ -455,7 +455,7 @@ def _explore(
     from raftviz.tui import app
 
     if options.in_process:
-        from raftviz.lab.paced import PacedLab
+        from raftviz.lab.launch.embedded import PacedLab
 
         return app.run(options, lesson, PacedLab().start, in_class=in_class, first=first)
     try:
@@ -469,7 +469,7 @@ def _explore(
 
 def _remove_what_is_left() -> None:
     """Remove the files of a laboratory that was killed. The next one may be long in coming."""
-    from raftviz.lab.run_directory import remove_stale
+    from raftviz.lab.backends.run_directory import remove_stale
 
     remove_stale()
 
@@ -516,7 +516,7 @@ def _protect(file: str, options: LabOptions) -> None:
 def _play(options: LabOptions, lines: list[Line], transcript: Transcript) -> int:
     if options.in_process:
         return asyncio.run(_play_here(options, lines, transcript))
-    from raftviz.lab.fork_server import ForkServer
+    from raftviz.lab.backends.zygote import ForkServer
 
     with closing(ForkServer.start()) as forks:  # before there is an event loop
         return asyncio.run(_play_here(options, lines, transcript, forks))
@@ -529,7 +529,7 @@ async def _play_here(
     forks: ForkServer | None = None,
 ) -> int:
     """Play a script and return the exit status; after a signal everything is in order, too."""
-    from raftviz.lab.local import run_here
+    from raftviz.lab.launch.batch import run_here
     from raftviz.script.runner import Headless
 
     play = asyncio.create_task(

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from raftviz.api.lab import Lab, LabError
 from raftviz.api.options import LabOptions
 from raftviz.experiments.experiment import Experiment, Series
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.model.events import CommandBegun
 
 Key = tuple[str, int]

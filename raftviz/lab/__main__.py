@@ -26,7 +26,7 @@ def main(options: bytes | None) -> int:
     if options is None:
         options = sys.stdin.buffer.readline()
         size = int(sys.argv[1]) if sys.argv[1:] else 0
-    from raftviz.lab.fork_server import ForkServer
+    from raftviz.lab.backends.zygote import ForkServer
 
     forks = ForkServer.start()  # before there is a thread: those do not go well with a fork
     sequel = sys.stdin.buffer.read(size) if size else b""
@@ -35,7 +35,7 @@ def main(options: bytes | None) -> int:
         return 1
     # Before the rest is loaded: whoever started us may be gone before it is there.
     threading.Thread(target=_end_with_owner, name="owner", daemon=True).start()
-    from raftviz.lab.process import run
+    from raftviz.lab.launch.daemon import run
 
     gc.freeze()
     gc.enable()

@@ -16,10 +16,10 @@ from raftviz.api.lab import Answer, RecordingError
 from raftviz.api.options import LabOptions
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
-from raftviz.lab.cluster_time import ClusterTime
+from raftviz.lab.backends.base import Processes, ServerStartError, first_of
+from raftviz.lab.clock.clock import ClusterTime
+from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.run import Run
-from raftviz.lab.stream import Stream
-from raftviz.lab.supervisor import Processes, ServerStartError, first_of
 from raftviz.model.events import Warned
 from raftviz.model.text.events import unused_programs
 from raftviz.recording.chapters import Recorder

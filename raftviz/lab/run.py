@@ -11,15 +11,15 @@ from raft.core.messages import ServerId
 from raft.transport import Identity
 from raft.wire.frames import SetClock
 from raftviz.api.options import CLUSTER, LabOptions, beginning
-from raftviz.lab.cluster import Cluster
-from raftviz.lab.cluster_time import ClusterTime
-from raftviz.lab.commands.context import Context
+from raftviz.lab.backends.base import Processes
+from raftviz.lab.clock.clock import ClusterTime
+from raftviz.lab.cluster.context import Context
+from raftviz.lab.cluster.operations import Operations
+from raftviz.lab.cluster.stepper import Stepper
+from raftviz.lab.cluster.stream import Stream
+from raftviz.lab.cluster.supervisor import Cluster
 from raftviz.lab.commands.dispatch import Dispatcher
 from raftviz.lab.network.fabric import Fabric
-from raftviz.lab.operations import Operations
-from raftviz.lab.stepper import Stepper
-from raftviz.lab.stream import Stream
-from raftviz.lab.supervisor import Processes
 from raftviz.model.events import ClockChanged, LinkChanged, RuleBroken, Warned
 
 

@@ -13,7 +13,7 @@ from contextlib import asynccontextmanager
 
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.run import LessonRun, SceneError
 from raftviz.model.checkers.safety import Property

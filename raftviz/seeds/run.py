@@ -8,7 +8,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 
 from raftviz.api.lab import Lab
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.script.parser import read_script
 from raftviz.script.runner import Failure, Headless, Transcript
 from raftviz.seeds.plan import Plan, planned

@@ -8,7 +8,7 @@ from urllib.parse import quote, urlencode
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.export.scenario import scenario
-from raftviz.lab.paced import PacedLab
+from raftviz.lab.launch.embedded import PacedLab
 from raftviz.model.events import LabStarted
 from raftviz.recording.chapters import happened, last_cluster
 from raftviz.script.parser import options as options_of

@@ -173,7 +173,7 @@ async def _present(lab: Lab) -> Lab:
 
 def _recorded(name: str) -> Lab:
     """Return the laboratory of a recording that lies beside the page. Raises LabError."""
-    from raftviz.lab.replay import RecordedLab
+    from raftviz.lab.launch.playback import RecordedLab
     from raftviz.recording.chapters import read
     from raftviz.web.more import file_of_page
 

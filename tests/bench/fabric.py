@@ -20,11 +20,11 @@ from raft.core.messages import AppendEntries, Message
 from raft.wire.encoding import encode
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
+from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.network.fabric import Fabric
-from raftviz.lab.stream import Stream
 from raftviz.model.events import ClockChanged, Happening, LabStarted
 from tests.bench.machine import asked, describe, quantile
-from tests.raftviz.lab.test_fabric import PROOF, WELCOME, End, ServerEnd, preamble
+from tests.raftviz.lab.network.test_fabric import PROOF, WELCOME, End, ServerEnd, preamble
 
 LATENCY_MESSAGES = 1000
 THROUGHPUT_MESSAGES = 60_000

@@ -14,7 +14,7 @@ from contextlib import AsyncExitStack
 from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.paced import PacedLab
+from raftviz.lab.launch.embedded import PacedLab
 from tests.bench.machine import asked, describe
 
 MOMENTS = 1.0, 0.9, 0.75, 0.55, 0.35, 0.15

@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.model.checkers.checker import Judge
 from raftviz.model.events import Event
 from raftviz.model.view import ClusterView

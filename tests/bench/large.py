@@ -14,7 +14,7 @@ import psutil
 
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
-from raftviz.lab.paced import PacedLab
+from raftviz.lab.launch.embedded import PacedLab
 from raftviz.model.events import LoadMeasured
 from raftviz.model.view import ClusterView
 from tests.bench.machine import describe, quantile

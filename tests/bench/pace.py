@@ -11,8 +11,8 @@ from contextlib import closing
 
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.fork_server import ForkServer
-from raftviz.lab.local import run_here
+from raftviz.lab.backends.zygote import ForkServer
+from raftviz.lab.launch.batch import run_here
 from tests.bench.machine import asked, describe
 
 CASES = {

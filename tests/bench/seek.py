@@ -13,7 +13,7 @@ import random
 import time
 from pathlib import Path
 
-from raftviz.lab.replay import RecordedLab
+from raftviz.lab.launch.playback import RecordedLab
 from raftviz.tui.state import ScreenState
 from raftviz.tui.travel import Travel
 from tests.bench.machine import describe, quantile

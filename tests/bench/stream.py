@@ -32,11 +32,11 @@ from raft.wire.frames import Observation, SetClock
 from raftviz.api.client import LabClient
 from raftviz.api.frames import MachineClock
 from raftviz.api.lab import Answer
-from raftviz.lab.host import ServerClock
+from raftviz.lab.cluster.host import ServerClock
+from raftviz.lab.cluster.observer import Observer
+from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.laboratory import Desk
-from raftviz.lab.observer import Observer
-from raftviz.lab.stream import Stream
-from raftviz.lab.viewers import Viewers
+from raftviz.lab.launch.viewers import Viewers
 from raftviz.model.events import LabStarted
 from tests.bench.machine import asked, describe
 from tests.fake_lab import server_state, spawned

@@ -17,7 +17,7 @@ import pytest
 
 from raftviz import scenarios
 from raftviz.api.options import LabOptions
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.lesson import load, names
 from raftviz.lesson.options import with_lesson
 from raftviz.lesson.run import LessonRun

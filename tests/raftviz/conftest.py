@@ -8,7 +8,7 @@ import pytest_asyncio
 
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
-from raftviz.lab.paced import PacedLab
+from raftviz.lab.launch.embedded import PacedLab
 from raftviz.model.view import ClusterView
 
 PATIENCE = 30.0

@@ -19,7 +19,7 @@ from raftviz.commands import language as cmd
 from raftviz.commands.chaos import CHAOS_KINDS, MAX_SEED
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.commands.targets import CommandRefused
-from raftviz.lab.commands.context import Context
+from raftviz.lab.cluster.context import Context
 from raftviz.model.events import ChaosChanged
 
 MAX_FAULTS = 3

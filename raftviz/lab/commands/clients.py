@@ -7,8 +7,8 @@ from collections.abc import Awaitable
 from raft.core.messages import ServerId
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused, names, resolve
-from raftviz.lab.commands.context import Context
-from raftviz.lab.operations import Operation
+from raftviz.lab.cluster.context import Context
+from raftviz.lab.cluster.operations import Operation
 from raftviz.model.events import OperationKind
 
 

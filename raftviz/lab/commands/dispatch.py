@@ -18,9 +18,10 @@ from raft.deterministic.loop import at_rest
 from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused
+from raftviz.lab.backends.base import ServerStartError
+from raftviz.lab.cluster.context import Context
 from raftviz.lab.commands.chaos import OnChaos
 from raftviz.lab.commands.clients import OnClients
-from raftviz.lab.commands.context import Context
 from raftviz.lab.commands.hosts import OnMachines
 from raftviz.lab.commands.load import OnLoad
 from raftviz.lab.commands.members import OnMembers
@@ -30,7 +31,6 @@ from raftviz.lab.commands.rules import OnRules
 from raftviz.lab.commands.scripts import OnScripts
 from raftviz.lab.commands.servers import OnServers
 from raftviz.lab.commands.time import OnTime
-from raftviz.lab.supervisor import ServerStartError
 from raftviz.model.events import CommandBegun, CommandGiven, StepTaught
 
 MAX_SHOWN_TEXT = 2000

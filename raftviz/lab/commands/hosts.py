@@ -11,8 +11,8 @@ from raft.storage.disk import Disk
 from raftviz.commands import language as cmd
 from raftviz.commands.language import DiskFault
 from raftviz.commands.targets import fit, names
-from raftviz.lab import damage
-from raftviz.lab.commands.context import Context
+from raftviz.lab.cluster import corruption
+from raftviz.lab.cluster.context import Context
 from raftviz.model.events import DiskChanged, DiskDamaged
 from raftviz.model.text.faults import disk_text
 
@@ -58,11 +58,11 @@ class OnMachines:
     async def _disk(self, servers: cmd.Servers, fault: DiskFault | cmd.Slow | cmd.Flip) -> str:
         match fault:
             case DiskFault.WIPE:
-                return f"{self._damage(servers, damage.wipe)}; {AMNESIA}"
+                return f"{self._damage(servers, corruption.wipe)}; {AMNESIA}"
             case cmd.Flip(name, offset):
-                file = damage.File(name)
+                file = corruption.File(name)
                 return self._damage(
-                    servers, lambda disk, path: damage.flip(disk, path, file, offset)
+                    servers, lambda disk, path: corruption.flip(disk, path, file, offset)
                 )
             case cmd.Slow(delay):
                 return await self._rig(servers, lambda disk: replace(disk, delay=delay))
@@ -80,7 +80,7 @@ class OnMachines:
         for server in chosen:
             what = harm(*self._cluster.data_of(server))
             stream.tell(DiskDamaged(server, what))
-            if harm is damage.wipe:
+            if harm is corruption.wipe:
                 stream.tell(stream.view.servers[server].wiped(), server)
             done.append(f"S{server}: {what}")
         return "; ".join(done)

@@ -12,10 +12,10 @@ from raft.client.handle import Raft
 from raftviz.commands import language as cmd
 from raftviz.commands.language import Load
 from raftviz.commands.targets import CommandRefused
-from raftviz.lab.cluster_time import ClusterTime
-from raftviz.lab.commands.context import Context
-from raftviz.lab.operations import Operation
-from raftviz.lab.stream import Stream
+from raftviz.lab.clock.clock import ClusterTime
+from raftviz.lab.cluster.context import Context
+from raftviz.lab.cluster.operations import Operation
+from raftviz.lab.cluster.stream import Stream
 from raftviz.model.events import (
     LoadChanged,
     LoadMeasured,

@@ -20,9 +20,9 @@ from raftviz.api.lab import Answer
 from raftviz.api.options import most_servers
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused, names, resolve
-from raftviz.lab.commands.context import Context
-from raftviz.lab.operations import PENDING
-from raftviz.lab.supervisor import ServerStartError
+from raftviz.lab.backends.base import ServerStartError
+from raftviz.lab.cluster.context import Context
+from raftviz.lab.cluster.operations import PENDING
 from raftviz.model.events import CommandGiven, ServerAdded, ServerRemoved
 
 CHANGE_SECONDS = 5.0

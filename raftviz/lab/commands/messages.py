@@ -8,10 +8,10 @@ from raft.wire.layout import WORD, words_of
 from raftviz.commands import language as cmd
 from raftviz.commands.language import Links, Messages, Numbered
 from raftviz.commands.targets import CommandRefused
-from raftviz.lab.commands.context import Context
+from raftviz.lab.cluster.context import Context
+from raftviz.lab.cluster.stepper import name_flight
 from raftviz.lab.commands.network import arrows, between
 from raftviz.lab.network.in_flight import Delivery
-from raftviz.lab.stepper import name_flight
 from raftviz.model.events import DropReason
 from raftviz.model.link_rules import CLIENT, LinkId
 from raftviz.model.text.json import message_json

@@ -10,7 +10,7 @@ from raft.core.messages import ServerId
 from raftviz.commands import language as cmd
 from raftviz.commands.language import Links, Servers, Who
 from raftviz.commands.targets import CommandRefused, names, resolve
-from raftviz.lab.commands.context import Context
+from raftviz.lab.cluster.context import Context
 from raftviz.lab.network.fabric import Fabric
 from raftviz.model.link_rules import CLIENT, LinkId, LinkRules
 from raftviz.model.text.links import bandwidth_text, delay_text, end_text, rules_text, share_text

@@ -6,7 +6,7 @@ from raft.core.messages import ServerId
 from raft.testing.mutants.catalogue import broken, catalogue
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import fit, names
-from raftviz.lab.commands.context import Context
+from raftviz.lab.cluster.context import Context
 from raftviz.model.events import RuleBroken, RuleMended
 
 

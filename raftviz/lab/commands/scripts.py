@@ -12,8 +12,8 @@ from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
 from raftviz.commands.syntax.reader import MAX_ECHO, MAX_SCRIPT, format_duration
 from raftviz.commands.targets import CommandRefused
-from raftviz.lab.commands.context import Context
-from raftviz.lab.commands.watch import Watch
+from raftviz.lab.cluster.context import Context
+from raftviz.lab.cluster.watch import Watch
 from raftviz.model.text.events import clock_text, duration_text
 
 ANOTHER = "another script has begun"

@@ -8,7 +8,7 @@ from raft.deterministic.loop import at_rest
 from raft.wire.frames import Campaign
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import fit, names
-from raftviz.lab.commands.context import Context
+from raftviz.lab.cluster.context import Context
 
 
 class OnServers:

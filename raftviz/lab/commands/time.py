@@ -9,8 +9,8 @@ from raft.core.messages import ServerId
 from raft.deterministic.loop import at_rest
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused, fit, resolve
-from raftviz.lab.commands.context import Context
-from raftviz.lab.commands.watch import Watch
+from raftviz.lab.cluster.context import Context
+from raftviz.lab.cluster.watch import Watch
 from raftviz.model.events import Event, Verdict
 from raftviz.model.text.events import Weight, clock_text, describe, rate_text, weight_of
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from raft.clock import VirtualClock
 from raft.core.messages import Message, ServerId
-from raftviz.lab.alarm import Alarm
+from raftviz.lab.clock.alarm import Alarm
 from raftviz.lab.network.proxy_connection import ProxyConnection
 from raftviz.model.events import (
     DropReason,

@@ -29,15 +29,15 @@ from raftviz.api.lab import Answer, LabError
 from raftviz.api.options import LabOptions, beginning
 from raftviz.api.trust import Trusted
 from raftviz.commands.syntax.reader import MAX_LENGTH
-from raftviz.lab import viewers as viewers_module
-from raftviz.lab.cluster_time import ClusterTime
-from raftviz.lab.in_process import InProcess
+from raftviz.lab.backends.base import ServerStartError
+from raftviz.lab.backends.in_process import InProcess
+from raftviz.lab.clock.clock import ClusterTime
+from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.laboratory import Desk
-from raftviz.lab.paced import PacedLab
+from raftviz.lab.launch import viewers as viewers_module
+from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.viewers import Lag, Viewers
 from raftviz.lab.run import Run
-from raftviz.lab.stream import Stream
-from raftviz.lab.supervisor import ServerStartError
-from raftviz.lab.viewers import Lag, Viewers
 from raftviz.model.events import (
     ClockChanged,
     CommandGiven,

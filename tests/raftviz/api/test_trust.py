@@ -14,8 +14,8 @@ from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
-from raftviz.lab.local import run_here
-from raftviz.lab.paced import PacedLab
+from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.embedded import PacedLab
 from raftviz.model.events import CommandBegun, CommandGiven, LabStarted, Program
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView

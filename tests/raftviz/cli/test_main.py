@@ -68,7 +68,7 @@ def test_what_a_killed_laboratory_left_is_removed_when_the_explorer_ends(
     screen: Screen, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     shown: list[int] = []
-    found = "raftviz.lab.run_directory.remove_stale"
+    found = "raftviz.lab.backends.run_directory.remove_stale"
     monkeypatch.setattr(found, lambda: shown.append(len(screen.shown)))
     raftviz()
     assert shown == [1]
@@ -254,7 +254,7 @@ def test_an_unusable_script_starts_nothing(monkeypatch: pytest.MonkeyPatch, tmp_
     async def run_here(options: LabOptions, *rest: object) -> None:
         pytest.fail("something was started")
 
-    monkeypatch.setattr("raftviz.lab.local.run_here", run_here)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_here)
     file = tmp_path / "demo.raft"
     file.write_text("kill 1\nkil 2\nexpect lead == 1\n")
     found = raftviz("run", str(file))
@@ -271,7 +271,7 @@ def test_a_laboratory_that_does_not_start_says_why(monkeypatch: pytest.MonkeyPat
     async def run_here(options: LabOptions, *rest: object) -> None:
         raise LabError("no \x1bspace left")
 
-    monkeypatch.setattr("raftviz.lab.local.run_here", run_here)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_here)
     found = raftviz("run", "-", given="kill 1")
     assert found.exit_code == 1
     assert found.stderr == "no \\x1bspace left\n"
@@ -313,7 +313,7 @@ def test_a_script_says_how_it_is_run_unless_one_says_otherwise(
         asked.append(given)
         raise LabError("seen enough")
 
-    monkeypatch.setattr("raftviz.lab.local.run_here", run_here)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_here)
     for head in (HEAD, "\ufeff" + HEAD):  # some editors write a byte-order mark first
         raftviz(*arguments, given=head)
         assert asked.pop() == options
@@ -382,7 +382,7 @@ def test_a_shell_completes_words(
     line: str, words: set[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     labs = {"one": Path("/tmp/one"), "two": Path("/tmp/two")}
-    monkeypatch.setattr("raftviz.lab.run_directory.running", lambda: labs)
+    monkeypatch.setattr("raftviz.lab.backends.run_directory.running", lambda: labs)
     asked = {"COMP_WORDS": line, "COMP_CWORD": str(len(line.split(" ")) - 1)}
     asked["_RAFTVIZ_COMPLETE"] = "bash_complete"
     run = CliRunner().invoke(main, env=asked, prog_name="raftviz")
@@ -393,7 +393,7 @@ def test_a_laboratory_that_runs_is_opened_or_watched(
     screen: Screen, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     labs: dict[str, Path] = {}
-    monkeypatch.setattr("raftviz.lab.run_directory.running", lambda: labs)
+    monkeypatch.setattr("raftviz.lab.backends.run_directory.running", lambda: labs)
     nothing = raftviz("attach")
     assert (nothing.exit_code, nothing.stderr) == (
         2,

@@ -16,7 +16,7 @@ from raftviz.api.lab import RecordingError
 from raftviz.api.options import LabOptions, beginning
 from raftviz.api.trust import Trusted
 from raftviz.export.lesson import lesson as as_lesson
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.lesson import load
 from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Program

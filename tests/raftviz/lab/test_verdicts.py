@@ -12,7 +12,7 @@ from raftviz.cli.main import main
 from raftviz.commands.rules import rule_names
 from raftviz.export.from_lab import clusters_of
 from raftviz.export.scenario import scenario
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.explain.timeline import MarkKind
 from raftviz.model.view import ClusterView

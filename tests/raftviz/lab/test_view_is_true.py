@@ -7,11 +7,11 @@ from dataclasses import replace
 import pytest
 
 from raft.core.events import Role
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.model.checkers.safety import Invariants
 from raftviz.model.view import ClusterView
 from tests.cases import few
-from tests.raftviz.lab.test_every_command_ends import OPTIONS, any_command
+from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, any_command
 
 CLIENTS = ("put x 1", "put y 2", "load 50/s", "restart all", "resume all")
 """Besides, so that there is something to see."""

@@ -8,7 +8,7 @@ from raft.core.messages import AppendEntriesReply, Mismatch
 from raftviz import lesson
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.lesson import LessonRun
 from raftviz.model.events import Event, MessageSent
 from raftviz.model.view import ClusterView

@@ -17,9 +17,9 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.export.from_lab import clusters_of
 from raftviz.export.scenario import scenario
-from raftviz.lab import local, replay
-from raftviz.lab.local import run_here
-from raftviz.lab.replay import RecordedLab
+from raftviz.lab.launch import batch, playback
+from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.events import Warned
 from raftviz.model.explain.timeline import MarkKind
 from raftviz.model.view import ClusterView
@@ -228,7 +228,7 @@ def test_a_laboratory_outlives_its_full_disk_and_says_where_the_recording_ends(m
         assert (await lab.command("load 200/s\nwait 2s")).ok
         return [event.what.text for event in await lab.next_events() if type(event.what) is Warned]
 
-    monkeypatch.setattr(local, "recorder_for", lambda options: Recorder(FullDisk()))
+    monkeypatch.setattr(batch, "recorder_for", lambda options: Recorder(FullDisk()))
     options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(Path("full")))
     warned = asyncio.run(run_here(options, main))
     assert warned == ["the recording ends here: No space left on device"]
@@ -293,7 +293,7 @@ def test_a_cluster_that_is_too_large_for_processes_goes_on_without(tmp_path, mon
         await lab.close()
         return view.began.in_process, len(view.servers)
 
-    monkeypatch.setattr(replay, "MAX_SERVERS", 3)
+    monkeypatch.setattr(playback, "MAX_SERVERS", 3)
     path = tmp_path / "grown.raftviz"
     options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
     asyncio.run(run_here(options, lambda lab: lab.command("wait settled\nadd 4")))

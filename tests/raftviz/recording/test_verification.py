@@ -11,8 +11,8 @@ from raft.core.rules import Rules
 from raftviz import __version__
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lab.local import run_here
-from raftviz.lab.replay import RecordedLab
+from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.trace import trace_of
 from raftviz.recording.chapters import happened, open_recording
 from raftviz.recording.verification import RecordedTrace, Verifier

@@ -6,7 +6,7 @@ import pytest
 
 from raftviz import scenarios
 from raftviz.api.options import LabOptions
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import StoryRun, tell

@@ -9,9 +9,9 @@ from raft.core.events import Role, RoleChanged, RoleReason
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import parse
-from raftviz.lab.local import run_here
-from raftviz.lab.paced import PacedLab
-from raftviz.lab.replay import RecordedLab
+from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.explain.timeline import MarkKind
 from raftviz.recording.chapters import CHAPTER_EVENTS

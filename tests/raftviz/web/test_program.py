@@ -10,7 +10,7 @@ from pathlib import Path
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.web.build import gather
 
 PLAY = """
@@ -74,7 +74,7 @@ assert page.address() is None
 page = Page("?seed=x", 160, 48, drawn.append, said.append, lambda: None)
 until(lambda view: "Invalid value for '--seed'" in said[-1])
 
-strangers = {"capnp", "cel", "cryptography", "raftviz.lab.fork_server"} & set(sys.modules)
+strangers = {"capnp", "cel", "cryptography", "raftviz.lab.backends.zygote"} & set(sys.modules)
 assert not strangers, strangers
 assert "leader" in "".join(drawn)
 print("all is well", file=sys.__stdout__)

@@ -5,7 +5,7 @@ from itertools import pairwise
 
 from raftviz.api.options import LabOptions
 from raftviz.cli.attach import narrate
-from raftviz.lab.local import run_here
+from raftviz.lab.launch.batch import run_here
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.explain.narrator import WORDS_A_SECOND, Narrator
 from tests.fake_lab import Stream, cluster

@@ -1,0 +1,106 @@
+"""Starts the server processes of a laboratory, with the options that schemas/README.md lists."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Mapping
+from decimal import Decimal
+from pathlib import Path
+
+from raft.core.messages import ServerId
+from raft.storage.disk import Disk, RealDisk
+from raftviz.api.options import CLUSTER, LabOptions
+from raftviz.lab.backends.base import Founders, Seeds, ServerStartError
+from raftviz.lab.backends.process import ServerProcess
+from raftviz.lab.backends.real_time import RealTimeServer
+from raftviz.lab.backends.run_directory import RunDirectory
+from raftviz.lab.backends.zygote import ForkServer
+from raftviz.lab.clock.scheduler import Pacer
+
+
+class ServerProcesses:
+    """Starts the server processes of one lab: its ``Processes``."""
+
+    def __init__(
+        self, options: LabOptions, run: RunDirectory, pacer: Pacer, forks: ForkServer | None = None
+    ) -> None:
+        self.warn: Callable[[str], None] = lambda text: None
+        self.forks = forks or ForkServer.start()
+        """Another one if somebody killed it."""
+        self.joining: set[ServerId] = set()
+        self._options = options
+        self._run = run
+        self._seeds, self._founders = Seeds(options), Founders(options)
+        self._pacer = pacer
+
+    def renew(self, options: LabOptions) -> None:
+        """Forget all servers, which have ended, with their disks: others are to start."""
+        self._options, self._seeds, self._founders = options, Seeds(options), Founders(options)
+        self.joining.clear()
+        self._run.remove_data()
+        self._pacer.begin_again(options.seed)
+
+    def disk_of(self, server: ServerId) -> Disk:
+        """Return the disk that a server's machine has: they share this one's."""
+        return RealDisk()
+
+    def data_of(self, server: ServerId) -> Path:
+        """Return the directory in which a server keeps what it must not forget."""
+        return self._run.server_directory(server) / "data"
+
+    async def start(
+        self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str] = ()
+    ) -> ServerProcess:
+        """Start a server's process, and wait until it listens. Raises ServerStartError."""
+        pacer, port = self._pacer, self._pacer.machine.new_port()
+        program = self._options.program_of(server)
+        kind = RealTimeServer if program and self._options.real_time else ServerProcess
+        process = kind(server, port, pacer, self.warn, self._run.home)
+        try:
+            listen = ["--listen", "127.0.0.1:0"]
+            if kind is ServerProcess:
+                listen = ["--held", "--listen", f"127.0.0.1:{port}"]
+            arguments = [*listen, *self._arguments(server, peers, broken)]
+            if self.forks.gone:
+                self.forks.close()
+                self.forks = ForkServer.start()
+            await pacer.outside(process.spawn(arguments, self.forks, program))
+            await process.begin()
+        except OSError as error:
+            raise ServerStartError(server, error) from error
+        except asyncio.CancelledError:
+            process.kill()
+            raise
+        return process
+
+    def close(self) -> None:
+        """Leave no process behind."""
+        self.forks.close()
+
+    def _arguments(
+        self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str]
+    ) -> list[str]:
+        """Return the options of a server, however it runs. Raises OSError."""
+        options = self._options
+        low, high = options.election_timeout
+        words = ["--id", str(server), "--cluster", CLUSTER, "--advertise", peers[server]]
+        # Of those who joined later the cluster's configuration tells.
+        for founder, address in self._founders.among(peers).items():
+            if founder != server and server not in self.joining:
+                words += ["--peer", f"{founder}={address}"]
+        words += ["--join"] if server in self.joining else []
+        words += [] if options.pre_vote else ["--no-pre-vote"]
+        words += [] if options.check_quorum else ["--no-check-quorum"]
+        words += ["--append-bytes", "1"] if options.one_entry else []
+        words += ["--snapshot-entries", str(options.snapshot_entries)]
+        words += ["--data", str(self.data_of(server))]
+        words += ["--secret-file", str(self._run.secret_file)]
+        words += ["--election-timeout", f"{_exactly(low)}..{_exactly(high)}"]
+        words += ["--heartbeat", _exactly(options.heartbeat)]
+        words += [word for rule in broken for word in ("--rules", rule)]
+        return [*words, "--seed", str(self._seeds.draw(server))]
+
+
+def _exactly(seconds: float) -> str:
+    """Return a duration as an option, from which a server reads the very same number."""
+    return f"{Decimal(repr(seconds)):f}s"

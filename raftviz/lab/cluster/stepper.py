@@ -1,0 +1,122 @@
+"""Frozen time, one due thing at a time (design §6).
+
+A step moves the frozen clock on to the next moment at which anything is due, lets that one
+thing happen, and waits until the servers have worked off what it caused. All of that is in
+the stream before the step is over, and nothing else happens in between.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator
+from functools import partial
+
+from raft.core.events import TimerKind
+from raft.core.messages import ServerId
+from raft.deterministic.loop import at_rest
+from raft.wire.frames import EndSync, FireTimer
+from raftviz.commands.language import Due
+from raftviz.commands.targets import CommandRefused
+from raftviz.lab.clock.clock import ClusterTime
+from raftviz.lab.cluster.stream import Stream
+from raftviz.lab.cluster.supervisor import Cluster
+from raftviz.lab.network.fabric import Fabric
+from raftviz.lab.network.in_flight import Delivery
+from raftviz.model.link_rules import CLIENT
+from raftviz.model.text.events import message_name
+from raftviz.model.view import ServerView
+
+
+class Stepper:
+    """Lets due things happen one by one."""
+
+    def __init__(self, time: ClusterTime, fabric: Fabric, cluster: Cluster, stream: Stream) -> None:
+        self._time = time
+        self._fabric = fabric
+        self._cluster = cluster
+        self._stream = stream
+
+    async def step(self, due: Due = Due.ANY, at: Collection[ServerId] | None = None) -> str:
+        """Let the next thing happen that is due: a message, a timer or any, at these servers.
+
+        Returns in words what it was. Raises CommandRefused if nothing of this kind is due.
+        """
+        _, let_happen = self._next(due, at)
+        what = let_happen()
+        await at_rest()
+        return what
+
+    def next_moment(self) -> float | None:
+        """Return when the next thing is due (virtual seconds), None if nothing is."""
+        try:
+            return self._next(Due.ANY, None)[0]
+        except CommandRefused:
+            return None
+
+    def _next(self, due: Due, at: Collection[ServerId] | None) -> tuple[float, Callable[[], str]]:
+        """Return when the next thing is due, and how to let it happen."""
+        found: list[tuple[float, Callable[[], str]]] = []
+        if due is not Due.TIMER and (message := self._next_message(at)) is not None:
+            found.append((message.due, partial(self._deliver, message)))
+        if due is Due.ANY and (slow := self._next_disk(at)) is not None:
+            found.append((slow.disk_busy_until, partial(self._end_sync, slow)))
+        if due is not Due.MESSAGE and (timer := self._next_timer(at)) is not None:
+            found.append((timer.timer_deadline, partial(self._fire, timer)))
+        if found:
+            return min(found, key=lambda one: one[0])
+        if due is Due.MESSAGE:
+            raise CommandRefused("no message is under way" + ("" if at is None else " there"))
+        if due is Due.TIMER:
+            raise CommandRefused("no server there has a timer" if at else "no server has a timer")
+        raise CommandRefused("nothing is due: no message is under way, and no server has a timer")
+
+    def _next_message(self, at: Collection[ServerId] | None) -> Delivery | None:
+        traffic = self._fabric.traffic
+        return traffic.next_due() if at is None else traffic.next_due(lambda f: f.dst in at)
+
+    def _next_timer(self, at: Collection[ServerId] | None) -> ServerView | None:
+        armed = (server for server in self._awake(at) if server.is_armed)
+        return min(armed, key=lambda server: (server.timer_deadline, server.id), default=None)
+
+    def _next_disk(self, at: Collection[ServerId] | None) -> ServerView | None:
+        busy = (server for server in self._awake(at) if server.disk_busy_until)
+        return min(busy, key=lambda server: (server.disk_busy_until, server.id), default=None)
+
+    def _awake(self, at: Collection[ServerId] | None) -> Iterator[ServerView]:
+        for server in self._stream.view.servers.values():
+            if server.alive and not server.paused and (at is None or server.id in at):
+                yield server
+
+    def _deliver(self, flight: Delivery) -> str:
+        self._time.advance(flight.due)
+        arrived = self._fabric.traffic.deliver(flight)
+        name = name_flight(flight)
+        if flight.dst == CLIENT:
+            return f"{name} reached the client" if arrived else f"{name} was lost: nobody waits"
+        if not arrived:
+            return f"{name} was lost: S{flight.dst} does not take it"
+        if self._cluster.is_paused(flight.dst):
+            return f"{name} reached S{flight.dst}, which will read it when it is resumed"
+        return f"{name} reached S{flight.dst}"
+
+    def _end_sync(self, server: ServerView) -> str:
+        self._time.advance(server.disk_busy_until)
+        self._cluster.control(server.id, EndSync())
+        return f"S{server.id}'s slow disk has stored what it was given"
+
+    def _fire(self, server: ServerView) -> str:
+        self._time.advance(server.timer_deadline)
+        return self.fire(server)
+
+    def fire(self, server: ServerView) -> str:
+        """Let a server's timer run out, due or not; return in words which it was."""
+        self._cluster.control(server.id, FireTimer())
+        kind = "heartbeat" if server.timer_kind is TimerKind.HEARTBEAT else "election"
+        return f"S{server.id}'s {kind} timer fired"
+
+
+def name_flight(flight: Delivery) -> str:
+    """Return what is in flight, by its sender: ``S2's heartbeat``."""
+    if flight.message is not None:
+        return message_name(flight.message)
+    owner = "the client's" if flight.src == CLIENT else f"S{flight.src}'s"
+    return f"{owner} {flight.kind}"

@@ -1,0 +1,1 @@
+"""How does a past moment become the present?"""

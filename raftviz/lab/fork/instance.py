@@ -1,0 +1,68 @@
+"""One of the laboratories that take each other's place, as it is handled from outside."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from raft.deterministic.loop import MachineLoop
+from raftviz.api.lab import Answer
+from raftviz.api.options import LabOptions
+from raftviz.lab.backends.base import Processes
+from raftviz.lab.backends.in_process import InProcess
+from raftviz.lab.clock.scheduler import Life, Pacer
+from raftviz.lab.laboratory import Desk, Laboratory
+from raftviz.recording.replay_plan import Retelling
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Place:
+    """Where a laboratory can be: a machine, and what starts its servers."""
+
+    pacer: Pacer
+    processes: Processes
+    clear: Callable[[], None] = lambda: None
+    """Removes what the servers left behind, once they have ended."""
+
+    @classmethod
+    def in_process(cls, options: LabOptions, secret: bytes) -> Place:
+        """Return an environment for the in-process backend. ``options`` have a seed."""
+        assert options.seed is not None
+        pacer = Pacer(MachineLoop(options.seed))
+        return cls(pacer, InProcess(options, secret, pacer), pacer.machine.close)
+
+    async def vacate(self, life: Life[None]) -> None:
+        """End the laboratory that is here and leave nothing behind, also if this is cancelled."""
+        life.cancel()
+        try:
+            await asyncio.shield(life.over)
+        finally:
+            await life.over
+            self.pacer.close()
+            self.clear()
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Generation:
+    """A laboratory that runs."""
+
+    place: Place
+    laboratory: Laboratory
+    life: Life[None]
+    desk: Desk
+
+    async def approach(self, past: Retelling, moment: float) -> None:
+        """Let a past happen up to a moment of the machine's time, and wait there."""
+        self.place.pacer.horizon = moment
+        await self.place.pacer.call(self.laboratory.approach(past, moment))
+
+    async def repeat(self, past: Retelling) -> Answer:
+        """Let the rest of a past happen; then the cluster's time stands still."""
+        self.place.pacer.horizon = math.inf
+        return await self.place.pacer.call(self.laboratory.repeat(past))
+
+    async def end(self) -> None:
+        """Stop all its servers; return when nothing is left of it."""
+        await self.place.vacate(self.life)

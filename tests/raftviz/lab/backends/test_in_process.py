@@ -1,0 +1,107 @@
+"""A laboratory within one process: what ships runs there, and one seed is one story."""
+
+import asyncio
+import re
+
+import pytest
+from click.testing import CliRunner
+
+from raftviz import scenarios
+from raftviz.api.options import MAX_SERVERS_IN_PROCESS, LabOptions
+from raftviz.cli.main import main
+from raftviz.lab.launch.batch import run_here
+from raftviz.model.checkers.protocol import Promise
+
+SHOWS = {
+    "clock-skew-against-leases": ("read-without-quorum", "Linearizability is violated"),
+    "disruptive-server": ("log-not-compared", "Leader Completeness is violated"),
+    "disruptive-server-pre-vote": (
+        "pre-vote-despite-leader",
+        "expect servers.all(s, s.leader == 1",
+    ),
+    "figure-7": ("log-not-compared", "expect s4.voted_for == 0 && s5.voted_for == 0"),
+    "figure-8": ("older-terms-committed", "expect s1.commit < 2"),
+    "full-disk": ("answered-before-saved", "expect s1.commit == 2"),
+    "one-way-link": ("higher-terms-ignored in 1", 'expect s1.role == "follower"'),
+    "partitioned-leader": ("half-is-a-quorum", "Leader Completeness is violated"),
+    "split-vote": ("vote-twice", "Election Safety is violated"),
+    "three-times-three": ("half-is-a-quorum", "expect leaders == 0"),
+}
+"""The rule that a scenario shows, and where it fails if that rule is broken."""
+SHOW_HOW = {"rolling-replacement"}
+"""Scenarios that show no rule, but how something is done."""
+
+CHAOTIC = """\
+chaos on seed 3 every 100ms
+load 50/s sessions 2
+wait 3s
+chaos off
+load off
+expect leader != 0 within 10s
+"""
+
+
+def play(name, *options, text=None):
+    played = CliRunner().invoke(main, ["run", "--in-process", *options, name], input=text)
+    return played.exit_code, played.stdout, played.stderr
+
+
+def test_a_server_takes_in_all_members_at_once_however_many_they_are(monkeypatch):
+    for limit in ("MAX_UNPROVEN", "MAX_CALLERS"):
+        monkeypatch.setattr(f"raft.transport.listener.{limit}", 2)
+    text = "expect servers.all(s, s.leader != 0) within 1s\n"
+    status, out, _ = play("-", "--seed", "1", "--servers", "9", text=text)
+    assert status == 0, out
+    assert "not all servers are connected" not in out
+
+
+@pytest.mark.slow
+def test_the_largest_cluster_keeps_the_papers_timeouts():
+    text = "expect leader != 0 within 1s\nput x 1\nexpect term <= 2\n"
+    status, out, _ = play("-", "--seed", "1", "--servers", str(MAX_SERVERS_IN_PROCESS), text=text)
+    assert status == 0, out
+
+
+@pytest.mark.parametrize("name", scenarios.names())
+def test_a_scenario_keeps_what_it_promises(name):
+    status, out, _ = play(name, "--seed", "1")
+    assert (status, "passed" in out.splitlines()[-1]) == (0, True), out
+
+
+def test_every_scenario_is_known_for_what_it_shows():
+    assert SHOWS.keys() | SHOW_HOW == set(scenarios.names())
+
+
+@pytest.mark.parametrize("name", SHOWS)
+def test_a_scenario_fails_without_the_rule_that_it_shows(name):
+    rule, failure = SHOWS[name]
+    first, rest = scenarios.path(name).read_text().split("\n", 1)
+    status, out, _ = play("-", "--seed", "1", text=f"{first}\nbreak {rule}\n{rest}")
+    assert status == 1, out
+    failed = [line for line in out.splitlines() if re.search("FAILED|REFUSED|violated", line)]
+    causes = "|".join(promise.value[0] for promise in Promise)  # they come before the harm
+    assert failure in next(line for line in failed if not re.search(causes, line))
+
+
+def test_the_same_seed_gives_the_same_events_whatever_happens():
+    one, other, another = (
+        play("-", "--json", "--seed", seed, text=CHAOTIC) for seed in ("7", "7", "8")
+    )
+    assert one[0] == 0, one[2]
+    assert one == other
+    assert one != another
+    assert len(one[1].splitlines()) > 3000, "a good deal happened"
+
+
+def test_a_client_asks_nobody_else_because_time_stands_still():
+    """Else a read would go to every follower, and a command into the log once a second."""
+
+    async def main(lab):
+        await lab.command("timeout 1\nwait settled within 5s\nfreeze\nput x 1 once\nget x")
+        await asyncio.sleep(30)  # of the machine, whose time passes at once
+        return await lab.command(
+            "expect s1.last_index == 2 && messages.all(m, m.src == 1 || m.kind == 'append_ok')"
+        )
+
+    answer = asyncio.run(run_here(LabOptions(seed=1, servers=3, in_process=True), main))
+    assert answer.ok, answer.text

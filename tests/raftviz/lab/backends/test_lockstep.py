@@ -1,0 +1,175 @@
+"""Server processes whose time is the laboratory's: one story with those that have no process."""
+
+import asyncio
+import os
+import signal
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import replace
+from itertools import zip_longest
+
+import pytest
+from click.testing import CliRunner
+
+from raft.deterministic.loop import MachineLoop
+from raftviz import lesson, scenarios
+from raftviz.cli.main import main
+from raftviz.lab.backends import process
+from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lesson.rehearsal import rehearse
+from raftviz.model.checkers.checker import Judge
+from raftviz.model.events import Warned
+from raftviz.model.text.json import event_json
+
+BUSY = """
+wait leader != 0
+load 50/s
+chaos on every 300ms seed {seed}
+wait 2s
+chaos off
+load off
+wait leader != 0
+add 6
+disk 2 full
+put x 1
+wait leader != 0
+stop leader
+wait 500ms
+"""
+"""Whatever may happen at the same moment, in an order that only chance and time may decide."""
+BUSY_LOOPS = 4
+TOGETHER = 5
+"""Seeds that are played at the same time on a busy machine."""
+BACKENDS = (), ("--in-process",)
+
+
+def story(seed, *options):
+    """What a run tells, line by line."""
+    script = ["run", "--comparable", "--seed", str(seed), *options, "-"]
+    played = CliRunner().invoke(main, script, input=BUSY.format(seed=seed))
+    assert "wait 500ms" in played.stderr, played.stderr
+    return played.stdout.splitlines()
+
+
+def first_difference(one, other):
+    return next((pair for pair in zip_longest(one, other) if pair[0] != pair[1]), None)
+
+
+def test_one_seed_tells_one_story_on_processes_and_without():
+    assert first_difference(story(1), story(1, "--in-process")) is None
+
+
+@pytest.mark.parametrize(
+    ("options", "script"),
+    [
+        ("--break fixed-timeouts", "wait 400ms"),
+        ("--heartbeat 33.3333ms", "wait 400ms"),
+        ("--servers 4", "wait settled; remove 1; kill 3; disk 3 wipe; restart 3; wait 300ms"),
+        ("--servers 1", "wait settled; put x 1; kill 1; disk 1 flip log; restart 1"),
+    ],
+)
+def test_seldom_things_are_the_same_on_processes_and_without(options, script):
+    command = ["run", "--comparable", "--seed", "1", "--servers", "3", *options.split(), "-"]
+    there, here = (
+        CliRunner().invoke(main, command + more, input=script.replace("; ", "\n"))
+        for more in ([], ["--in-process"])
+    )
+    assert script.split("; ")[-1] in here.stderr
+    assert first_difference(there.stdout.splitlines(), here.stdout.splitlines()) is None
+
+
+async def test_what_is_done_outside_comes_back_in_the_order_in_which_it_was_asked():
+    """Else servers would start in the order in which the system happens to make processes."""
+    pacer, second_done, back = Pacer(MachineLoop(), paced=False), asyncio.Event(), []
+
+    async def second():
+        second_done.set()
+
+    async def ask(name, work):
+        await pacer.outside(work)
+        back.append(name)
+
+    async def ask_both():
+        await asyncio.gather(ask("first", second_done.wait()), ask("second", second()))
+
+    await pacer.call(ask_both())
+    pacer.close()
+    pacer.machine.close()
+    assert back == ["first", "second"]
+
+
+@contextmanager
+def busy_machine():
+    """Let others have most of the machine's time for a while."""
+    for_ever = "import os\nowner = os.getppid()\nwhile os.getppid() == owner: pass"
+    loops = [subprocess.Popen([sys.executable, "-c", for_ever]) for _ in range(BUSY_LOOPS)]
+    try:
+        yield
+    finally:
+        for loop in loops:
+            loop.kill()
+            loop.wait()
+
+
+def story_aside(seed, *options):
+    """The same from a process of its own, so that several can be told at once."""
+    command = [sys.executable, "-m", "raftviz", "run", "--comparable", "--seed", str(seed)]
+    script = BUSY.format(seed=seed)
+    played = subprocess.run([*command, *options, "-"], input=script, capture_output=True, text=True)
+    assert "wait 500ms" in played.stderr, played.stderr
+    return played.stdout.splitlines()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("first", range(1, 201, TOGETHER))
+def test_a_busy_machine_changes_nothing_of_a_story(first):
+    runs = [(seed, *how) for seed in range(first, first + TOGETHER) for how in BACKENDS]
+    quiet = {run: story(*run) for run in runs}
+    with busy_machine(), ThreadPoolExecutor(len(runs)) as threads:
+        busy = dict(zip(runs, threads.map(lambda run: story_aside(*run), runs), strict=True))
+    for run in runs:
+        assert first_difference(quiet[run], quiet[run[:1]]) is None, run
+        assert first_difference(quiet[run], busy[run]) is None, run
+
+
+@pytest.mark.processes
+async def test_a_server_that_hangs_is_reported_and_time_goes_on(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    await lab.leader()
+    victim = next(s for s in lab.view.servers.values() if s.id != lab.view.leader)
+    os.kill(victim.pid, signal.SIGSTOP)  # behind the laboratory's back
+    await lab.until(lambda view: any("has not worked off" in w.text for w in lab.told(Warned)))
+    assert await lab.do("put x 1") == "x = 1 is stored"
+    os.kill(victim.pid, signal.SIGCONT)
+    await lab.until(lambda view: view.servers[victim.id].kv == {b"x": b"1"})
+    assert process.HANG_SECONDS < 30
+    assert max(event.monotonic_time for event in lab.events) <= lab.client.now()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", scenarios.names())
+def test_a_scenario_tells_one_story_on_processes_and_without(name):
+    script = ["run", "--comparable", "--seed", "1", name]
+    there, here = (CliRunner().invoke(main, script + more) for more in ([], ["--in-process"]))
+    assert there.exit_code == 0, there.stderr
+    assert first_difference(there.stdout.splitlines(), here.stdout.splitlines()) is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", lesson.names())
+def test_a_lesson_tells_one_story_on_processes_and_without(name, monkeypatch):
+    def told(**how):
+        lines = []
+
+        def apply(judge, event, view):
+            lines.append(event_json(replace(event, sequence=0), comparable=True))
+            return judged(judge, event, view)
+
+        monkeypatch.setattr(Judge, "apply", apply)  # it sees each event once
+        assert rehearse(lesson.load(name), lambda step, problem: None, rules=0, **how)
+        return lines
+
+    judged = Judge.apply
+    assert first_difference(told(in_process=False), told()) is None

@@ -1,0 +1,186 @@
+"""Somebody's own program as a server: what the page promises it, and what is said of wrong ones."""
+
+import sys
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+from raft.wire.encoding import encode
+from raft.wire.frames import Resting, Turn
+from raftviz.api.trust import Trusted
+from raftviz.cli.main import main
+from raftviz.lab.backends import process
+from raftviz.model.events import Program
+
+SERVE = f"{sys.executable} -m raft serve"
+OWN_SERVER = f"{sys.executable} {Path(__file__).parent / 'own_server.py'}"
+MISTAKEN = """
+import sys
+sys.path.insert(0, sys.argv.pop(1))
+import own_server
+
+state = own_server.Server.state
+own_server.Server.state = lambda self: state(self) | {"server": 7}
+own_server.Server(own_server.options()).run()
+"""
+HASTY = """
+import sys
+sys.path.insert(0, sys.argv.pop(1))
+import own_server
+
+say = own_server.Server.say
+
+def hastily(self, kind, **fields):
+    say(self, kind, **({"next": self.now + 1e-12} if kind == "resting" and self.now else fields))
+
+own_server.Server.say = hastily
+own_server.Server(own_server.options()).run()
+"""
+WITHOUT_CLIENT_SECRET = """
+import sys
+sys.path.insert(0, sys.argv.pop(1))
+import own_server
+
+proof = own_server.Server.proof
+
+def with_the_only_secret(self, who, preamble, nonce):
+    return proof(self, who, preamble | {"clientSecret": False}, nonce)
+
+own_server.Server.proof = with_the_only_secret
+own_server.Server(own_server.options()).run()
+"""
+
+
+def play(script, *options, **programs):
+    """Play a script on servers of which some are programs of our own."""
+    own = [f"--program={who}={program}" for who, program in programs.items()]
+    return CliRunner().invoke(main, ["run", "-", "--seed", "1", *options, *own], input=script)
+
+
+def test_a_server_that_was_written_by_the_page_votes_and_keeps_the_log():
+    script = """
+        put x 1
+        wait s3.kv.x == "1"
+        kill 3
+        restart 3
+        kill leader
+        wait leader != 0      # with the vote of S3
+        put y 1               # and with its copy
+        wait s3.kv == {"x": "1", "y": "1"}
+        get y
+    """
+    played = play(script, "--servers", "3", **{"3": OWN_SERVER})
+    assert played.exit_code == 0, played.output
+
+
+def test_a_server_that_predates_the_client_secret_answers_the_clients_of_the_lab(tmp_path):
+    (tmp_path / "older.py").write_text(WITHOUT_CLIENT_SECRET)
+    older = f"{sys.executable} {tmp_path / 'older.py'} {Path(__file__).parent}"
+    played = play("put x 1 @1", "--servers", "1", all=older)
+    assert "put x 1 @1  →  nothing was done: server 1 does not lead" in played.output
+
+
+def test_raft_serve_as_a_program_of_its_own_tells_the_same_story():
+    script = "wait leader != 0\nload 50/s\nadd 4\npause 2\nkill 3\nwait 500ms\nrestart 3\nstop 1"
+    options = "--comparable", "--servers", "3"
+    own = play(script, *options, all=SERVE)
+    ours = play(script, *options)
+    assert "stop 1  →  S1 stopped" in own.stderr, own.output
+    assert own.stdout.splitlines()[1:] == ours.stdout.splitlines()[1:]
+
+
+def test_what_wrong_programs_do_is_said_and_the_cluster_goes_on(tmp_path):
+    def says(*frames):
+        """Return a program that answers its first turn like this."""
+        path = tmp_path / f"said-{len(list(tmp_path.iterdir()))}"
+        path.write_bytes(b"".join(map(encode, frames)))
+        return f"sh -c 'head -c 1 >&2; cat {path}; sleep 1000'"
+
+    ended = "it ended in its first turn: exit status"
+    wrong = {
+        "./none": f"{ended} 127: cannot run ./none: No such file or directory",
+        str(tmp_path): f"{ended} 127: cannot run {tmp_path}: Permission denied",
+        "true": f"{ended} 0",
+        "sh -c 'echo no room >&2; exit 3'": f"{ended} 3: no room",
+        "echo I am ready:": "it said 'I am ready: --held",
+        says(Turn(0.0)): "it sent turn, which a held server may not",
+        says(Resting(0.0), Resting(0.0)): "it sent resting, and had no turn",
+        says(Resting(-1.0)): "it wants its next turn at -1 s, and it is 0 s already",
+    }
+    programs = {str(server): program for server, program in enumerate(wrong, 1)}
+    played = play("wait leader != 0\nput x 1", "--servers", str(2 * len(wrong) + 1), **programs)
+    assert played.exit_code == 0, played.output
+    for server, reason in enumerate(wrong.values(), 1):
+        assert f"S{server} died by itself: {reason}" in played.output
+
+
+def test_a_program_that_lets_no_time_pass_is_given_up(tmp_path, monkeypatch):
+    monkeypatch.setattr(process, "MAX_TURNS", 50)
+    (tmp_path / "hasty.py").write_text(HASTY)
+    hasty = f"{sys.executable} {tmp_path / 'hasty.py'} {Path(__file__).parent}"
+    played = play("wait 1s", "--servers", "3", **{"3": hasty})
+    assert "S3 died by itself: it lets no time pass: 50 turns at" in played.output
+
+
+def test_no_run_passes_without_any_server():
+    played = play("wait 1s", all="./none")
+    assert played.exit_code != 0
+    assert "S1 did not start: it ended in its first turn: exit status 127" in played.output
+    assert "passed" not in played.output
+
+
+def test_a_program_for_a_server_that_is_not_there_is_mentioned():
+    played = play("wait 10ms", "--servers", "1", **{"9": "./none"})
+    assert "there is no S9: its program starts with `add 9`" in played.output
+
+
+def test_a_program_that_tells_the_state_of_another_server_is_given_up(tmp_path):
+    (tmp_path / "other.py").write_text(MISTAKEN)
+    other = f"{sys.executable} {tmp_path / 'other.py'} {Path(__file__).parent}"
+    played = play("wait 1s", "--servers", "3", **{"3": other})
+    assert "S3 died by itself: " in played.output
+    assert "its serverState is that of S7, not of S3" in played.output
+
+
+def test_a_silent_program_is_given_up_with_all_that_it_started(monkeypatch):
+    monkeypatch.setattr(process, "PROGRAM_SECONDS", 0.2)
+    played = play("wait leader != 0", "--servers", "3", **{"3": "sh -c 'sleep 1000; true'"})
+    assert played.exit_code == 0, played.output
+    assert "S3 died by itself: no word from it in 0.2 s" in played.output
+
+
+@pytest.mark.processes
+async def test_a_server_that_cannot_be_held_takes_part_in_real_time(start_lab):
+    lab = await start_lab(servers=3, programs=Trusted((Program(3, SERVE),)), real_time=True)
+    await lab.do("put x 1")
+    await lab.until(lambda view: view.servers[3].kv == {b"x": b"1"})
+    await lab.do("kill 3")
+    await lab.do("restart 3")
+    await lab.do("kill 1")
+    await lab.do("put y 1")  # with the copy of S3
+    await lab.until(lambda view: view.servers[3].kv == {b"x": b"1", b"y": b"1"})
+    assert "cannot be held" in await lab.refused("disk 3 full")
+    assert "cannot be held" in await lab.refused("break vote-twice in 3")
+    assert "runs in real time" in await lab.refused("rate 1/10")
+    assert lab.view.began.real_time
+
+
+def test_in_real_time_too_it_is_said_what_a_wrong_program_does():
+    wrong = {"3": "echo ready", "4": "true", "5": """sh -c 'echo {\\"address\\":1}'"""}
+    played = play("wait leader != 0", "--servers", "7", "--real-time", **wrong)
+    assert played.exit_code == 0, played.output
+    assert "this run cannot be repeated" in played.output
+    for said in (
+        "S3 died by itself: its first line must say where it listens",
+        "S4 died by itself: it ended in its first turn: exit status 0",
+        "S5 died by itself: its first line must say where it listens",
+    ):
+        assert said in played.output
+
+
+@pytest.mark.slow
+def test_a_real_time_program_may_take_longer_to_start_than_a_handshake_may_take():
+    late = f"sh -c 'sleep 3.5; exec {SERVE} \"$@\"' sh"
+    played = play("wait leader != 0 within 30s", "--servers", "1", "--real-time", all=late)
+    assert played.exit_code == 0, played.output

@@ -1,0 +1,177 @@
+"""Server processes one by one, as a laboratory starts and ends them."""
+
+import asyncio
+import os
+import signal
+import sys
+from asyncio.subprocess import PIPE
+
+import psutil
+import pytest
+
+from raft.deterministic.loop import MachineLoop
+from raft.transport import Identity, connect
+from raft.wire.frames import Caller, Campaign, CutPower, SetDisk
+from raftviz.api.options import CLUSTER, LabOptions
+from raftviz.api.subprocess import LastWords
+from raftviz.lab.backends import process as held_process
+from raftviz.lab.backends.base import Seeds, ServerStartError
+from raftviz.lab.backends.run_directory import RunDirectory
+from raftviz.lab.backends.spawner import ServerProcesses
+from raftviz.lab.backends.zygote import ForkServer
+from raftviz.lab.clock.scheduler import Pacer
+
+PEERS = {1: "127.0.0.1:1", 2: "127.0.0.1:2", 3: "127.0.0.1:3"}
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    run = RunDirectory()
+    yield run
+    run.remove()
+
+
+class Place:
+    """Where server 2 of three is started, with nobody else there."""
+
+    def __init__(self, run):
+        self.run = run
+        self.pacer = Pacer(MachineLoop(), paced=False)
+        self.servers = ServerProcesses(LabOptions(servers=3, seed=1), run, self.pacer)
+        self.started = []
+
+    async def start(self, *broken):
+        server = await self.pacer.call(self.servers.start(2, PEERS, broken))
+        self.started.append(server)
+        return server
+
+    async def ended(self, server):
+        async with asyncio.timeout(30):
+            return await self.pacer.call(server.ended())
+
+    async def send(self, server, *controls):
+        """Let an observer ask a server for something."""
+
+        async def ask():
+            me = Identity(CLUSTER, None, self.run.secret)
+            there = server.address, me, Caller.OBSERVER, 2, lambda frame: None, lambda why: None
+            connection = await connect(*there)
+            for control in controls:
+                connection.send(control)
+
+        await self.pacer.call(ask())
+
+    async def close(self):
+        for server in self.started:
+            server.kill()
+            await self.ended(server)
+        self.servers.close()
+        self.pacer.close()
+        self.pacer.machine.end()
+
+
+@pytest.fixture
+async def place(run):
+    place = Place(run)
+    yield place
+    await place.close()
+
+
+async def test_a_server_leads_a_group_of_its_own_in_our_session(place):
+    server = await place.start()
+    assert os.getpgid(server.pid) == server.pid
+    assert os.getsid(server.pid) == os.getsid(0), "or its orphaned group would get no SIGHUP"
+
+
+async def test_a_server_gets_its_secret_by_file_and_nothing_of_our_environment(
+    place, run, monkeypatch
+):
+    monkeypatch.setenv("A_TOKEN_OF_OURS", "token")
+    process = psutil.Process((await place.start()).pid)
+    assert "A_TOKEN_OF_OURS" not in process.environ()
+    assert run.secret.decode() not in " ".join(process.cmdline())
+
+
+async def test_a_killed_server_is_said_to_be_killed(place):
+    server = await place.start()
+    server.kill()
+    assert await place.ended(server) == "killed (SIGKILL)"
+
+
+async def test_servers_end_with_the_process_that_they_were_forked_from_and_others_can_start(place):
+    server = await place.start()
+    process = psutil.Process(server.pid)
+    process.parent().kill()
+    assert await place.ended(server) == "killed (SIGKILL)"
+    async with asyncio.timeout(30):
+        while process.is_running() and process.status() != psutil.STATUS_ZOMBIE:
+            await asyncio.sleep(0)
+    assert psutil.pid_exists((await place.start()).pid)
+
+
+async def test_how_a_process_ended_is_told_with_its_last_words():
+    said = r"so long \x1b[2J\n2026-11-24 12:02:25,705 WARNING dropped 58 bytes\n"
+    code = f"import sys; sys.stderr.write('x' * 100_000 + '\\n{said}'); sys.exit(3)"
+    process = await asyncio.create_subprocess_exec(sys.executable, "-c", code, stderr=PIPE)
+    assert await LastWords(process).ended() == r"exit status 3: so long \x1b[2J"
+
+
+async def test_a_server_that_cannot_start_says_why(place, run):
+    (run.server_directory(2) / "data").write_text("not a directory")
+    with pytest.raises(ServerStartError, match=r"S2 did not start: exit status 3: .*data"):
+        await place.start()
+
+
+async def test_a_server_that_says_nothing_when_it_starts_is_given_up(place, monkeypatch):
+    fork = ForkServer.spawn
+
+    async def stopped(self, *arguments):
+        process = await fork(self, *arguments)
+        os.kill(process.pid, signal.SIGSTOP)
+        return process
+
+    monkeypatch.setattr(ForkServer, "spawn", stopped)
+    monkeypatch.setattr(held_process, "START_SECONDS", 0.1)
+    async with asyncio.timeout(20):
+        with pytest.raises(ServerStartError, match=r"S2 did not start: no word from it in 0\.1 s"):
+            await place.start()
+
+
+async def test_a_disk_that_fails_ends_a_server_with_the_reason(place):
+    server = await place.start()
+    await place.send(server, SetDisk(0.0, full=False, fail_sync=True, tear=False), Campaign())
+    how = await place.ended(server)
+    assert how.startswith("exit status 3: ")
+    assert "Input/output error" in how
+
+
+async def test_the_power_of_a_server_can_be_cut(place):
+    server = await place.start()
+    await place.send(server, CutPower())
+    assert await place.ended(server) == "killed (SIGKILL)"
+
+
+async def test_a_server_breaks_the_rules_that_it_is_told_to(place):
+    assert (await place.start("vote-twice")).pid
+    with pytest.raises(ServerStartError, match=r"exit status 2: .*no rule 'gravity'"):
+        await place.start("gravity")
+
+
+async def test_a_server_that_is_given_up_while_it_starts_is_gone(place):
+    before = set(psutil.Process().children(recursive=True))
+    starting = place.pacer.begin(place.servers.start(2, PEERS))
+    while not set(psutil.Process().children(recursive=True)) - before:
+        await asyncio.sleep(0)
+    starting.cancel()
+    await starting.over
+    async with asyncio.timeout(30):
+        while set(psutil.Process().children(recursive=True)) != before:
+            await asyncio.sleep(0)
+
+
+def test_each_process_of_a_server_draws_other_timeouts_and_the_same_in_every_run():
+    first, again = (Seeds(LabOptions(servers=3, seed=1)) for _ in range(2))
+    drawn = [first.draw(2), first.draw(2), first.draw(3)]
+    assert drawn == [again.draw(2), again.draw(2), again.draw(3)]
+    assert len(set(drawn)) == 3

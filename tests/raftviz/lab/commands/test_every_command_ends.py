@@ -1,0 +1,127 @@
+"""A command is answered, whatever was done to the laboratory before, and is done meanwhile."""
+
+import asyncio
+import random
+import re
+from dataclasses import replace
+
+import pytest
+
+from raftviz.api.options import LabOptions
+from raftviz.commands.language import TABLE, LabCommand, Load, MemberCommand, parse
+from raftviz.lab.commands.members import CHANGE_SECONDS
+from raftviz.lab.launch.batch import run_here
+from raftviz.model.events import CommandGiven
+from tests.raftviz.conftest import WatchedLab
+
+OPTIONS = LabOptions(servers=5, seed=1, in_process=True)
+HOUR = 3600.0
+"""In slow motion five seconds of the cluster's time are minutes."""
+EXAMPLES = [
+    example
+    for spec in TABLE
+    for example in spec.examples
+    if isinstance(parse(example), LabCommand) and not isinstance(parse(example), Load)
+]
+OF_MEMBERS = [text for text in EXAMPLES if isinstance(parse(text), MemberCommand)]
+
+
+def with_lab(play, options=OPTIONS):
+    """Play something as fast as it can go: an hour costs only what happens in it."""
+
+    async def watch(lab):
+        watched = WatchedLab(lab)
+        try:
+            await play(watched)
+        finally:
+            await watched.close()
+
+    asyncio.run(run_here(options, watch))
+
+
+def any_command(chance):
+    """Return an example of the table, for any servers."""
+    text = chance.choice(chance.choice((EXAMPLES, OF_MEMBERS)))
+    return re.sub(r"\b[1-6]\b", lambda _: str(chance.randint(1, 8)), text)
+
+
+@pytest.mark.parametrize("seed", range(1, 13))
+def test_every_command_ends_whatever_else_is_done(seed):
+    chance = random.Random(seed)
+    unanswered = {}
+
+    async def give(lab, number, text):
+        unanswered[number] = text
+        await lab.client.command(text)
+        del unanswered[number]
+
+    async def play(lab):
+        given = []
+        for number in range(30):
+            given.append(asyncio.ensure_future(give(lab, number, any_command(chance))))
+            await asyncio.wait(given[-1:], timeout=chance.choice((0, 0.01, 0.3, 5)))
+        await asyncio.wait(given, timeout=HOUR)
+        assert not lab.ended
+        assert unanswered == {}
+
+    with_lab(play, replace(OPTIONS, seed=seed))
+
+
+def test_a_change_that_time_stops_goes_on_later_and_is_told_of():
+    async def play(lab):
+        await lab.leader()
+        replaced = asyncio.ensure_future(lab.client.command("replace 3 6"))
+        await lab.until(lambda view: 6 in view.configuration.learners)
+        await lab.do("freeze")
+        assert (await replaced).text == "pending: time stands still"
+        await lab.do("thaw")
+        done = CommandGiven(
+            "replace 3 6",
+            True,
+            "S6 is a voter now; S3 has left the cluster, and its process has ended",
+        )
+        await lab.until(lambda view: done in lab.told(CommandGiven))
+
+    with_lab(play)
+
+
+@pytest.mark.parametrize(
+    ("rate", "seconds"), [("1", CHANGE_SECONDS), ("1/10", 10 * CHANGE_SECONDS)]
+)
+def test_a_change_that_reaches_nobody_ends_all_the_same(rate, seconds):
+    async def play(lab):
+        await lab.leader()
+        await lab.do("cut client all")
+        await lab.do(f"rate {rate}")
+        begun = asyncio.get_running_loop().time()
+        answer = await lab.client.command("replace 3 6")
+        assert answer.text.startswith("it is not known whether S6 is a member: it was not done in")
+        assert asyncio.get_running_loop().time() - begun < seconds + 1
+
+    with_lab(play)
+
+
+def test_no_command_waits_for_a_disk_that_takes_an_hour():
+    async def play(lab):
+        await lab.leader()
+        await lab.do("disk 2 slow 3600s")
+        writing = asyncio.ensure_future(lab.client.command("put x 1"))
+        await asyncio.sleep(1)
+        begun = asyncio.get_running_loop().time()
+        await lab.do("disk 3 full")
+        assert asyncio.get_running_loop().time() - begun < 10
+        await writing
+
+    with_lab(play)
+
+
+def test_clients_that_are_answered_at_once_leave_time_for_others():
+    async def play(lab):
+        await lab.do("delay 0ms")
+        await lab.leader()
+        await lab.do("load 2 clients")
+        await asyncio.sleep(0.05)
+        assert len(lab.view.operations) > 2, "the clients work"
+        await lab.do("load off")
+
+    with_lab(play)

@@ -1,0 +1,391 @@
+"""``begin``: another cluster takes the place of the one that is there."""
+
+import asyncio
+import json
+import random
+from dataclasses import replace
+from itertools import zip_longest
+
+import pytest
+import pytest_asyncio
+
+from raft.core.events import Role, RoleChanged
+from raft.deterministic.lockstep import ServerLoop
+from raftviz.api.client import STOP_SECONDS, LabClient
+from raftviz.api.lab import NOT_FORKING
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
+from raftviz.commands.language import parse
+from raftviz.export.comparison import Run, compare
+from raftviz.export.from_lab import clusters_of, comparison
+from raftviz.lab.backends import in_process
+from raftviz.lab.laboratory import REPLACED
+from raftviz.lab.launch import embedded as paced_module
+from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.embedded import PacedLab, _place
+from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, OperationReturned
+from raftviz.model.text.json import event_json
+from raftviz.model.view import ClusterView
+from raftviz.recording.replay_plan import Retelling
+
+STORY = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
+
+
+async def told(lab, script):
+    """Return what a script led to, line by line."""
+    answer = await lab.command(script)
+    assert answer.ok, answer.text
+    return [
+        event_json(replace(event, sequence=0), comparable=True)
+        for event in await lab.next_events()
+        if event.sequence <= answer.sequence and not isinstance(event.what, CommandGiven)
+    ]
+
+
+@pytest.mark.parametrize("in_process", [True, False])
+def test_the_same_settings_tell_the_same_story_again(in_process):
+    async def main(lab):
+        await lab.next_events()
+        first = await told(lab, f"begin\n{STORY}")
+        await lab.command("chaos on\nwait 300ms\nput y 2")
+        await lab.next_events()
+        again = await told(lab, f"# once more\nbegin\n{STORY}")
+        different = (pair for pair in zip_longest(first, again) if pair[0] != pair[1])
+        assert next(different, None) is None
+
+    asyncio.run(run_here(LabOptions(seed=5, in_process=in_process), main))
+
+
+def counted_servers(monkeypatch):
+    """Return the loops of all servers that are made from now on."""
+    loops = []
+
+    class Counted(ServerLoop):
+        def __init__(self, *seeds):
+            super().__init__(*seeds)
+            loops.append(self)
+
+    monkeypatch.setattr(in_process, "ServerLoop", Counted)
+    return loops
+
+
+def test_a_laboratory_that_ends_while_a_cluster_begins_leaves_no_server(monkeypatch):
+    loops = counted_servers(monkeypatch)
+
+    async def main(lab):
+        began = [asyncio.ensure_future(lab.command("begin")) for _ in range(2)]
+        await asyncio.wait(began, timeout=0)
+
+    asyncio.run(run_here(LabOptions(servers=3, seed=5, in_process=True), main))
+    assert [loop.is_closed() for loop in loops] == [True] * 6
+
+
+async def test_settings_are_chosen_anew(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    await lab.do("put x 1")
+    assert await lab.do("begin servers 5 seed 9 pre-vote") == "a new cluster of 5, seed 9"
+    began = lab.view.began
+    assert (len(lab.view.servers), began.seed, began.pre_vote) == (5, 9, True)
+    assert await lab.do("get x") == "there is no x"
+    await lab.do("begin")
+    assert (len(lab.view.servers), lab.view.began) == (3, replace(began, seed=1, pre_vote=False))
+
+
+async def test_what_cannot_begin_is_refused_and_the_cluster_stays(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    await lab.do("put x 1")
+    assert "do not fit" in await lab.refused("begin heartbeat 1s")
+    assert "has to be the first" in (await lab.ask("put y 1\nbegin")).text
+    assert await lab.do("get x") == "x is 1"
+
+
+async def test_a_command_under_way_hears_that_its_cluster_is_gone(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    await lab.do("cut client all")
+    waiting = asyncio.ensure_future(lab.client.command("put x 1"))
+    await lab.until(lambda view: view.operations)
+    await lab.do("begin")
+    assert (await waiting).text == REPLACED
+
+
+CHAOS = (
+    "chaos on every 300ms seed {}\nload 50/s\nwait 600ms",
+    "cut 1 2",
+    "wait 300ms",
+    "add 6",
+    "wait 2s",
+)
+
+
+def without_aside(events):
+    """Leave out what is of the commands, not of the cluster; times to the nanosecond."""
+    told = (
+        json.loads(
+            event_json(replace(event, sequence=0, monotonic_time=0.0), comparable=True),
+            parse_float=lambda number: round(float(number), 9),
+        )
+        for event in events
+        if not isinstance(event.what, CommandBegun | CommandGiven | ClockChanged)
+    )
+    return list(told)
+
+
+@pytest.mark.parametrize(
+    "seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 201))]
+)
+def test_a_fork_left_alone_goes_on_as_the_original_did(seed):
+    async def main(lab):
+        for script in CHAOS:
+            await lab.command(script.format(seed))  # nobody may lead, or the link be cut already
+        events = await lab.next_events()
+        moment = random.Random(seed).choice([one for one in events if 1.1 < one.virtual_time < 1.5])
+        after = [event for event in events if event.virtual_time > moment.virtual_time]
+        forked = await lab.command(f"fork event {moment.sequence}")
+        assert forked.ok, forked.text
+        await lab.next_events()
+        await lab.command("thaw\nwait 1s")
+        again = without_aside(await lab.next_events())
+        different = (
+            (number, *pair)
+            for number, pair in enumerate(zip(without_aside(after), again, strict=False))
+            if pair[0] != pair[1]
+        )
+        assert next(different, None) is None
+        assert len(again) > 300
+
+    asyncio.run(run_here(LabOptions(seed=seed, in_process=seed != 2), main))
+
+
+@pytest.mark.parametrize("_", [0, pytest.param(1, marks=pytest.mark.processes)])
+async def test_one_can_go_back_to_the_run_before_a_fork(start_lab, _):
+    lab = await start_lab(seed=1, servers=3, rate=0.0)
+    waits = "wait 10ms\n" * 20  # which are not given again, and make events
+    await lab.do(f"thaw\nwait settled\n{waits}kill 2\nwait 30ms\nput x 1\nwait 100ms\nfreeze")
+    (moment,) = (one for one in lab.events if isinstance(one.what, OperationReturned))
+    await lab.do("fork now without kill 2")
+    assert lab.view.servers[2].alive
+    await lab.do(f"fork event {moment.sequence}")
+    assert (lab.view.servers[2].alive, lab.view.time) == (False, pytest.approx(moment.virtual_time))
+    assert lab.view.servers[lab.view.leader].kv == {b"x": b"1"}
+
+
+@pytest.mark.parametrize("as_script", [False, True])
+@pytest.mark.parametrize(("place", "left"), [(0, b"1"), (2, b"2")])
+async def test_of_equal_commands_the_one_that_is_meant_is_left_out(
+    start_lab, as_script, place, left
+):
+    lab = await start_lab(seed=1, servers=3, rate=0.0)
+    await lab.do("run until settled")
+    puts = ["put x 1", "put x 2", "put x 1"]
+    for text in ["\n".join(puts)] if as_script else puts:
+        await lab.do(text)
+    await lab.do("advance 100ms")
+    numbers = [one.number for one in lab.told(CommandBegun) if one.text in puts]
+    await lab.do(f"fork now without {numbers[place]}")
+    assert lab.view.servers[lab.view.leader].kv == {b"x": left}
+
+
+async def test_a_fork_can_have_other_settings(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    await lab.do("wait 500ms")
+    assert "time stands still" in await lab.do("fork 400ms with pre-vote")
+    assert (lab.view.began.pre_vote, lab.view.clock.rate, round(lab.view.time, 3)) == (True, 0, 0.4)
+    assert "is not one of this cluster's" in await lab.refused("fork event 999999")
+    assert "it is only" in await lab.refused("fork 99s")
+
+
+def deadlines(events):
+    """Return when each server's timer runs out, after all that happened."""
+    view = ClusterView()
+    for event in events:
+        view.apply(event)
+    return [server.timer_deadline for server in view.servers.values()]
+
+
+def test_a_fork_of_a_fork_repeats_that_time_stood_still():
+    async def main(lab):
+        assert (await lab.command("begin\nwait 1s\nfork 1s")).ok is False
+        assert (await lab.command("fork 600ms")).ok
+        await asyncio.sleep(3)  # somebody looks at it
+        await lab.command("thaw\nkill leader\nwait 1s\nfreeze")
+        before = deadlines(await lab.next_events())
+        assert (await lab.command("fork 1600ms")).ok
+        assert deadlines(await lab.next_events()) == before
+
+    asyncio.run(run_here(LabOptions(servers=3, seed=5, in_process=True), main))
+
+
+def test_who_stops_waiting_for_a_past_leaves_no_server(monkeypatch):
+    loops = counted_servers(monkeypatch)
+    options = LabOptions(servers=3, seed=5, in_process=True)
+
+    async def main(lab):
+        raise AssertionError("it is not there yet")
+
+    async def leave():
+        repeats = asyncio.Event()
+        past = Retelling(options, (), (), 60.0)
+        running = asyncio.create_task(
+            run_here(options, main, past=past, progress=lambda share: repeats.set())
+        )
+        await repeats.wait()
+        running.cancel()
+        await asyncio.wait({running})
+
+    asyncio.run(leave())
+    assert [loop.is_closed() for loop in loops] == [True] * 3
+
+
+def test_while_a_fork_repeats_what_was_nothing_else_is_done_and_the_laboratory_can_end():
+    async def main(lab):
+        await lab.command("wait 10s")
+        forked = asyncio.ensure_future(lab.command("fork 9s"))
+        await asyncio.sleep(1)
+        assert (await lab.command("kill all")).text == REPLACED
+        await lab.close()
+        assert (await forked).text == REPLACED
+
+    asyncio.run(run_here(LabOptions(servers=3, seed=5, in_process=True), main))
+
+
+async def paced(options):
+    return await PacedLab().start(options)
+
+
+@pytest_asyncio.fixture(params=[pytest.param(LabClient.spawn, marks=pytest.mark.slow), paced])
+async def long_lab(request):
+    """A laboratory that had a while, and what it has told since."""
+    lab = await request.param(LabOptions(servers=3, seed=5))
+    try:
+        assert (await lab.command("\nwait leader != 0\nput x 1\nwait 2s\nfreeze")).ok
+        yield lab
+    finally:
+        await lab.close()
+
+
+async def until_forking(lab):
+    async with asyncio.timeout(30):
+        while lab.forking == NOT_FORKING:
+            await asyncio.sleep(0)
+
+
+async def test_a_fork_says_how_far_it_is_and_can_be_stopped(long_lab):
+    await long_lab.command("\nthaw\nwait 8s\nfreeze")  # or it might be done before we stop it
+    forked = asyncio.ensure_future(long_lab.command("fork 10s"))
+    await until_forking(long_lab)
+    assert 0 < long_lab.forking < 1
+    refused, stopped = await asyncio.gather(*map(long_lab.command, ("kill all", "fork off")))
+    assert "fork off" in refused.text
+    assert stopped.ok
+    assert "all is as it was" in (await forked).text
+    assert long_lab.forking == NOT_FORKING
+    assert (await long_lab.command("fork off")).text == "no servers of a past moment are being made"
+    assert (await long_lab.command("\nthaw\nwait 1s\nget x")).text == "x is 1"
+
+
+async def test_a_laboratory_can_end_while_a_fork_is_being_stopped(monkeypatch):
+    places = []
+
+    def place(options):
+        places.append(_place(options))
+        return places[-1]
+
+    monkeypatch.setattr(paced_module, "_place", place)
+    lab = await PacedLab().start(LabOptions(servers=3, seed=5))
+    await lab.command("\nwait 2s\nfreeze")
+    forked = asyncio.ensure_future(lab.command("fork 2s"))
+    await until_forking(lab)
+    stopped = asyncio.ensure_future(lab.command("fork off"))
+    await asyncio.sleep(0)
+    await lab.close()
+    await stopped
+    assert not (await forked).ok
+    assert [place.pacer.machine.is_closed() for place in places] == [True, True]
+
+
+async def test_a_laboratory_can_end_while_a_script_goes_on_after_a_fork(long_lab):
+    forked = asyncio.ensure_future(long_lab.command("fork 1s\nthaw\nwait 100s"))
+    begun = []
+    while "wait 100s" not in begun:
+        events = await long_lab.next_events()
+        begun = [event.what.text for event in events if isinstance(event.what, CommandBegun)]
+    async with asyncio.timeout(STOP_SECONDS):
+        await long_lab.close()
+    assert not (await forked).ok
+
+
+async def test_a_fork_made_aside_goes_on_as_the_original_did(long_lab):
+    await long_lab.command("fork 1s")
+    await long_lab.command("\nthaw\nwait 900ms")
+    original, again = await clusters_of(long_lab)
+    is_same, said = compare(Run("once", original), Run("again", again))
+    assert is_same, [*said]
+    assert again[-1].virtual_time > 1.8
+
+
+@pytest.mark.parametrize(
+    ("change", "parted"),
+    [
+        ("without put x 1", "put x"),
+        ("without 2", "without put x 1, the first"),
+        ("plus 500ms kill 1", "S1 is dead"),
+        ("with broken vote-twice", "none (before), vote-twice (now)"),
+    ],
+)
+def test_a_run_can_happen_once_more_with_one_thing_changed(tmp_path, change, parted):
+    async def main(lab):
+        await lab.command("wait leader != 0\nput x 1\nwait 300ms")
+        answer = await lab.command(f"fork now {change}")
+        assert answer.ok, answer.text
+        assert parted in await comparison(lab)
+
+    asyncio.run(
+        run_here(
+            LabOptions(servers=3, seed=5, in_process=True, record=Trusted(tmp_path / "run")), main
+        )
+    )
+
+
+def test_one_can_begin_again_from_the_very_beginning():
+    async def main(lab):
+        await lab.command("wait leader != 0")
+        answer = await lab.command("fork event 1")
+        assert answer.text == "as it was at 00:00.000; time stands still"
+
+    asyncio.run(run_here(LabOptions(servers=3, seed=5, in_process=True), main))
+
+
+def test_a_server_that_led_when_a_command_named_it_can_be_called_the_leader(tmp_path):
+    async def main(lab):
+        await lab.command("wait leader != 0")
+        [events] = await clusters_of(lab)
+        for server in (1, 2, 3):
+            await lab.command(f"pause {server}")
+        leader = next(event.source for event in events if is_won(event.what))
+        [events] = await clusters_of(lab)
+        known = Retelling.of(events)
+        assert len(known.changed(parse("fork now without pause leader")).orders) == 2
+        answer = await lab.command("fork now without pause leader")
+        assert answer.ok, answer.text
+        assert f"without pause {leader}, " in await comparison(lab)
+
+    asyncio.run(
+        run_here(
+            LabOptions(servers=3, seed=5, in_process=True, record=Trusted(tmp_path / "run")), main
+        )
+    )
+
+
+def is_won(what):
+    return isinstance(what, RoleChanged) and what.role is Role.LEADER
+
+
+async def test_what_cannot_be_changed_is_said(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    await lab.do("put x 1")
+    assert "after the moment of the fork" in await lab.refused("fork event 20 plus 200ms kill 2")
+    assert "kill 9: there is no S9" in await lab.refused("fork now plus 1ms kill 9")
+    assert "1 put x 1" in await lab.refused("fork now without kill 2")
+    assert "after the moment of the fork" in await lab.refused("fork now plus 60s kill 2")
+    assert "expected" in await lab.refused("fork now plus 1ms kil 2")
+    assert "does nothing" in await lab.refused("fork now plus 1ms quit")
