@@ -135,7 +135,7 @@ def export(
         context.exit(_page(file, output))
     if output is not None and output.is_dir():
         raise click.UsageError(f"--output {printable(str(output))} is a folder")
-    from raftviz.tui.png import PictureError, png_of
+    from raftviz.tui.output.screenshot import PictureError, png_of
 
     if output is not None and output.exists() and output.samefile(file):
         raise click.UsageError("--output is the recording itself")
@@ -183,7 +183,7 @@ def _picture(file: Path, at: float | None) -> str:
     import asyncio
 
     from raftviz.recording.chapters import moment, open_recording
-    from raftviz.tui.still import draw
+    from raftviz.tui.app import draw
 
     return asyncio.run(draw(*moment(open_recording(file), at)))
 

@@ -39,14 +39,14 @@ from raftviz.commands.targets import select
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.text.events import settings_text
 from raftviz.model.view import Flight
-from raftviz.tui.keys import KEYS, LESSON_KEYS, offered
+from raftviz.tui.draw.theme import DARK, LIGHT
 from raftviz.tui.scene.links import mark_of
 from raftviz.tui.screens.help import HelpScreen
 from raftviz.tui.screens.main import COPIED
 from raftviz.tui.screens.messages import MessagesScreen
 from raftviz.tui.screens.text import AnswerScreen
-from raftviz.tui.state import Aim, Said
-from raftviz.tui.theme import DARK, LIGHT
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, offered
+from raftviz.tui.state.screen import Aim, Said
 
 if TYPE_CHECKING:
     from raftviz.tui.explorer import Explorer
@@ -169,7 +169,7 @@ class Actions:
 
     def _press_lessons(self) -> None:
         """Let the user choose a lesson, or leave the one that is open."""
-        from raftviz.tui.screens.lessons import LessonsScreen
+        from raftviz.tui.teaching.lessons import LessonsScreen
 
         is_open = self._panels.lesson is not None
         self._app.push_screen(LessonsScreen(self._app.progress, is_open=is_open), self._chosen)
@@ -488,7 +488,7 @@ class Actions:
 
     def _press_picture(self) -> None:
         """Save the screen in the current directory."""
-        from raftviz.tui.still import save, still_of
+        from raftviz.tui.output.screenshot import save, still_of
 
         svg = still_of(self._app)
         try:
@@ -500,10 +500,10 @@ class Actions:
 
     async def _save_pixels(self, path: Path, svg: str) -> None:
         """Save the picture as PNG, too, if that can be drawn here: it takes a while."""
-        from raftviz.tui import png
+        from raftviz.tui.output.screenshot import PictureError, png_of
 
-        with suppress(png.PictureError, OSError):  # the other one is there
-            data = await asyncio.to_thread(png.png_of, svg)
+        with suppress(PictureError, OSError):  # the other one is there
+            data = await asyncio.to_thread(png_of, svg)
             with path.with_suffix(".png").open("xb") as stream:
                 stream.write(data)
             self._state.remark = f"saved as {path.name} and .png, in {path.parent}"

@@ -14,11 +14,14 @@ from typing import TYPE_CHECKING, Any
 from raft.printable import printable
 from raft.process.signals import end_within, ended_by
 from raftviz.api.client import LabClient
-from raftviz.api.lab import Lab
+from raftviz.api.lab import Lab, Past
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lesson.progress import Progress
 from raftviz.model.simulation import SIMULATION_VERSION
+from raftviz.tui.explorer import Explorer
+from raftviz.tui.output.screenshot import still_of
+from raftviz.tui.state.moment import Picture
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
@@ -74,8 +77,8 @@ async def _explore(
     await asyncio.sleep(0)
     gc.disable()  # as in raftviz.__main__
     from raftviz.tui.explorer import Explorer
-    from raftviz.tui.frame_rate import Pace
-    from raftviz.tui.terminal import Terminal
+    from raftviz.tui.output.frame_rate import Pace
+    from raftviz.tui.output.terminal import Terminal
 
     gc.freeze()
     gc.enable()
@@ -108,3 +111,25 @@ async def _close(lab: asyncio.Task[Lab]) -> None:
     await asyncio.wait({lab})
     if not lab.cancelled() and lab.exception() is None:
         await lab.result().close()
+
+
+SIZE = (150, 44)
+"""Cells of a picture that nobody has on a terminal."""
+
+
+async def draw(past: Past, at: float) -> str:
+    """Return the picture of a moment as a large terminal would show it.
+
+    ``past`` is what led to it, ``at`` its time by the cluster's clock.
+    """
+    last = past.events[-1]
+    now = last.monotonic_time + at - last.virtual_time
+    nobody: asyncio.Future[Lab] = asyncio.get_running_loop().create_future()
+    app = Explorer(nobody, now=lambda: now)
+    async with app.run_test(size=SIZE) as pilot:
+        app.state.live = Picture.after(past.events)
+        app.travel.marks += past.marks
+        app.panels.arrange(app.size)
+        app.frame()
+        await pilot.pause()
+        return still_of(app)

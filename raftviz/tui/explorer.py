@@ -28,17 +28,17 @@ from raftviz.commands.language import CommandError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 from raftviz.tui.actions import Actions
-from raftviz.tui.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep
-from raftviz.tui.keyboard import is_foreign, shortcut_of
-from raftviz.tui.keys import KEYS, LESSON_KEYS
+from raftviz.tui.draw.theme import DARK, THEMES, Palette
+from raftviz.tui.output.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.main import MainScreen
 from raftviz.tui.screens.messages import MessagesScreen
 from raftviz.tui.screens.text import AnswerScreen
 from raftviz.tui.sharing import Sharing
-from raftviz.tui.state import ScreenState
-from raftviz.tui.theme import DARK, THEMES, Palette
-from raftviz.tui.travel import Travel
+from raftviz.tui.state.keyboard import is_foreign, shortcut_of
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.time_travel import Travel
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.timeline import Timeline
@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.lesson.progress import Progress
     from raftviz.script.walkthrough import Story
-    from raftviz.tui.widgets.lesson import LessonPanel
+    from raftviz.tui.teaching.lesson import LessonPanel
 
 EVENTS_AT_ONCE, PORTIONS = 200, 25
 """Events that are taken in without a look at the keys, and how often that is done between two

@@ -8,24 +8,24 @@ from typing import TYPE_CHECKING
 from textual.geometry import Region, Size
 from textual.widget import Widget
 
-from raftviz.tui.cells import write
-from raftviz.tui.layout import DIAGRAM, TABS, WHY, arrange, arrange_class, turns
-from raftviz.tui.mirror import Part
-from raftviz.tui.state import ScreenState
-from raftviz.tui.travel import Travel
+from raftviz.tui.bars.command_line import CommandLine
+from raftviz.tui.bars.footer import KeysLine
+from raftviz.tui.bars.header import Header
+from raftviz.tui.bars.hint import Hint
+from raftviz.tui.bars.status import Status
+from raftviz.tui.draw.layout import DIAGRAM, TABS, WHY, arrange, arrange_class, turns
+from raftviz.tui.output.cells import write
+from raftviz.tui.output.mirror import Part
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.time_travel import Travel
+from raftviz.tui.teaching.notes import NotesPanel
 from raftviz.tui.widgets.caption import CaptionLine
 from raftviz.tui.widgets.cluster import ClusterPanel
-from raftviz.tui.widgets.command_line import CommandLine
 from raftviz.tui.widgets.diagram import Diagram
 from raftviz.tui.widgets.feed import Feed
-from raftviz.tui.widgets.header import Header
-from raftviz.tui.widgets.hint import Hint
-from raftviz.tui.widgets.keys_line import KeysLine
 from raftviz.tui.widgets.logs import LogsPanel
-from raftviz.tui.widgets.notes import NotesPanel
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.server import ServerPanel
-from raftviz.tui.widgets.status import Status
 from raftviz.tui.widgets.timeline import Timeline
 from raftviz.tui.widgets.too_small import TooSmall
 from raftviz.tui.widgets.why import WhyPanel
@@ -34,8 +34,8 @@ if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.lesson.progress import Progress
     from raftviz.script.walkthrough import Story
-    from raftviz.tui.widgets.lesson import LessonPanel
-    from raftviz.tui.widgets.story import StoryPanel
+    from raftviz.tui.teaching.lesson import LessonPanel
+    from raftviz.tui.teaching.walkthrough import StoryPanel
 
 FROZEN_TITLE = "cluster · ❄ time stands still"
 PAST_TITLE = "cluster · ◀ THE PAST · , . go · f begin again here · Esc"
@@ -108,14 +108,14 @@ class Panels:
         from raftviz.script.walkthrough import Story
 
         if isinstance(lesson, Story):
-            from raftviz.tui.widgets.story import StoryPanel
+            from raftviz.tui.teaching.walkthrough import StoryPanel
 
             return StoryPanel(self.state, lesson, id="lesson")
         # What reads Markdown takes long to load, and only lessons need it.
-        from raftviz.tui.widgets.lesson import LessonPanel
+        from raftviz.tui.teaching.lesson import LessonPanel
 
         if self.state.in_class:
-            from raftviz.tui.widgets.class_panel import ClassPanel
+            from raftviz.tui.teaching.class_panel import ClassPanel
 
             return ClassPanel(self.state, lesson, None, id="lesson")
         return LessonPanel(self.state, lesson, self._progress, id="lesson")

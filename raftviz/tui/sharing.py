@@ -15,7 +15,7 @@ from textual.timer import Timer
 from raftviz.api.frames import encode_event
 from raftviz.api.lab import Answer
 from raftviz.model.events import Event, StepTaught
-from raftviz.tui.mirror import Mirror
+from raftviz.tui.output.mirror import Mirror
 
 if TYPE_CHECKING:
     from ssl import SSLContext

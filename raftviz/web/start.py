@@ -16,7 +16,7 @@ from raftviz.api.lab import Lab, LabError, RecordingError
 from raftviz.lesson.progress import Progress
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.frame_rate import Pace
+from raftviz.tui.output.frame_rate import Pace
 from raftviz.tui.screens.text import TextScreen
 from raftviz.web.address import AddressError, Opened, at_step, opened
 from raftviz.web.driver import PageDriver, Screen

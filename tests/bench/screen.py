@@ -132,7 +132,7 @@ def inside(seconds: float, rate: float, say: int) -> None:
     """Draw for so long; write to the descriptor ``say`` what that cost."""
     gc.disable()
     from raftviz.tui.explorer import Explorer
-    from raftviz.tui.frame_rate import Pace
+    from raftviz.tui.output.frame_rate import Pace
 
     gc.freeze()  # as the program does: what is loaded is no garbage
     gc.enable()

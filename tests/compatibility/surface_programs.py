@@ -34,7 +34,7 @@ from raftviz.model.conditions import variables
 from raftviz.model.events import Event, Happening
 from raftviz.model.text.json import event_json
 from raftviz.scenarios import names as scenario_names
-from raftviz.tui.keys import KEYS, LESSON_KEYS
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS
 from raftviz.web.address import AddressError, opened
 from tests.compatibility.surface_library import text
 

@@ -26,7 +26,7 @@ from raftviz.recording.chapters import (
     record,
 )
 from raftviz.recording.log_parts import LogPacker
-from raftviz.tui.picture import Picture
+from raftviz.tui.state.moment import Picture
 from tests.fuzz.event_streams import consume, mutate_events, streams
 from tests.fuzz.mutations import BINARY, flip_bit, fuzz, mutate, randomize_span
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.model.view import ClusterView
-from raftviz.tui.geometry import Ring
-from raftviz.tui.message_looks import SLOW, MessageLooks
-from raftviz.tui.theme import Palette
+from raftviz.tui.draw.geometry import Ring
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.state.messages import SLOW, MessageLooks
 
 
 @value

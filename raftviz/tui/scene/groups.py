@@ -11,10 +11,10 @@ from functools import lru_cache
 
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
-from raftviz.tui.canvas import Canvas, dots_at, width_of
-from raftviz.tui.geometry import DOTS_X, DOTS_Y, Point, Ring
+from raftviz.tui.draw.canvas import Canvas, dots_at, width_of
+from raftviz.tui.draw.geometry import DOTS_X, DOTS_Y, Point, Ring
+from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.frame import Frame
-from raftviz.tui.theme import Palette
 
 Groups = tuple[tuple[ServerId, ...], ...]
 

@@ -22,8 +22,8 @@ from raftviz.model.explain.causes import Deed, Passage
 from raftviz.model.key_value import command_text
 from raftviz.model.text.events import MessageKind, clock_text, duration_text, kind_of
 from raftviz.model.view import ServerView
-from raftviz.tui.canvas import Canvas, clip, dots_at, width_of
-from raftviz.tui.theme import Palette
+from raftviz.tui.draw.canvas import Canvas, clip, dots_at, width_of
+from raftviz.tui.draw.theme import Palette
 
 TIMES = 11
 """Columns for the times."""

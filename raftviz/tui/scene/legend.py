@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from rich.style import Style
 
-from raftviz.tui.canvas import Canvas, width_of
-from raftviz.tui.geometry import Ring
+from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.draw.geometry import Ring
+from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.links import CUT, HELD, RESET, SHAPED, STALLED
-from raftviz.tui.theme import Palette
 
 Row = list[tuple[str, Style]]
 

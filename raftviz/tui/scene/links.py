@@ -11,10 +11,10 @@ from rich.style import Style
 
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
-from raftviz.tui.canvas import Canvas, Dots, dots_at
-from raftviz.tui.geometry import Point, Ring
+from raftviz.tui.draw.canvas import Canvas, Dots, dots_at
+from raftviz.tui.draw.geometry import Point, Ring
+from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.groups import Groups, ring_order
-from raftviz.tui.theme import Palette
 
 ARROWS = "→↘↓↙←↖↑↗"
 SPACING = 2

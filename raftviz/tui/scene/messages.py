@@ -9,12 +9,12 @@ from rich.style import Style
 from raft.core.messages import Message
 from raft.core.value import value
 from raftviz.model.view import Flight
-from raftviz.tui.canvas import Canvas, clip, width_of
-from raftviz.tui.geometry import LANE, Point
-from raftviz.tui.message_looks import Ended, Kind, Look, progress
+from raftviz.tui.draw.canvas import Canvas, clip, width_of
+from raftviz.tui.draw.geometry import LANE, Point
+from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.links import STALLED, draw_line, middle
-from raftviz.tui.theme import Palette
+from raftviz.tui.state.messages import Ended, Kind, Look, progress
 
 TRAIL = 0.22
 """A trail's length as a share of the way."""

@@ -19,10 +19,10 @@ from raft.core.words import short_vote_refusal
 from raftviz.model.text.events import milliseconds
 from raftviz.model.text.faults import disk_mark
 from raftviz.model.view import ServerView
-from raftviz.tui.canvas import Canvas, Dots, width_of
-from raftviz.tui.geometry import Box, circle, disc
-from raftviz.tui.message_looks import Kind
+from raftviz.tui.draw.canvas import Canvas, Dots, width_of
+from raftviz.tui.draw.geometry import Box, circle, disc
 from raftviz.tui.scene.frame import Frame
+from raftviz.tui.state.messages import Kind
 
 ROLE_WORDS = {
     Role.FOLLOWER: "follower",

@@ -9,10 +9,10 @@ from rich.text import Text
 
 from raft.printable import printable
 from raftviz.commands import language
-from raftviz.tui.keys import Key
+from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.legend import link_rows, message_rows, server_rows
 from raftviz.tui.screens.text import TextScreen
-from raftviz.tui.theme import Palette
+from raftviz.tui.state.keys import Key
 
 KEY_WIDTH, SYNTAX_WIDTH = 8, 32
 INDENT = 4

@@ -7,7 +7,7 @@ from textual.screen import Screen
 from textual.selection import Selection
 from textual.widget import Widget
 
-from raftviz.tui.state import ScreenState
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 MARKED = "marked text stands still · Ctrl-C copies it · Esc lets it go"

@@ -14,8 +14,8 @@ from textual.widgets import OptionList
 from raft.core.words import message_line
 from raftviz.model.text.events import milliseconds
 from raftviz.model.view import Flight
-from raftviz.tui.message_looks import arrival
-from raftviz.tui.state import ScreenState
+from raftviz.tui.state.messages import arrival
+from raftviz.tui.state.screen import ScreenState
 
 BUTTONS = (
     "[@click=screen.give('deliver')]Enter delivers[/] · [@click=screen.give('drop')]d drops[/] · "

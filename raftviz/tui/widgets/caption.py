@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from textual.geometry import Offset
 
-from raftviz.tui.canvas import Canvas
-from raftviz.tui.history import Tone
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.state.feed import Tone
 from raftviz.tui.widgets.feed import mark_style
 from raftviz.tui.widgets.panel import Panel
 

@@ -7,16 +7,16 @@ from textual.message import Message
 
 from raft.core.messages import ServerId
 from raftviz.model.view import Flight, LinkView
-from raftviz.tui.canvas import Canvas
-from raftviz.tui.geometry import Ring, ring
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.geometry import Ring, ring
+from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.groups import Groups, draw_groups, draw_sizes, groups_of, ring_order
 from raftviz.tui.scene.legend import draw_legend
 from raftviz.tui.scene.links import draw_links, link_at
 from raftviz.tui.scene.messages import draw_faces, draw_trails, last_sights, message_at, sights
 from raftviz.tui.scene.servers import draw_servers
-from raftviz.tui.state import ScreenState
-from raftviz.tui.theme import Palette
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 Layer = tuple[Ring, Palette, dict[tuple[ServerId, ServerId], LinkView], Canvas]

@@ -22,9 +22,9 @@ from raftviz.model import events as ev
 from raftviz.model.explain.causes import Deed, Passage
 from raftviz.model.key_value import command_text
 from raftviz.model.text.events import clock_text
-from raftviz.tui.canvas import Canvas
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.lanes import Lanes, mark_of
-from raftviz.tui.state import ScreenState
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 CLOSE, FAR = 2, 3

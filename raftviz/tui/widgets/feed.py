@@ -11,10 +11,10 @@ from textual import events
 from textual.geometry import Offset
 
 from raftviz.model.text.events import clock_text
-from raftviz.tui.canvas import Canvas, clip
-from raftviz.tui.history import FeedLine, Tone
-from raftviz.tui.state import ScreenState
-from raftviz.tui.theme import Palette
+from raftviz.tui.draw.canvas import Canvas, clip
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.state.feed import FeedLine, Tone
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
 TEXT = 13

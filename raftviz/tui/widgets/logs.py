@@ -24,9 +24,9 @@ from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind
 from raftviz.model.key_value import command_text
 from raftviz.model.view import ServerView
-from raftviz.tui.canvas import Canvas, clip, width_of
+from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.scene.servers import role_mark
-from raftviz.tui.state import ScreenState
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 NAME, NUMBERS, FEW_NUMBERS = 6, 17, 11

@@ -14,9 +14,9 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 from raft.core.messages import ServerId
-from raftviz.tui.canvas import Canvas, Run, width_of
-from raftviz.tui.cells import writable, write
-from raftviz.tui.state import ScreenState
+from raftviz.tui.draw.canvas import Canvas, Run, width_of
+from raftviz.tui.output.cells import writable, write
+from raftviz.tui.state.screen import ScreenState
 
 
 class Panel(Widget):
@@ -40,7 +40,7 @@ class Panel(Widget):
             self.server = server
 
     class Pressed(Message):
-        """Something was clicked that stands for a key (``raftviz.tui.keys``)."""
+        """Something was clicked that stands for a key (``raftviz.tui.state.keys``)."""
 
         def __init__(self, name: str) -> None:
             super().__init__()

@@ -14,9 +14,9 @@ from raft.printable import printable
 from raftviz.model.text.events import exit_text, milliseconds
 from raftviz.model.text.faults import disk_text
 from raftviz.model.view import ServerView
-from raftviz.tui.canvas import Canvas, width_of
+from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.scene.servers import NO, OPEN, YES, bar, role_mark, role_word, time_left
-from raftviz.tui.state import ScreenState
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
 LABEL = 13

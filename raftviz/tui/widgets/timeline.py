@@ -7,9 +7,9 @@ from textual.geometry import Offset
 from textual.message import Message
 
 from raftviz.model.explain.timeline import Mark, MarkKind
-from raftviz.tui.canvas import Canvas
-from raftviz.tui.state import ScreenState
-from raftviz.tui.travel import Travel
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.time_travel import Travel
 from raftviz.tui.widgets.panel import Panel
 
 SIGNS = {

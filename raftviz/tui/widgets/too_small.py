@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from raftviz.tui.canvas import Canvas
-from raftviz.tui.layout import MIN_HEIGHT, MIN_WIDTH
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.layout import MIN_HEIGHT, MIN_WIDTH
 from raftviz.tui.widgets.panel import Panel
 
 

@@ -12,10 +12,10 @@ from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.model.explain.decisions import Decision, demand
 from raftviz.model.text.events import clock_text
-from raftviz.tui.canvas import Canvas
-from raftviz.tui.rule_text import RuleText, mutants, text_of_rule
-from raftviz.tui.state import ScreenState
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
+from raftviz.tui.widgets.rule_source import RuleText, mutants, text_of_rule
 
 LONG = 300
 """Characters of what a server told in words, at most."""

@@ -21,7 +21,8 @@ from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import Recorder, happened, open_recording
 from raftviz.share.commands import GuestCommands
-from raftviz.tui import app, still
+from raftviz.tui import app
+from raftviz.tui.output import screenshot
 from raftviz.web.address import AddressError, opened
 from raftviz.web.lab import PageLab
 from tests.raftviz.cli.test_main import raftviz
@@ -174,7 +175,7 @@ def without_screen(monkeypatch):
     monkeypatch.setattr("raftviz.cli.main.can_draw", lambda: True)
     monkeypatch.setattr(app, "show", lambda lab: asyncio.run(fork(lab)))
     monkeypatch.setattr(app, "run", lambda options, _, start, **__: app.show(start(options)))
-    monkeypatch.setattr(still, "draw", draw)
+    monkeypatch.setattr(screenshot, "draw", draw)
     monkeypatch.setattr("raftviz.web.build.build", lambda *_: None)
 
 
@@ -229,7 +230,7 @@ async def test_the_explorer_saves_and_shares_only_by_typed_commands(no_effects):
 def test_a_screenshot_replaces_no_file(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("raftviz-1.000s.png").write_text("mine")
-    assert still.save(1.0, "<svg/>").name == "raftviz-1.000s-2.svg"
+    assert screenshot.save(1.0, "<svg/>").name == "raftviz-1.000s-2.svg"
 
 
 @pytest.mark.parametrize(

@@ -48,7 +48,7 @@ from raftviz.model.events import Event, MessageSent, ServerExited
 from raftviz.model.key_value import command_text
 from raftviz.model.text.events import describe, noteworthy
 from raftviz.model.view import ClusterView
-from raftviz.tui.message_looks import Kind, look_of
+from raftviz.tui.state.messages import Kind, look_of
 from tests.fake_lab import Stream, Told, cluster, entries, server_state, spawned
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)

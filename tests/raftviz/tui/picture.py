@@ -15,9 +15,9 @@ from raft.core.messages import AppendEntries
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.frame_rate import Pace
-from raftviz.tui.message_looks import progress
-from raftviz.tui.still import still_of
+from raftviz.tui.output.frame_rate import Pace
+from raftviz.tui.output.screenshot import still_of
+from raftviz.tui.state.messages import progress
 
 FILE = Path(__file__).with_name("screen.svg")
 SIZE = (150, 44)

@@ -25,7 +25,7 @@ def handler_crashes_and_the_user_leaves(explorer):
     [(input_thread_crashes, 1), (handler_crashes_and_the_user_leaves, 1), (Explorer.end, 0)],
 )
 def test_exit_status(ending, status, monkeypatch):
-    monkeypatch.setattr("raftviz.tui.terminal.Terminal", HeadlessDriver)
+    monkeypatch.setattr("raftviz.tui.output.terminal.Terminal", HeadlessDriver)
     monkeypatch.setattr(app, "end_within", lambda: None)
     monkeypatch.setattr(gc, "freeze", lambda: None)
     monkeypatch.setattr(Explorer, "_fatal_error", Explorer.panic)

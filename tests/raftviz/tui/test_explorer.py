@@ -15,7 +15,7 @@ from raft.core.messages import Term
 from raftviz.api.lab import Lab, LabError
 from raftviz.model.events import Verdict, Warned
 from raftviz.tui.explorer import EVENTS_AT_ONCE, Explorer
-from raftviz.tui.frame_rate import Pace
+from raftviz.tui.output.frame_rate import Pace
 from tests.fake_lab import FakeLab, cluster, started
 from tests.raftviz.tui.harness import WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import frozen, replication

@@ -13,7 +13,7 @@ from raft.core.messages import ServerId
 from raftviz.commands import language
 from raftviz.model.events import ClockChanged, MessageSent, ServerExited, ServerPaused
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.keys import KEYS
+from raftviz.tui.state.keys import KEYS
 from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, beat, clock, frozen, replication
@@ -300,7 +300,7 @@ async def test_a_picture_is_saved_in_pixels_too_where_they_can_be_drawn(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("raftviz.tui.png.png_of", str.encode)
+    monkeypatch.setattr("raftviz.tui.output.screenshot.png_of", str.encode)
     async with explorer(lab_of(replication())) as pilot:
         await press(pilot, "P")
         if saving := [worker for worker in pilot.app.workers if worker.group == "save"]:

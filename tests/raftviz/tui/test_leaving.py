@@ -14,8 +14,8 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.tui import terminal
-from raftviz.tui.terminal import Output
+from raftviz.tui.output import terminal
+from raftviz.tui.output.terminal import Output
 from tests.bench.terminal import Explorer
 from tests.cases import few
 from tests.processes import all_end

@@ -12,8 +12,8 @@ from raftviz.model.events import StepTaught
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.share.guest import Guest, guest
 from tests.raftviz.tui.harness import WIDE, explorer, show, text_of
-from tests.raftviz.tui.test_class import TAUGHT
-from tests.raftviz.tui.test_lesson_panel import QUESTION, press, settle, whole_cluster
+from tests.raftviz.tui.teaching.test_class import TAUGHT
+from tests.raftviz.tui.teaching.test_lesson_panel import QUESTION, press, settle, whole_cluster
 
 
 async def until(pilot: Pilot[None], one: Guest, holds: Callable[[], object]) -> None:

@@ -8,7 +8,7 @@ from textual.geometry import Region
 from raft.core.events import VoteCast, VoteReceived
 from raft.core.messages import AlreadyVoted, ServerId, Term
 from raftviz.lesson import load
-from raftviz.tui.layout import BESIDE, MIN_HEIGHT, MIN_WIDTH, TABS, WHY, arrange
+from raftviz.tui.draw.layout import BESIDE, MIN_HEIGHT, MIN_WIDTH, TABS, WHY, arrange
 from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import frozen, replication, split_vote

@@ -1,0 +1,1 @@
+"""What stands in the rows above and below the panels?"""

@@ -1,0 +1,96 @@
+"""What stands above the command line while one types: how to go on, or what is wrong and where."""
+
+from __future__ import annotations
+
+import textwrap
+
+from rich.style import Style
+
+from raftviz.commands import language
+from raftviz.commands.language import CommandError
+from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.widgets.panel import Panel
+
+Span = tuple[str, Style]
+PROMPT = 2
+MAX_COMPLETIONS = 40
+
+
+class Hint(Panel):
+    """Lines above the command line; the last may point down at a column of it."""
+
+    def __init__(self, state: ScreenState, *, id: str) -> None:
+        super().__init__(state, id=id)
+        self._text = ""
+        self._error: CommandError | None = None
+        self._behind = 0
+
+    def say(self, text: str, error: CommandError | None, behind: int = 0) -> None:
+        """Show the help for this text. ``behind`` pasted lines wait until it has been given."""
+        self._text, self._error, self._behind = text, error, behind
+        self.repaint()
+
+    def rows(self, width: int) -> int:
+        """Return how many rows are needed on a terminal so wide."""
+        return len(self._lines(width))
+
+    def draw(self, canvas: Canvas) -> None:
+        """Draw the lines on a raised ground."""
+        for y, line in enumerate(self._lines(canvas.width)):
+            canvas.text(0, y, " " * canvas.width, self.state.palette.fill_panel)
+            canvas.spans(0, y, line)
+
+    def _lines(self, width: int) -> list[list[Span]]:
+        return self._mistake(width) if self._error else self._way_on(width)
+
+    def _mistake(self, width: int) -> list[list[Span]]:
+        """Return what is wrong, what would be right, and a pointer at the place."""
+        palette, error = self.state.palette, self._error
+        assert error is not None
+        lines = [
+            [(f"  {line}", palette.fill_error)]
+            for line in textwrap.wrap(f"✗ {error.reason}", max(width - 4, 10))
+        ]
+        lines.append(
+            [
+                ("  nearest: ", palette.fill_panel),
+                (error.nearest, palette.fill_key),
+                ("  (Tab takes it)", palette.fill_panel),
+            ]
+        )
+        if self._behind:
+            lines.append(
+                [(f"  not given yet: {self._behind} more pasted after it", palette.fill_panel)]
+            )
+        column = PROMPT + width_of(error.text[: error.column - 1])
+        if column < width:
+            lines.append([(" " * column + "▼", palette.fill_error)])
+        return lines
+
+    def _way_on(self, width: int) -> list[list[Span]]:
+        """Return the syntax of the command that was begun, and what could come next."""
+        palette = self.state.palette
+        words = self._text.split()
+        spec = next((s for s in language.TABLE if words and s.name == words[0].lower()), None)
+        found = self.state.completions(self._text)[:MAX_COMPLETIONS]
+        lines: list[list[Span]] = []
+        if spec is not None:
+            syntax = f"  {spec.syntax}"
+            summary = f"{spec.summary} · for example {spec.example}"
+            lines.append([(syntax, palette.fill_key)])
+            if width_of(syntax + summary) + 2 <= width:
+                lines[-1].append((f"  {summary}", palette.fill_panel))
+            else:
+                lines += self._wrapped(summary, width)
+        if found:
+            names = "  ".join(text.split()[-1] if text.split() else text for text in found)
+            lines += self._wrapped(names, width, most=2)
+        return lines or [
+            [("  Enter gives the command · Tab completes · ↑ history · Esc", palette.fill_panel)]
+        ]
+
+    def _wrapped(self, text: str, width: int, most: int | None = None) -> list[list[Span]]:
+        """Return ``text`` in rows; an ellipsis stands for those beyond ``most``."""
+        rows = textwrap.wrap(text, max(width - 4, 10), max_lines=most, placeholder=" …")
+        return [[(f"  {row}", self.state.palette.fill_panel)] for row in rows]

@@ -1,0 +1,1 @@
+"""What is drawing done with: cells, shapes and colours?"""

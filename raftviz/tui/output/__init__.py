@@ -1,0 +1,1 @@
+"""How does a frame reach a terminal, a guest or a file?"""

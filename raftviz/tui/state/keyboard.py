@@ -1,0 +1,87 @@
+"""Maps what a keyboard sends to the shortcut that the user means.
+
+A terminal reports characters, not keys. With Caps Lock the key ``k`` sends ``K``, and with a
+Russian layout it sends ``л``.
+"""
+
+from __future__ import annotations
+
+import unicodedata
+
+from textual.events import Key
+
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+
+_LAYOUTS = (
+    # Russian, and the letters in which Ukrainian and Belarusian differ from it
+    ("йцукенгшщзхъфывапролджэячсмитьбю", "qwertyuiop[]asdfghjkl;'zxcvbnm,."),
+    ("ХЪЖБЮ", "{}:<>"),
+    ("іїєў", "s]'o"),
+    # Greek
+    ("ςερτυθιοπασδφγηξκλζχψωβνμ", "wertyuiopasdfghjklzxcvbnm"),
+    # Hebrew
+    ("קראטוןםפשדגכעיחלךףזסבהנמצתץ", "ertyuiopasdfghjkl;zxcvbnm,."),
+    # Arabic, and the letters in which Persian differs from it
+    ("ضصثقفغعهخحجدشسيبلاتنمكطئءؤرىةوزظ", "qwertyuiop[]asdfghjkl;'zxcvnm,./"),
+    ("ی؟", "d?"),
+    # Korean
+    ("ㅂㅈㄷㄱㅅㅛㅕㅑㅐㅔㅁㄴㅇㄹㅎㅗㅓㅏㅣㅋㅌㅊㅍㅠㅜㅡ", "qwertyuiopasdfghjklzxcvbnm"),
+    # Punctuation of Chinese and Japanese input methods
+    ("。、", ".,"),
+)
+_US_KEYS = {
+    character: latin for layout in _LAYOUTS for character, latin in zip(*layout, strict=True)
+}
+"""The character that the same key sends with a US layout."""
+_NAMES = {
+    " ": "space",
+    ",": "comma",
+    ".": "full_stop",
+    "/": "slash",
+    ":": "colon",
+    "<": "less_than_sign",
+    ">": "greater_than_sign",
+    "?": "question_mark",
+    "[": "left_square_bracket",
+    "]": "right_square_bracket",
+    "+": "plus",
+    "-": "minus",
+    "=": "equals_sign",
+}
+_CAPITALS = {name for key in (*KEYS, *LESSON_KEYS) for name in key.keys if name.isupper()}
+"""The upper-case letters that have a meaning of their own."""
+
+
+def shortcut_of(event: Key) -> Key:
+    """Return the event that the same key causes with a US layout and without Caps Lock."""
+    modifier, _, name = event.key.rpartition("+")
+    if modifier == "ctrl" and len(name) == 1:
+        return Key(f"ctrl+{_latin(name).lower()}", None)
+    if modifier == "shift" and len(name) == 1:
+        character = name.upper()
+    elif not modifier and event.character and len(event.character) == 1:
+        character = event.character
+    else:
+        return event
+    latin = _latin(character)
+    if latin not in _CAPITALS:
+        latin = latin.lower()
+    if latin == event.character or not latin.isascii():
+        return event
+    return Key(_NAMES.get(latin, latin), latin)
+
+
+def is_foreign(event: Key) -> bool:
+    """Return whether a key sends a letter of another script, which no shortcut can match."""
+    character = event.character or ""
+    is_letter = len(character) == 1 and unicodedata.category(character)[0] in "LM"
+    return is_letter and not unicodedata.name(character, "").startswith("LATIN")
+
+
+def _latin(character: str) -> str:
+    if character in _US_KEYS:
+        return _US_KEYS[character]
+    if character.lower() in _US_KEYS:
+        return _US_KEYS[character.lower()].upper()
+    plain = unicodedata.normalize("NFKC", character)  # full-width forms
+    return plain if len(plain) == 1 else character

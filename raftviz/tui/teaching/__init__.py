@@ -1,0 +1,1 @@
+"""How are lessons and walkthroughs shown?"""

@@ -1,0 +1,35 @@
+"""The picture that is sent: whoever heard all changes knows as much as who got it whole."""
+
+from rich.console import Console
+from rich.control import Control
+from rich.segment import Segment, Segments
+from rich.style import Style
+
+from raftviz.tui.output.mirror import Mirror, Part
+from tests.raftviz.share.guest import Guest
+
+GROUND = Style.parse("#ffffff on #000000")
+RED, GREEN = Style.parse("#ff0000 on #333333"), Style.parse("#00ff00 on #333333")
+PARTS = (Part("all", 0, 0, 6, 1),)
+
+
+def test_a_colour_that_only_newcomers_were_told_is_told_to_the_others_when_it_is_seen() -> None:
+    console = Console()
+    mirror = Mirror(6, 1, GROUND)
+    early, late = Guest(), Guest()
+
+    def draw(x: int, text: str, style: Style) -> None:
+        mirror.take(Segments([Control.move_to(x, 0).segment, Segment(text, style)]), console)
+
+    draw(0, "   ", RED)
+    assert mirror.next(PARTS) is None
+    early.take(mirror.whole())
+    draw(0, "   ", GREEN)  # nobody sees the ink of a blank
+    assert mirror.next(PARTS) == ""
+    late.take(mirror.whole())
+    draw(0, "漢c", GREEN)
+    change = mirror.next(PARTS)
+    assert change
+    for one in (early, late):
+        one.take(change)
+        assert one.text == "漢c   "

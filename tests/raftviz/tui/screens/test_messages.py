@@ -1,0 +1,120 @@
+"""The picker: any message in flight, and what becomes of it."""
+
+from __future__ import annotations
+
+import pytest
+
+from raft.core.messages import Granted
+from raftviz.model.events import ClockChanged, MessageDelivered, MessageHeld, MessageSent
+from raftviz.tui.explorer import Explorer
+from raftviz.tui.screens.messages import MessagesScreen, in_order
+from tests.raftviz.tui import scenes
+from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
+from tests.raftviz.tui.teaching.test_lesson_panel import LESSON
+
+
+@pytest.mark.parametrize("size", [WIDE, NARROW])
+@pytest.mark.parametrize(
+    ("key", "verb"), [("enter", "deliver"), ("d", "drop"), ("c", "duplicate"), ("h", "hold")]
+)
+async def test_a_message_is_picked_by_key(key: str, verb: str, size: tuple[int, int]) -> None:
+    lab = lab_of(scenes.frozen())
+    async with explorer(lab, size) as pilot:
+        await pilot.press("m")
+        await pilot.pause()
+        screen = pilot.app.screen
+        assert isinstance(screen, MessagesScreen)
+        shown = text_of(pilot)
+        assert "messages in flight" in shown
+        assert "Enter delivers" in shown
+        second = screen._flights[1].message_id
+        assert f"#{second}" in shown
+        await pilot.press("down", key)
+        await pilot.pause()
+        assert lab.commands == [f"{verb} #{second}"]
+        assert pilot.app.screen is screen, "there may be more to do"
+
+
+async def test_one_message_after_the_other_is_picked() -> None:
+    lab = lab_of(scenes.frozen())
+    async with explorer(lab) as pilot:
+        app = pilot.app
+        assert isinstance(app, Explorer)
+        numbers = [flight.message_id for flight in in_order(app.state.view.flights.values())]
+        answer = scenes.vote(5, 3, 3, Granted())
+        lab.react(
+            f"deliver #{numbers[0]}", MessageDelivered(numbers[0]), MessageSent(9, answer, 99)
+        )
+        await pilot.press("m", "enter", "d")
+        await show(pilot)
+        assert lab.commands == [f"deliver #{numbers[0]}", f"drop #{numbers[1]}"]
+        assert f"#{numbers[0]} " not in text_of(pilot)
+        assert "#9 " in text_of(pilot), "what an answer to it sends is there, too"
+        for number in (*numbers[1:], 9):
+            lab.feed(MessageDelivered(number))
+        await show(pilot)
+        assert "no message is in flight" in text_of(pilot)
+        await pilot.press("enter", "escape", "k")
+        assert lab.commands[2:] == ["kill 5"]
+
+
+async def test_what_is_held_stands_last_and_can_be_released() -> None:
+    lab = lab_of(scenes.frozen())
+    async with explorer(lab) as pilot:
+        app = pilot.app
+        assert isinstance(app, Explorer)
+        first = min(app.state.view.flights.values(), key=lambda flight: flight.due).message_id
+        lab.feed(MessageHeld(first))
+        await show(pilot)
+        await pilot.press("m", "end", "h")
+        await pilot.pause()
+        assert lab.commands == [f"release #{first}"]
+
+
+async def test_it_can_be_left_alone() -> None:
+    lab = lab_of(scenes.frozen())
+    async with explorer(lab) as pilot:
+        await pilot.press("m", "escape")
+        await pilot.pause()
+        assert lab.commands == []
+        assert not isinstance(pilot.app.screen, MessagesScreen)
+
+
+async def test_a_click_delivers() -> None:
+    lab = lab_of(scenes.frozen())
+    async with explorer(lab) as pilot:
+        await pilot.press("m")
+        await pilot.pause()
+        await pilot.click("OptionList", offset=(5, 1))
+        await pilot.pause()
+        assert len(lab.commands) == 1
+        assert lab.commands[0].startswith("deliver #")
+
+
+async def test_while_time_runs_or_nothing_is_in_flight_there_is_nothing_to_pick() -> None:
+    lab = lab_of(scenes.frozen())
+    async with explorer(lab) as pilot:
+        app = pilot.app
+        assert isinstance(app, Explorer)
+        numbers = list(app.state.view.flights)
+        lab.feed(ClockChanged(scenes.AT, 0.0, 1.0))
+        await show(pilot)
+        await pilot.press("m")
+        await show(pilot)
+        assert "only while time is frozen" in text_of(pilot)
+        lab.feed(ClockChanged(scenes.AT, 0.0, 0.0), *map(MessageDelivered, numbers))
+        await show(pilot)
+        await pilot.press("m")
+        await show(pilot)
+        assert "no message is in flight" in text_of(pilot)
+
+
+async def test_in_a_lesson_the_small_letter_is_for_hints() -> None:
+    lab = lab_of(scenes.frozen())
+    async with explorer(lab, lesson=LESSON) as pilot:
+        await pilot.press("m")
+        await pilot.pause()
+        assert not isinstance(pilot.app.screen, MessagesScreen)
+        await pilot.press("M")
+        await pilot.pause()
+        assert isinstance(pilot.app.screen, MessagesScreen)

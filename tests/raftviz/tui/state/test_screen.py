@@ -1,0 +1,255 @@
+"""What the panels tell of a server's state, of entries and of operations, also when it is old."""
+
+from __future__ import annotations
+
+import pickle
+from collections.abc import Iterator
+from contextlib import ExitStack
+from unittest import mock
+
+import pytest
+
+from raft.core.events import (
+    Applied,
+    CommitAdvanced,
+    EntriesAppended,
+    LogCompacted,
+    Role,
+    RoleChanged,
+    RoleReason,
+    TermChanged,
+    VoteCast,
+)
+from raft.core.messages import AlreadyVoted, AppendEntries, Entry, EntryKind, Index, ServerId, Term
+from raft.machine.kv import Put, encode_command
+from raftviz.model import server_view, view
+from raftviz.model.checkers import safety
+from raftviz.model.events import (
+    DropReason,
+    Event,
+    MessageDelivered,
+    MessageDropped,
+    MessageSent,
+    OperationInvoked,
+    OperationKind,
+    OperationReturned,
+    Outcome,
+    ServerExited,
+    ServerPaused,
+    ServerSpawned,
+)
+from raftviz.tui.state.feed import History
+from raftviz.tui.state.moment import Picture
+from raftviz.tui.state.screen import Said, ScreenState
+from tests.fake_lab import Stream, Told, cluster, server_state
+from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
+from tests.raftviz.tui.scenes import (
+    AT,
+    COMMITTED,
+    LOG,
+    append,
+    ask,
+    frozen,
+    noop,
+    partition,
+    replication,
+    split_vote,
+)
+
+
+def test_how_things_stood_when_one_comes_is_no_news() -> None:
+    lab = lab_of(replication())
+    lab.feed((2, VoteCast(Term(2), ServerId(4), AlreadyVoted(ServerId(3)))))
+    lab.feed(ServerExited(ServerId(1), 81, "killed (SIGKILL)", True))
+    before, later = Picture.after(lab.told), Picture()
+    later.fold(before.view.as_events())
+    assert [line.text for line in later.history.notable] == ["5 servers as they stood then"]
+    assert later.caption.line is None
+
+
+async def test_whoever_is_dead_or_paused_counts_for_no_majority() -> None:
+    async with explorer(lab := lab_of(partition())) as pilot:
+        assert "3 of 5: a majority" in text_of(pilot)
+        lab.feed(ServerExited(ServerId(3), 83, "killed (SIGKILL)", True))
+        await show(pilot)
+        assert "2 of 5: no majority" in text_of(pilot)
+        lab.feed(ServerPaused(ServerId(4)))
+        await show(pilot)
+        assert "1 of 5: no majority" in text_of(pilot)
+
+
+@pytest.mark.parametrize(
+    ("scene", "reason"), [(split_vote, "nobody leads"), (frozen, "time stands still: ␣")]
+)
+async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
+    async with explorer(lab := lab_of(scene())) as pilot:
+        lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
+        pilot.app.state.said = Said("put x 1", None)
+        await show(pilot)
+        assert f"put x 1  … {reason}" in text_of(pilot)
+
+
+async def test_who_writes_without_a_majority_reads_that_there_is_none() -> None:
+    async with explorer(lab := lab_of(replication())) as pilot:
+        lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
+        pilot.app.state.said = Said("put x 1", None)
+        await show(pilot)
+        assert "majority" not in text_of(pilot)
+        lab.feed(*(ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True) for n in (1, 3, 4)))
+        await show(pilot)
+        assert "put x 1  … too few servers run: there is no majority" in text_of(pilot)
+
+
+async def test_committed_entries_stay_solid_when_all_servers_are_dead() -> None:
+    lab = lab_of(replication())
+    async with explorer(lab) as pilot:
+        assert "◆commit" in text_of(pilot).split("▒not yet▒")[0]
+        lab.feed(
+            *(ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True) for n in range(1, 6))
+        )
+        await show(pilot)
+        shown = text_of(pilot).split("▒not yet▒")[0]
+        assert shown.count(" 2 x=9 ") >= 5, "what was committed once is for ever"
+        assert "▒3 z=7" in shown
+        assert "◆commit" not in shown, "no process knows a commitIndex any more"
+        lab.feed(
+            ServerSpawned(ServerId(1), 99, "127.0.0.1:1"),
+            (1, server_state(1, term=3, log=LOG[:COMMITTED], commit=0)),
+        )
+        await show(pilot)
+        assert text_of(pilot).count(" 2 x=9 ") >= 5, "a new process knows no commitIndex either"
+
+
+def load(entries: int) -> Iterator[list[Event]]:
+    """Writes to three servers, of which each compacts its log after ten entries."""
+    stream, term, message = Stream(), Term(1), 0
+    yield stream.events(*cluster(3, leader=1, term=term))
+    for last in map(Index, range(1, entries + 1)):
+        key, value = b"%d" % (last % 10), b"%d" % last
+        entry = Entry(term, EntryKind.COMMAND, encode_command(Put(key, value)))
+        told: list[Told] = [OperationInvoked(last, OperationKind.PUT, key, value, ServerId(0))]
+        for server in (1, 2, 3):
+            if server > 1:
+                message += 1
+                ends, before = (ServerId(1), ServerId(server)), Index(last - 1)
+                sent = AppendEntries(*ends, term, before, term, (entry,), before)
+                told += [MessageSent(message, sent, 0.1)]
+                told += [MessageDelivered(message)]
+            told += [(server, what(last)) for what in (CommitAdvanced, Applied)]
+            told.insert(-2, (server, EntriesAppended(last, (entry,))))
+            if last % 10 == 0:
+                told.append((server, LogCompacted(last, term, Index(last + 1))))
+        yield stream.events(
+            *told, OperationReturned(last, Outcome.OK, False, b"", ""), at=last / 10
+        )
+
+
+def test_what_is_remembered_does_not_grow_with_the_load() -> None:
+    limits = (server_view, "KEPT"), (safety, "KEPT_PREFIXES"), (view, "OPERATIONS_KEPT")
+    with ExitStack() as patched:
+        for module, name in limits:
+            patched.enter_context(mock.patch.object(module, name, 20))
+        state, judge, sizes = ScreenState(), safety.Invariants(), []
+        for number, events in enumerate(load(400)):
+            state.fold(events, events[-1].virtual_time)
+            for event in events:
+                judge.apply(event, state.view)
+            state.live.history = History()  # it has an end, which takes long to reach
+            if number % 40 == 39:
+                remembered = (state.view, judge, state.traffic, state.committed)
+                sizes.append(len(pickle.dumps(remembered)))
+    assert state.committed.has(400, Term(1))
+    assert state.view.servers[ServerId(3)].kv[b"9"] == b"399"
+    assert max(sizes[5:]) < 1.1 * max(sizes[:5])
+
+
+@pytest.mark.parametrize(
+    "told",
+    [
+        Applied(Index(10**15)),
+        CommitAdvanced(Index(10**15)),
+        server_state(1, term=1, log=LOG, commit=10**9 + 1, behind=(10**9, 1)),
+    ],
+    ids=["applied", "committed", "behind a snapshot"],
+)
+def test_the_screen_takes_no_longer_for_a_large_index(told: object) -> None:
+    state = ScreenState()
+    state.fold(Stream().events(*cluster(3, leader=1, term=1, log=LOG), (1, told)), 0.0)
+    last = state.view.servers[ServerId(1)].last_index
+    assert state.committed.last <= last
+
+
+async def test_a_refusal_is_told_until_the_term_changes() -> None:
+    lab = lab_of(replication())
+    refusal = VoteCast(Term(3), ServerId(4), AlreadyVoted(ServerId(2)))
+    lab.feed((1, refusal))
+    async with explorer(lab) as pilot:
+        await pilot.press("1")
+        await show(pilot)
+        assert "did not vote for S4: it voted for S2" in text_of(pilot)
+        lab.feed((1, TermChanged(Term(4))))
+        await show(pilot)
+        assert "did not vote for S4" not in text_of(pilot)
+
+
+@pytest.mark.parametrize(
+    ("outcome", "mark"), [(Outcome.OK, "✓"), (Outcome.FAILED, "✗"), (Outcome.UNKNOWN, "?")]
+)
+async def test_an_operation_has_the_mark_of_its_outcome(outcome: Outcome, mark: str) -> None:
+    lab = lab_of(replication())
+    invoked = OperationInvoked(9, OperationKind.PUT, b"k", b"v", ServerId(0))
+    returned = OperationReturned(9, outcome, False, b"", "so it is")
+    lab.react("put k v", invoked, returned, answer="that is how")
+    async with explorer(lab) as pilot:
+        await pilot.press("colon", *"put", "space", "k", "space", "v", "enter")
+        await show(pilot)
+        await show(pilot)
+        assert f": put k v  {mark} that is how" in text_of(pilot)
+
+
+async def test_what_happened_is_told_in_order_and_a_round_of_messages_in_one_line() -> None:
+    lab = lab_of(replication())
+    async with explorer(lab) as pilot:
+        rounds = [MessageSent(70 + n, ask(1, n, 4), AT + 0.011) for n in (3, 4, 5)]
+        for what in rounds:
+            lab.feed(what, at=AT + 0.001)
+        for number in (3, 5):
+            lab.feed(MessageDropped(70 + number, DropReason.LINK_CUT), at=AT + 0.002)
+        start = RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ASKED)
+        lab.feed((1, start), at=AT + 0.0005)
+        lab.feed(MessageSent(80, ask(2, 4, 4), AT + 0.011), at=AT + 0.003)
+        await pilot.press("v")
+        await show(pilot)
+        told = " ".join(text_of(pilot).split("what happened")[1].split())
+        state = pilot.app.state  # type: ignore[attr-defined]
+        lines = [line.text for line in state.history.everything][-4:]
+        assert "S1 → S3 S4 S5 RequestVote term 4" in told
+        words = "RequestVote  term 4, its log ends at 6/3"
+        assert lines == [
+            "S1 starts an election in term 4: somebody asked it to",
+            f"S1 → S3 S4 S5  {words}",
+            f"lost, the link is cut: S1 → S3 S5  {words}",
+            f"S2 → S4  {words}",
+        ]
+        lab.feed(MessageSent(90, ask(1, 2, 4), AT + 0.1), at=AT + 0.09)
+        await show(pilot)
+        assert state.history.everything[-1].text == f"S1 → S2  {words}", "that is another round"
+
+
+async def test_what_a_leader_repeats_with_every_heartbeat_is_told_once_unless_all_is_shown() -> (
+    None
+):
+    lab = lab_of(replication())
+    async with explorer(lab) as pilot:
+        for number, count in enumerate((1, 1, 1, 2)):
+            what, at = append(3, 5, 3, COMMITTED, [noop(3)] * count), AT + 0.05 * number
+            lab.feed(MessageSent(70 + number, what, at), at=at)
+            lab.feed(MessageDropped(70 + number, DropReason.LINK_CUT), at=at)
+        await show(pilot)
+        state = pilot.app.state  # type: ignore[attr-defined]
+        told = "S3 → S5  AppendEntries  term 3, after 6/3, "
+        once = [f"{told}+1 entry", f"{told}+2 entries"]
+        notable = state.history.notable
+        noted = [line.text.removeprefix("lost, the link is cut: ") for line in notable]
+        assert [noted.count(text) for text in once] == [2, 2], "sent, and lost"
+        assert [line.text for line in state.history.everything].count(once[0]) == 3

@@ -1,0 +1,96 @@
+"""A lesson before a class: one thing at a time, no answer too early, notes on another screen."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from raftviz.commands.language import Teach, parse
+from raftviz.lesson import Step
+from raftviz.model.events import StepTaught
+from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, text_of
+from tests.raftviz.tui.teaching.test_lesson_panel import (
+    LESSON,
+    QUESTION,
+    press,
+    settle,
+    whole_cluster,
+)
+
+STEP = Step(
+    "Title",
+    "Read this.",
+    "Explained.",
+    question=QUESTION,
+    task="Kill S1.",
+    goal="false",
+    solution=("kill 1",),
+    notes="Let them guess first.",
+)
+TAUGHT = replace(LESSON, steps=(STEP, Step("Second", "Read that.")))
+
+
+@pytest.mark.parametrize("size", [WIDE, MIDDLE, NARROW])
+async def test_one_key_leads_through_a_lesson_and_no_answer_comes_too_early(
+    size: tuple[int, int],
+) -> None:
+    slides = (
+        ("Read this.", QUESTION.text),
+        (QUESTION.text, "B another"),
+        ("B another", "✓"),
+        ("✓ B another", "Kill S1."),
+        ("▶ Kill S1.", "Explained."),
+        ("Explained.", QUESTION.text),
+        ("Read that.", "Kill S1."),
+    )
+    async with explorer(whole_cluster(), size, TAUGHT, in_class=True) as pilot:
+        await settle(pilot)
+        for shown, hidden in slides:
+            lesson = text_of(pilot).split("lesson · A sample")[1]
+            assert shown in lesson
+            assert hidden not in lesson
+            await press(pilot, "pagedown")
+
+
+async def test_what_the_class_believes_is_judged_with_the_next_slide() -> None:
+    async with explorer(whole_cluster(), WIDE, TAUGHT, in_class=True) as pilot:
+        await settle(pilot)
+        await press(pilot, "n", "n", "a")
+        assert "▶ A nobody" in text_of(pilot)
+        assert "✗" not in text_of(pilot)
+        await press(pilot, "n")
+        for expected in ("✗ A nobody", "✓ B another", "A majority decides."):
+            assert expected in text_of(pilot)
+        await press(pilot, "N")
+        assert "▶ A nobody" in text_of(pilot)
+
+
+async def test_notes_are_seen_by_others_who_attach_and_not_by_the_class() -> None:
+    lab = whole_cluster()
+    async with explorer(lab, WIDE, TAUGHT, in_class=True) as pilot:
+        await settle(pilot)
+        told = parse(next(text for text in lab.commands if text.startswith("teach")))
+        assert isinstance(told, Teach)
+        assert "Let them guess first." not in text_of(pilot)
+    other = whole_cluster()
+    async with explorer(other) as pilot:
+        other.feed(StepTaught(told.lesson, told.step, told.notes))
+        await settle(pilot)
+        for expected in (
+            *("notes for whoever teaches", "A sample", "step 1 of 2: Title"),
+            *("Let them guess first.", "Answer: B  another", "Solution: kill 1"),
+        ):
+            assert expected in text_of(pilot)
+        other.feed(StepTaught("", "", ""))
+        await settle(pilot)
+        assert "notes for whoever teaches" not in text_of(pilot)
+
+
+async def test_whoever_only_watches_sees_no_notes() -> None:
+    lab = whole_cluster()
+    lab.watching = True
+    async with explorer(lab) as pilot:
+        lab.feed(StepTaught("A lesson", "step 1", "Let them guess first."))
+        await settle(pilot)
+        assert "Let them guess first." not in text_of(pilot)

@@ -1,0 +1,409 @@
+"""A lesson beside the cluster: text, question, hints, goal, and the way from step to step."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+from string import ascii_uppercase
+
+import pytest
+from textual.pilot import Pilot
+
+from raft.core.events import Role
+from raft.core.messages import Entry, EntryKind, ServerId, Term
+from raftviz.lesson import Advice, Lesson, Question, Step, load, names, outlines
+from raftviz.lesson.progress import Progress
+from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
+from raftviz.tui.explorer import CHOICES, Explorer
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from tests.fake_lab import FakeLab, cluster, server_state, started
+from tests.raftviz.tui.harness import MIDDLE, NARROW, TINY, WIDE, explorer, show, text_of
+
+QUESTION = Question("Who leads next?", ("nobody", "another", "the same"), 1, "A majority decides.")
+LESSON = Lesson(
+    "sample",
+    "A sample",
+    5,
+    0.1,
+    (
+        Step("First of all", "Read *this*.", goal="term == 2"),
+        Step("And then", "Read that.", scene=("kill 5",), question=QUESTION),
+        Step("At last", "Read on."),
+    ),
+)
+LONG = Step("A long one", "\n\n".join(f"Paragraph {n}." for n in range(20)))
+
+
+def whole_cluster() -> FakeLab:
+    """A cluster at rest, so that a scene is set at once."""
+    return FakeLab(*cluster(5, leader=1, term=1, log=(Entry(Term(1), EntryKind.NOOP),)))
+
+
+async def settle(pilot: Pilot[None]) -> None:
+    """Let a scene be set: that waits until its events are drawn."""
+    await show(pilot)
+    while any(one.group == "scene" and not one.is_finished for one in pilot.app.workers):
+        await show(pilot)
+
+
+async def press(pilot: Pilot[None], *keys: str) -> None:
+    await pilot.press(*keys)
+    await settle(pilot)
+
+
+async def test_steps_follow_each_other_and_set_their_scenes() -> None:
+    lab = whole_cluster()
+    async with explorer(lab, WIDE, LESSON) as pilot:
+        await settle(pilot)
+        for expected in ("First of all", "step 1 of 3", "Read this.", "goal: not yet", "A sample"):
+            assert expected in text_of(pilot)
+        await press(pilot, "n")
+        assert "step 2 of 3" in text_of(pilot)
+        assert "kill 5" in lab.commands
+        await press(pilot, "pagedown", "n")
+        assert "step 3 of 3" in text_of(pilot), "there is nothing after the last step"
+        await press(pilot, "N", "pageup", "N")
+        assert "step 1 of 3" in text_of(pilot)
+        assert "Read this." in text_of(pilot)
+
+
+async def test_the_goal_is_seen_when_it_is_reached() -> None:
+    lab = whole_cluster()
+    async with explorer(lab, WIDE, LESSON) as pilot:
+        await settle(pilot)
+        lab.feed((2, server_state(2, role=Role.CANDIDATE, term=2, voted_for=2)))
+        await settle(pilot)
+        assert "✓ goal reached" in text_of(pilot)
+
+
+async def test_a_goal_counts_that_holds_only_from_one_step_to_the_next() -> None:
+    lab = whole_cluster()
+    async with explorer(lab, WIDE, LESSON) as pilot:
+        await settle(pilot)
+        for term in (2, 3):
+            lab.feed((2, server_state(2, role=Role.CANDIDATE, term=term, voted_for=2)))
+            lab.feed(CommandGiven("step", True, ""))
+        await settle(pilot)
+        assert "✓ goal reached" in text_of(pilot)
+
+
+async def test_a_hint_helps_with_the_state_that_is() -> None:
+    hints = (Advice("one"), Advice("thaw it", "rate == 0.0"), Advice("two"))
+    lesson = replace(LESSON, steps=(replace(LESSON.steps[0], hints=hints),))
+    lab = whole_cluster()
+    async with explorer(lab, WIDE, lesson) as pilot:
+        await settle(pilot)
+        await press(pilot, "s", "m")
+        assert "the scene is still being set" in text_of(pilot)
+        for expected in ("one", "two", "one"):
+            await press(pilot, "m")
+            assert f"Hint: {expected}" in text_of(pilot)
+        assert "the scene" not in text_of(pilot)
+        lab.feed(ClockChanged(0.0, 0.0, 0.0))
+        await settle(pilot)
+        await press(pilot, "m")
+        assert "Hint: thaw it" in text_of(pilot)
+        lab.feed(ClockChanged(0.0, 0.0, 1.0))
+        await settle(pilot)
+        assert "Hint:" not in text_of(pilot), "it would mislead now"
+
+
+async def test_a_goal_that_is_out_of_reach_is_said_so_and_why() -> None:
+    lost = (Advice("S5 is dead, and only it could win.", "!s5.alive"),)
+    lesson = replace(LESSON, steps=(replace(LESSON.steps[0], lost=lost, task="Let S5 lead."),))
+    lab = whole_cluster()
+    async with explorer(lab, WIDE, lesson) as pilot:
+        await settle(pilot)
+        assert "Let S5 lead." in text_of(pilot)
+        assert "out of reach" not in text_of(pilot)
+        lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True))
+        await settle(pilot)
+        for expected in ("out of reach", "S5 is dead, and only it could win.", "s sets this step"):
+            assert expected in text_of(pilot)
+
+
+@pytest.mark.parametrize("size", [WIDE, MIDDLE, NARROW, TINY])
+async def test_what_is_asked_is_always_in_sight(size: tuple[int, int]) -> None:
+    """First the question, then the task, however long the text above them is."""
+    step = replace(LONG, question=QUESTION, task="Kill S1.", goal="false")
+    async with explorer(whole_cluster(), size, replace(LESSON, steps=(step,))) as pilot:
+        await settle(pilot)
+        for expected in (QUESTION.text, *QUESTION.choices, "your answer: A B C", "Paragraph 0."):
+            assert expected in text_of(pilot)
+        assert "Kill S1." not in text_of(pilot)
+        await press(pilot, "a")
+        for expected in ("✗ A nobody", "✓ B another", "C the same", "▶ Kill S1.", "A majority"):
+            assert expected in text_of(pilot)
+
+
+async def test_the_verdict_is_read_before_the_explanation() -> None:
+    step = Step("Title", "Read.", "\n\n".join(["Explained."] * 20), question=QUESTION)
+    async with explorer(whole_cluster(), TINY, replace(LESSON, steps=(step,))) as pilot:
+        await press(pilot, "a")
+        assert "✗ A nobody" in text_of(pilot)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", names())
+async def test_whoever_errs_reads_what_is_right(name: str) -> None:
+    """Every wrong answer of every lesson, on the smallest screen, and Back at every step."""
+    lesson = load(name)
+    steps = [replace(one, scene=(), lost=(), goal=one.goal and "false") for one in lesson.steps]
+    async with explorer(whole_cluster(), TINY, replace(lesson, steps=tuple(steps))) as pilot:
+        await press(pilot, "j", str(len(steps)), "enter")
+        for place, step in reversed([*enumerate(steps, 1)]):
+            assert f"step {place} of" in text_of(pilot)
+            question = step.question
+            choices = len(question.choices) if question else 0
+            for wrong in (choice for choice in range(choices) if choice != question.answer):
+                await press(pilot, "s", ascii_uppercase[wrong])
+                read = text_of(pilot)
+                while "more n›" in text_of(pilot):
+                    assert "▶ " in text_of(pilot) or step.task is None
+                    await press(pilot, "n")
+                    read += text_of(pilot)
+                for expected in (wrong, question.answer):
+                    sign = "✗" if expected == wrong else "✓"
+                    assert f"{sign} {ascii_uppercase[expected]}" in read, (place, wrong)
+            await press(pilot, "N")
+
+
+async def test_a_question_can_be_passed_by_and_answered_later() -> None:
+    step = Step("Title", "Read.", "Explained.", question=QUESTION, task="Kill S1.", goal="false")
+    async with explorer(whole_cluster(), WIDE, replace(LESSON, steps=(step, step))) as pilot:
+        await settle(pilot)
+        await press(pilot, "m")
+        assert "the question comes first" in text_of(pilot)
+        await press(pilot, "n")
+        for expected in ("step 1 of 2", "Kill S1.", QUESTION.text):
+            assert expected in text_of(pilot)
+        assert "Explained." not in text_of(pilot)
+        await press(pilot, "b")
+        assert "✓ B another" in text_of(pilot)
+        assert "Explained." not in text_of(pilot), "it speaks of what is still to be done"
+        await press(pilot, "n")
+        assert "Explained." in text_of(pilot)
+        await press(pilot, "n")
+        assert "step 2 of 2" in text_of(pilot)
+
+
+async def test_a_question_is_answered_once_and_explained() -> None:
+    async with explorer(whole_cluster(), WIDE, LESSON) as pilot:
+        await settle(pilot)
+        await press(pilot, "n")
+        assert "A majority decides." not in text_of(pilot)
+        await press(pilot, "A")
+        for expected in ("✗ A nobody", "✓ B another", "C the same", "A majority decides."):
+            assert expected in text_of(pilot)
+        await press(pilot, "B")
+        assert "✗ A nobody" in text_of(pilot)
+        await press(pilot, "N", "n")
+        assert "✗ A nobody" in text_of(pilot), "nothing is lost by going back"
+        await press(pilot, "s")
+        assert "✗" not in text_of(pilot).split("Who leads next?")[1].split("logs")[0]
+        assert "your answer" in text_of(pilot)
+
+
+@pytest.mark.parametrize("key", ["b", "B"])
+async def test_a_letter_answers_whether_it_is_a_capital_or_not(key: str) -> None:
+    async with explorer(whole_cluster(), WIDE, LESSON) as pilot:
+        await settle(pilot)
+        await press(pilot, "n", key)
+        assert "✓ B another" in text_of(pilot)
+        await press(pilot, key)
+        assert "step 2 of 3" in text_of(pilot), "an answered question has no letters any more"
+
+
+def test_no_other_key_is_an_answer() -> None:
+    taken = {name for key in (*KEYS, *LESSON_KEYS) for name in key.keys}
+    assert taken.isdisjoint({*CHOICES, *CHOICES.upper()})
+
+
+async def test_a_question_is_answered_with_the_mouse() -> None:
+    async with explorer(whole_cluster(), WIDE, LESSON) as pilot:
+        await settle(pilot)
+        await press(pilot, "n")
+        lines = text_of(pilot).splitlines()
+        y = next(n for n, line in enumerate(lines) if "B another" in line)
+        await pilot.click(offset=(lines[y].index("another"), y))
+        await settle(pilot)
+        assert "✓ B another" in text_of(pilot)
+
+
+async def test_buttons_stand_at_the_same_place_in_every_step() -> None:
+    async with explorer(whole_cluster(), WIDE, LESSON) as pilot:
+        await settle(pilot)
+        places = []
+        for _ in range(3):
+            lines = text_of(pilot).splitlines()
+            y = next(n for n, line in enumerate(lines) if "next n›" in line)
+            places.append((lines[y].index("next n›"), y))
+            await pilot.click(offset=places[-1])
+            await settle(pilot)
+        assert len(set(places)) == 1
+        assert "step 3 of 3" in text_of(pilot)
+        await pilot.click(offset=(lines[y].index("‹N back"), y))
+        await settle(pilot)
+        assert "step 2 of 3" in text_of(pilot)
+
+
+async def test_any_step_can_be_jumped_to() -> None:
+    async with explorer(whole_cluster(), WIDE, LESSON) as pilot:
+        await settle(pilot)
+        await press(pilot, "j")
+        for title in ("1  First of all", "2  And then", "3  At last"):
+            assert title in text_of(pilot)
+        await press(pilot, "down", "down", "enter")
+        assert "step 3 of 3" in text_of(pilot)
+        await press(pilot, "j", "escape")
+        assert "step 3 of 3" in text_of(pilot)
+
+
+async def test_the_number_of_a_step_marks_it_in_the_list() -> None:
+    steps = tuple(Step(f"Title {number}", "…") for number in range(1, 16))
+    lesson = Lesson("long", "Long", 5, 0.1, steps)
+    async with explorer(whole_cluster(), WIDE, lesson) as pilot:
+        await settle(pilot)
+        for typed, step in ("7", 7), ("12", 12), ("125", 5), ("3", 3):
+            await press(pilot, "j", *typed, "enter")
+            assert f"step {step} of 15" in text_of(pilot)
+
+
+async def test_what_a_step_left_below_the_panels_is_gone_with_it() -> None:
+    lab = whole_cluster()
+    lab.react("kill 1", answer="S1 is dead")
+    async with explorer(lab, WIDE, LESSON) as pilot:
+        await settle(pilot)
+        await press(pilot, "1", "k")
+        assert "S1 is dead" in text_of(pilot).splitlines()[-2]
+        await press(pilot, "n")
+        assert "S1 is dead" not in text_of(pilot).splitlines()[-2]
+
+
+@pytest.mark.parametrize("size", [WIDE, NARROW])
+async def test_no_two_keys_of_the_bottom_line_look_the_same(size: tuple[int, int]) -> None:
+    lab = whole_cluster()
+    lab.feed(ClockChanged(0.0, 0.0, 0.0))
+    async with explorer(lab, size, LESSON) as pilot:
+        await settle(pilot)
+        line = text_of(pilot).splitlines()[-1]
+        assert size == NARROW or " M messages" in line
+        assert " m " not in line, "that gives a hint, and stands below the lesson's text"
+
+
+async def test_a_long_text_is_read_to_its_end_before_the_next_step() -> None:
+    lesson = replace(LESSON, steps=(LONG, LESSON.steps[2]))
+    async with explorer(whole_cluster(), NARROW, lesson) as pilot:
+        await settle(pilot)
+        assert "Paragraph 0." in text_of(pilot)
+        await press(pilot, *["down"] * 5)
+        assert "Paragraph 0." not in text_of(pilot)
+        await press(pilot, *["up"] * 5)
+        assert "Paragraph 0." in text_of(pilot)
+        read = ""
+        while "more n›" in text_of(pilot):
+            read += text_of(pilot)
+            await press(pilot, "n")
+        assert all(paragraph in read + text_of(pilot) for paragraph in LONG.narrative.split("\n\n"))
+        assert "step 1 of 2" in text_of(pilot)
+        await press(pilot, "n")
+        assert "Read on." in text_of(pilot)
+
+
+async def test_a_scene_that_fails_says_so_and_can_be_set_again() -> None:
+    lab = whole_cluster()
+    lab.react("kill 5", ok=False, answer="S5 is dead already")
+    async with explorer(lab, WIDE, LESSON) as pilot:
+        await settle(pilot)
+        await press(pilot, "n")
+        panel = text_of(pilot).split("─ logs ─")[0]
+        assert "failed: S5 is dead already" in " ".join(panel.split())
+        assert "✗ failed: s sets it up again" in panel
+        assert "setting the scene" not in panel
+        lab.react("kill 5", ok=False, answer="it is dead even now")
+        y = next(n for n, line in enumerate(panel.splitlines()) if "s sets it" in line)
+        await pilot.click(offset=(panel.splitlines()[y].index("s sets it"), y))
+        await settle(pilot)
+        assert lab.commands.count("kill 5") == 2
+        await press(pilot, "s")
+        assert lab.commands.count("kill 5") == 3
+        panel = text_of(pilot).split("─ logs ─")[0]
+        assert "step 2 of 3" in panel
+        assert "failed" not in panel
+
+
+async def test_after_the_last_step_the_lesson_is_finished() -> None:
+    async with explorer(whole_cluster(), WIDE, LESSON) as pilot:
+        await settle(pilot)
+        await press(pilot, "n", "n")
+        assert "The lesson is finished" not in text_of(pilot)
+        await press(pilot, "n", "n")
+        shown = text_of(pilot)
+        assert shown.count("The lesson is finished") == 1
+        assert "Steps not done yet: 1, 2." in shown
+        assert "L lists all lessons" in shown
+
+
+async def test_the_end_of_a_lesson_leads_to_the_next() -> None:
+    first, second = outlines()[:2]
+    lab = whole_cluster()
+    async with explorer(lab, WIDE, replace(LESSON, name=first.name)) as pilot:
+        await settle(pilot)
+        await press(pilot, "n", "n", "n")
+        assert f"n opens the next one: {second.title}" in text_of(pilot)
+        await press(pilot, "n")
+        await settle(pilot)
+        for expected in (second.title, second.steps[0], f"step 1 of {len(second.steps)}"):
+            assert expected in text_of(pilot)
+        assert "begin seed 1 servers 5" in lab.commands
+
+
+async def test_a_lesson_opens_in_the_explorer_and_can_be_left() -> None:
+    lab = whole_cluster()
+    async with explorer(lab) as pilot:
+        await press(pilot, "L", "enter")
+        await settle(pilot)
+        assert f"step 1 of {len(outlines()[0].steps)}" in text_of(pilot)
+        await press(pilot, "colon", *"lesson", "space", *"off", "enter")
+        assert "step 1 of" not in text_of(pilot)
+        await press(pilot, "n", "colon", *"lesson", "space", *"electoins", "enter")
+        assert "did you mean elections?" in text_of(pilot)
+
+
+@pytest.mark.parametrize("why", ["you only watch", "time is real here"])
+async def test_a_lesson_does_not_open_where_it_cannot_be_played(why: str) -> None:
+    lab = whole_cluster()
+    if why == "you only watch":
+        lab.watching = True
+    else:
+        lab.feed(replace(started(), real_time=True))
+    async with explorer(lab) as pilot:
+        await press(pilot, "colon", *"lesson", "space", *"elections", "enter")
+        assert why in text_of(pilot)
+        assert "step 1 of" not in text_of(pilot)
+
+
+async def test_a_lesson_that_was_left_opens_where_one_was(tmp_path: Path) -> None:
+    progress = Progress(tmp_path / "lessons.json")
+    async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
+        await settle(pilot)
+        await press(pilot, "n", "a")
+    async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
+        await settle(pilot)
+        for expected in ("step 2 of 3", "✗ A nobody"):
+            assert expected in text_of(pilot)
+        await press(pilot, "n", "n")
+    async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
+        await settle(pilot)
+        assert "step 1 of 3" in text_of(pilot), "whoever has finished begins anew"
+    assert progress.of("sample").done == {"And then", "At last"}
+
+
+async def test_lesson_keys_mean_nothing_without_a_lesson() -> None:
+    lab = whole_cluster()
+    async with explorer(lab) as pilot:
+        await press(pilot, "n", "N", "m", "j", "A", "b", "s")
+        app = pilot.app
+        assert isinstance(app, Explorer)
+        assert app.panels.lesson is None
+    assert lab.commands == []
