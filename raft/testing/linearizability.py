@@ -30,19 +30,19 @@ class RegisterOperation(Protocol):
     """A write of ``value``, or a read that returned ``result``."""
 
     @property
-    def key(self) -> bytes: ...  # noqa: D102 - the register
+    def key(self) -> bytes: ...
     @property
-    def is_write(self) -> bool: ...  # noqa: D102
+    def is_write(self) -> bool: ...
     @property
-    def value(self) -> bytes: ...  # noqa: D102 - what a write stores
+    def value(self) -> bytes: ...
     @property
-    def result(self) -> bytes: ...  # noqa: D102 - what a read returned; empty: nothing was there
+    def result(self) -> bytes: ...
     @property
-    def invoked(self) -> float: ...  # noqa: D102
+    def invoked(self) -> float: ...
     @property
-    def returned(self) -> float: ...  # noqa: D102
+    def returned(self) -> float: ...
     @property
-    def position(self) -> int: ...  # noqa: D102 - in the log; of a read: up to where it saw
+    def position(self) -> int: ...
 
 
 class NotLinearizable(SafetyViolation):

@@ -3,7 +3,8 @@
 Recordings, scripts, lessons, experiments, links and guests' messages come from other people, so
 they are data and must never cause such an effect. Code that has one of these effects takes a
 ``Trusted`` value, and only the code that reads the user's own command line creates one: the
-shell's arguments and the explorer's ``:`` line. ``tests/raftviz/api/test_trust.py`` lists those modules.
+shell's arguments and the explorer's ``:`` line. ``tests/raftviz/api/test_trust.py`` lists those
+modules.
 """
 
 from __future__ import annotations

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import difflib
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 
 from raft.core.messages import ServerId
 from raft.printable import printable
@@ -291,10 +291,12 @@ def complete(
     text: str,
     servers: Sequence[ServerId] = DEFAULT_SERVERS,
     messages: Sequence[int] = (),
+    lessons: Callable[[], Iterable[str]] = tuple,
 ) -> list[str]:
     """Return the texts to which ``text`` can be completed, the likeliest first.
 
-    ``servers`` and ``messages`` are the numbers that can be suggested.
+    ``servers`` and ``messages`` are the numbers that can be suggested, and ``lessons`` returns the
+    names of the lessons.
     """
     spec, _ = _spec_and_reader(text)
     if not text[-1:].isspace() and len(text.split()) <= 1:
@@ -311,7 +313,7 @@ def complete(
     if spec.takes is Takes.MESSAGES:
         words = [*(f"#{message}" for message in messages), *words]
     elif spec.takes is Takes.LESSON:
-        words += viewer.lesson_names()
+        words += lessons()
     elif spec.takes is Takes.SETTINGS and _BROKEN.search(text):
         words = list(rules.rule_names())
     elif spec.takes is Takes.RULE:

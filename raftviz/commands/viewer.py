@@ -40,13 +40,6 @@ class Learn:
         return f"lesson {self.name}".strip()
 
 
-def lesson_names() -> list[str]:
-    """Return the lessons that ``lesson`` can open by a name."""
-    from raftviz.lesson.library import names  # it reads commands itself
-
-    return names()
-
-
 def _help(reader: Reader) -> Help:
     return Help(" ".join(reader.rest().lower().split()))
 

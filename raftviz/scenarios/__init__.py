@@ -1,6 +1,7 @@
 """The scenarios that ship: scripts for ``raftviz run NAME``, each with its expectations.
 
-A scenario's first line says how it is run (see ``raftviz.script.parser.options``), its second what it
+A scenario's first line says how it is run (see ``raftviz.script.parser.options``), its second what
+it
 shows.
 """
 

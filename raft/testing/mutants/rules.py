@@ -4,8 +4,6 @@ Each mutant overrides exactly one method of :class:`raft.core.rules.Rules` and s
 wrong then. Most break safety; the last ones only make a cluster slow or unable to elect.
 """
 
-# ruff: noqa: D102 - the class says what its one method breaks
-
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping

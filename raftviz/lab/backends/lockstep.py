@@ -1,6 +1,7 @@
 """A server that the laboratory holds: its time and its network are the laboratory's own.
 
-See ``raft.deterministic.lockstep`` for what goes between the two. It works when it has a turn, and rests
+See ``raft.deterministic.lockstep`` for what goes between the two. It works when it has a turn, and
+rests
 otherwise; so it can be paused, killed or watched at rest, and a run can be repeated.
 """
 

@@ -1,7 +1,8 @@
 """Laboratories that take each other's place: one is there, and the next is made aside.
 
 To begin again from a past moment, all that led there has to happen once more; or the rest of it,
-where a standby has done most (``raftviz.lab.fork.checkpoints``). That goes on aside, on a machine of its
+where a standby has done most (``raftviz.lab.fork.checkpoints``). That goes on aside, on a machine
+of its
 own, and time stands still on the one that is there::
 
     the present   ───────────────┤ stands still … ├── goes on, if somebody stops the other

@@ -36,7 +36,7 @@ from raft.wire.frames import Consistency, DiskBusy, ObservationsLost, ServerStat
 from raftviz.model import events as ev
 from raftviz.model import faults
 from raftviz.model.key_value import command_text as command_text
-from raftviz.model.text import faults as fault_words
+from raftviz.model.text import faults as fault_text
 from raftviz.model.text.links import describe_link, end_text
 from raftviz.model.view import ClusterView, OperationView, ServerView
 
@@ -275,9 +275,9 @@ def describe(event: ev.Event, view: ClusterView | None = None) -> str:
             taught = f"{printable(lesson, LONG)}, {printable(step, LONG)}"
             return f"the lesson is at {taught}" if lesson else "no lesson is taught any more"
         case _ if isinstance(what, faults.OfServer):
-            return fault_words.of_server(what)
+            return fault_text.of_server(what)
         case _ if isinstance(what, faults.OfLab):
-            return fault_words.of_lab(what)
+            return fault_text.of_lab(what)
     return _of_server(what, event.source, view)
 
 

@@ -227,7 +227,7 @@ class ScreenState:
     def completions(self, text: str) -> list[str]:
         """Return what a begun command may become, with the servers and messages there are."""
         servers = tuple(self.view.servers) or language.DEFAULT_SERVERS
-        return language.complete(text, servers, tuple(self.view.flights))
+        return language.complete(text, servers, tuple(self.view.flights), _lesson_names)
 
     @property
     def starting(self) -> bool:
@@ -239,3 +239,9 @@ class ScreenState:
     def frozen(self) -> bool:
         """Whether the cluster's time stands still (before the first word of it, it does not)."""
         return not self.starting and self.view.clock.rate == 0
+
+
+def _lesson_names() -> list[str]:
+    from raftviz.lesson import names  # slow to import, and rarely needed
+
+    return names()

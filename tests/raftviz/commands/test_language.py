@@ -563,7 +563,7 @@ def test_help_on_a_wrong_word_names_the_nearest() -> None:
     ],
 )
 def test_completes(text: str, longer: str) -> None:
-    assert longer in complete(text, messages=[12])
+    assert longer in complete(text, messages=[12], lessons=lambda: ["elections"])
 
 
 def test_completes_with_the_servers_there_are() -> None:

@@ -1,6 +1,7 @@
 """Makes the picture of the README from the real program: five real servers on a real screen.
 
-Run it with `python -m tests.raftviz.tui.picture [FILE]` (`tests/raftviz/tui/screen.svg` unless told otherwise).
+Run it with `python -m tests.raftviz.tui.picture [FILE]` (`tests/raftviz/tui/screen.svg` unless told
+otherwise).
 """
 
 from __future__ import annotations
