@@ -11,8 +11,9 @@ from click.shell_completion import CompletionItem
 
 from raft.process.signals import interruptible
 from raftviz.api.client import LabClient
+from raftviz.api.exit_status import FAILED, UNUSABLE
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
-from raftviz.cli.console import FAILED, UNUSABLE, can_draw, complain, printable_lines, progress_bar
+from raftviz.cli.console import can_draw, complain, printable_lines, progress_bar
 from raftviz.model.explain.narrator import WORDS_A_SECOND, Narrator
 
 

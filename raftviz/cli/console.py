@@ -9,9 +9,6 @@ import click
 
 from raft.printable import printable
 
-FAILED, UNUSABLE = 1, 2
-"""Exit statuses: it was tried in vain; it could not be tried."""
-
 
 def printable_lines(text: str) -> str:
     """Return a text of several lines, safe to print."""

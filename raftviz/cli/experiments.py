@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import os
+import signal
 import sys
 from dataclasses import replace
 from pathlib import Path
@@ -12,6 +13,7 @@ import click
 
 from raft.printable import printable
 from raft.testing.sim.campaign import CHUNK, Ending, campaign
+from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
 from raftviz.api.lab import LabError
 from raftviz.experiments.chart import Chart, in_text, svg
 from raftviz.experiments.experiment import Experiment, load, names
@@ -22,7 +24,7 @@ from raftviz.experiments.trials import Order, Results
 from raftviz.lesson.lesson import LessonError
 from raftviz.model.simulation import version_notice
 
-FAILED, UNUSABLE, INTERRUPTED = 1, 2, 130
+INTERRUPTED = ENDED_BY_SIGNAL + signal.SIGINT
 
 
 def show_experiments() -> None:

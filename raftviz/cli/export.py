@@ -15,6 +15,7 @@ import click
 
 from raft.printable import printable
 from raft.process.signals import interruptible
+from raftviz.api.exit_status import FAILED, UNUSABLE
 from raftviz.api.flags import in_words, program_option
 from raftviz.api.lab import LabError, RecordingError
 from raftviz.api.trust import Trusted
@@ -22,8 +23,6 @@ from raftviz.cli.console import progress_bar
 from raftviz.commands.syntax.reader import DURATION, read_duration
 from raftviz.model.events import Event, Program
 from raftviz.model.text.events import clock_text
-
-DIFFERENT, UNUSABLE = 1, 2
 
 _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 
@@ -303,7 +302,7 @@ def _compare(context: click.Context, one: Path, other: Path, names: tuple[str, s
         context.exit(UNUSABLE)
     for line in lines:
         click.echo(line)
-    context.exit(0 if is_same else DIFFERENT)
+    context.exit(0 if is_same else FAILED)
 
 
 def _events(file: Path) -> Iterator[Event]:

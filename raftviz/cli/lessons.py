@@ -9,12 +9,11 @@ from collections.abc import Callable, Mapping
 import click
 
 from raft.printable import printable
+from raftviz.api.exit_status import FAILED, UNUSABLE
 from raftviz.lesson.lesson import LessonError, Step
 from raftviz.lesson.library import SUFFIX, folder, load, outlines
 from raftviz.lesson.progress import Progress
 from raftviz.model.simulation import version_notice
-
-FAILED, UNUSABLE = 1, 2
 
 
 def print_path() -> None:

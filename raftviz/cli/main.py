@@ -23,12 +23,13 @@ from raft.printable import printable
 from raft.process.signals import ended_by
 from raftviz import __version__
 from raftviz.api.client import LabClient
+from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
 from raftviz.api.flags import chosen, lab_options, on_command_line, page_option
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.attach import attach, do, watch
-from raftviz.cli.console import FAILED, UNUSABLE, can_draw, complain, printable_lines
+from raftviz.cli.console import can_draw, complain, printable_lines
 from raftviz.cli.export import compare, export
 from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
@@ -40,9 +41,6 @@ if TYPE_CHECKING:
     from raftviz.script.parser import Line
     from raftviz.script.runner import Transcript
     from raftviz.script.walkthrough import Story
-
-ENDED_BY_SIGNAL = 128
-"""Added to a signal's number it is the exit status of what that signal ended, as shells count."""
 
 
 def _show_version(context: click.Context, parameter: click.Parameter, wanted: bool) -> None:

@@ -12,6 +12,7 @@ from typing import TextIO
 from raft.cli.serve import FAILED as SERVER_FAILED
 from raft.clock import SHORTEST
 from raft.printable import printable
+from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import Lab
 from raftviz.commands.language import Expect, Until, Wait
 from raftviz.commands.syntax.reader import MAX_ECHO, format_duration
@@ -35,10 +36,6 @@ from raftviz.model.text.faults import broken_text
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import Line
-
-PASSED, FAILED, UNUSABLE = 0, 1, 2
-"""Exit statuses: all expectations held; one did not, or a command was refused; nothing was run."""
-
 
 _NEWS = (Warned, RuleBroken, RuleMended, DiskDamaged)
 """Events that are always reported, whatever the script does."""

@@ -13,6 +13,7 @@ from raft.clock import machine_time
 from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Index, ServerId, Term
 from raft.deterministic.loop import simulate
+from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.model.events import (
     ClockChanged,
     OperationReturned,
@@ -24,7 +25,7 @@ from raftviz.model.events import (
     Warned,
 )
 from raftviz.script.parser import read_script
-from raftviz.script.runner import FAILED, PASSED, Headless, Transcript
+from raftviz.script.runner import Headless, Transcript
 from tests.fake_lab import FakeLab, Told, cluster, entries, server_state
 
 FIVE = cluster(5, leader=2, term=3)
