@@ -296,6 +296,7 @@ struct ServerExited {
   pid @1 :UInt64;
   how @2 :Text;
   expected @3 :Bool;
+  status @4 :Int32;  # the exit status, or the negated number of the signal; 0 in raftviz 0.1
 }
 
 struct ServerPaused {

@@ -37,7 +37,7 @@ from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past, Re
 from raftviz.api.options import (
     LabOptions,
 )
-from raftviz.api.subprocess import LastWords, send_signal
+from raftviz.api.subprocess import StderrTail, send_signal
 from raftviz.commands.syntax.reader import MAX_LENGTH, MAX_SCRIPT
 from raftviz.model.events import Event
 
@@ -53,7 +53,7 @@ class _LabProcess:
     """The laboratory's process, and what it said last."""
 
     process: asyncio.subprocess.Process
-    last_words: LastWords
+    last_words: StderrTail
 
     async def address(self, progress: Callable[[float], object]) -> Path:
         """Wait for the line that names the socket; those before are progress. Raises LabError."""
@@ -215,7 +215,7 @@ class LabClient:
         except OSError as error:
             reason = error.strerror or error
             raise LabError(f"{NOT_STARTED}{reason}") from error
-        lab = _LabProcess(process, LastWords(process))
+        lab = _LabProcess(process, StderrTail(process))
         assert process.stdin is not None
         if forked is None:
             process.stdin.write(line + sequel)

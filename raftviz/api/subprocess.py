@@ -30,7 +30,7 @@ _WHEN = re.compile(rb"^\S+ \S+ (ERROR|CRITICAL) ")
 """What a log puts before an error: when it came."""
 
 
-class LastWords:
+class StderrTail:
     """The end of what a process writes to its standard error.
 
     It is kept in memory alone: what a process says last may be that the disk is full.

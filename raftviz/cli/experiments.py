@@ -20,7 +20,7 @@ from raftviz.experiments.experiment import Experiment, load, names
 from raftviz.experiments.report import chart, table
 from raftviz.experiments.results_file import ResultsFile
 from raftviz.experiments.spreadsheet import CsvError
-from raftviz.experiments.trials import Order, Results
+from raftviz.experiments.trials import Results, TrialJob
 from raftviz.lesson.lesson import LessonError
 from raftviz.model.simulation import version_notice
 
@@ -54,7 +54,7 @@ def experiment(
             printable(f"--svg {picture} would overwrite an input; name another file"), err=True
         )
         return UNUSABLE
-    order = Order(whole, in_process=not processes)
+    order = TrialJob(whole, in_process=not processes)
     try:
         kept = None if table_file is None else _resume(table_file, order)
     except (OSError, CsvError) as error:
@@ -99,7 +99,7 @@ def _is_same(file: Path, other: Path | None) -> bool:
     return other is not None and os.path.realpath(file) == os.path.realpath(other)
 
 
-def _resume(file: Path, order: Order) -> ResultsFile:
+def _resume(file: Path, order: TrialJob) -> ResultsFile:
     """Open the CSV file, and warn of trials from another simulation version."""
     results = ResultsFile(file, order)
     for version in sorted(results.versions):

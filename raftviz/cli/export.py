@@ -72,13 +72,13 @@ def _verify(events: Iterable[Event]) -> None:
 
     from raftviz.lab.launch.batch import verify
     from raftviz.model.events import LabStarted
-    from raftviz.recording.replay_plan import Retelling
+    from raftviz.recording.replay_plan import ReplayPlan
 
     events = iter(events)
     first = next(events, None)
     if first is None or not isinstance(first.what, LabStarted) or first.what.programs:
         return  # a recording never starts a program
-    past = Retelling.of(chain([first], events))
+    past = ReplayPlan.of(chain([first], events))
     with progress_bar("checking the replay") as show:
         asyncio.run(verify(past, show))
 
@@ -259,7 +259,7 @@ def _change(
 
     from raftviz.commands.language import CommandError, Fork, parse
     from raftviz.lab.launch.batch import run_here, verify
-    from raftviz.recording.replay_plan import Retelling
+    from raftviz.recording.replay_plan import ReplayPlan
 
     try:
         fork = parse(f"fork now {change}")
@@ -267,7 +267,7 @@ def _change(
         raise ValueError(f"--if: {error.reason}") from None
     if not isinstance(fork, Fork) or not fork.change:
         raise ValueError("--if: say what is otherwise, as in 'without kill leader'")
-    recorded = Retelling.of(_events(file))
+    recorded = ReplayPlan.of(_events(file))
     if recorded.programs and programs is None:
         raise RecordingError(
             f"{file} was recorded with --program, and a file never starts a program: "
@@ -287,13 +287,13 @@ async def _nothing(lab: object) -> None:
 
 
 def _compare(context: click.Context, one: Path, other: Path, names: tuple[str, str]) -> None:
-    from raftviz.export.comparison import Run
+    from raftviz.export.comparison import ComparedRun
     from raftviz.export.comparison import compare as compared
 
     names = ("A", "B") if names[0] == names[1] else names
     try:
         runs = [
-            Run(printable(name), _events(file))
+            ComparedRun(printable(name), _events(file))
             for name, file in zip(names, (one, other), strict=True)
         ]
         is_same, lines = compared(*runs)

@@ -35,12 +35,12 @@ from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 
 if TYPE_CHECKING:
-    from raftviz.lab.backends.zygote import ForkServer
+    from raftviz.lab.backends.zygote import Zygote
     from raftviz.lesson import Lesson
     from raftviz.script.loader import Script
     from raftviz.script.parser import Line
     from raftviz.script.runner import Transcript
-    from raftviz.script.walkthrough import Story
+    from raftviz.script.walkthrough import Walkthrough
 
 
 def _show_version(context: click.Context, parameter: click.Parameter, wanted: bool) -> None:
@@ -442,7 +442,7 @@ def _list_scenarios() -> None:
 
 def _explore(
     options: LabOptions,
-    lesson: Lesson | Story | None = None,
+    lesson: Lesson | Walkthrough | None = None,
     *,
     in_class: bool = False,
     first: Trusted[str] | None = None,
@@ -514,9 +514,9 @@ def _protect(file: str, options: LabOptions) -> None:
 def _play(options: LabOptions, lines: list[Line], transcript: Transcript) -> int:
     if options.in_process:
         return asyncio.run(_play_here(options, lines, transcript))
-    from raftviz.lab.backends.zygote import ForkServer
+    from raftviz.lab.backends.zygote import Zygote
 
-    with closing(ForkServer.start()) as forks:  # before there is an event loop
+    with closing(Zygote.start()) as forks:  # before there is an event loop
         return asyncio.run(_play_here(options, lines, transcript, forks))
 
 
@@ -524,7 +524,7 @@ async def _play_here(
     options: LabOptions,
     lines: list[Line],
     transcript: Transcript,
-    forks: ForkServer | None = None,
+    forks: Zygote | None = None,
 ) -> int:
     """Play a script and return the exit status; after a signal everything is in order, too."""
     from raftviz.lab.launch.batch import run_here

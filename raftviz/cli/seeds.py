@@ -6,14 +6,14 @@ import sys
 
 from raft.testing.sim.campaign import campaign
 from raft.testing.sim.progress import VIOLATED, Progress, tell_what_is_missing
-from raftviz.seeds.run import Order, Outcome
+from raftviz.seeds.run import SeedJob, SeedResult
 from raftviz.seeds.shrink import shrink
 
 
 def run_seeds(seeds: range, jobs: int, broken: str | None) -> int:
     """Run seeds until one fails, and print that as a scenario; return the exit status."""
     progress = Progress(len(seeds))
-    result = campaign(Order(broken), seeds, jobs, progress.show)
+    result = campaign(SeedJob(broken), seeds, jobs, progress.show)
     progress.end()
     for line in result.summary.lines(progress.seconds):
         _say(line)
@@ -24,7 +24,7 @@ def run_seeds(seeds: range, jobs: int, broken: str | None) -> int:
     return VIOLATED
 
 
-def _tell(outcome: Outcome) -> None:
+def _tell(outcome: SeedResult) -> None:
     """Shrink a failure, and print how to repeat it."""
     assert outcome.failure is not None
     _say(f"\nseed {outcome.seed}: {outcome.failure.text}\n")

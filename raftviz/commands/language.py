@@ -113,8 +113,8 @@ from raftviz.commands.time import Fire as Fire
 from raftviz.commands.time import Freeze as Freeze
 from raftviz.commands.time import FreezeAt as FreezeAt
 from raftviz.commands.time import Rate as Rate
-from raftviz.commands.time import Run as Run
-from raftviz.commands.time import Step as Step
+from raftviz.commands.time import RunUntil as RunUntil
+from raftviz.commands.time import StepCommand as StepCommand
 from raftviz.commands.time import StepUntil as StepUntil
 from raftviz.commands.time import Thaw as Thaw
 from raftviz.commands.time import TimeCommand as TimeCommand

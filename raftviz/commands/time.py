@@ -70,7 +70,7 @@ class Due(enum.Enum):
 
 
 @value
-class Step:
+class StepCommand:
     """``step`` · ``step 5`` · ``step timer`` · ``step server 3`` · ``step event``.
 
     While time is frozen: go on to the next thing that is due, a message or a timer; or to the next
@@ -110,7 +110,7 @@ class Advance:
 
 
 @value
-class Run:
+class RunUntil:
     """``run until CONDITION [within 5s]``: let time run, and freeze it when the condition holds.
 
     If it does not hold within that time (of the cluster), time is frozen then.
@@ -128,7 +128,7 @@ class Fire(OnServers):
     """``fire 3``: let a server's timer run out now, for an election or for a heartbeat."""
 
 
-TimeCommand = Rate | Freeze | FreezeAt | Thaw | Step | StepUntil | Advance | Run | Fire
+TimeCommand = Rate | Freeze | FreezeAt | Thaw | StepCommand | StepUntil | Advance | RunUntil | Fire
 
 _DUE = {due.value: due for due in Due if due.value}
 
@@ -139,7 +139,7 @@ def _freeze(reader: Reader) -> Freeze | FreezeAt:
     return FreezeAt(reader.choice({"violation": True, "nothing": False}, "violation or nothing"))
 
 
-def _step(reader: Reader) -> Step | StepUntil:
+def _step(reader: Reader) -> StepCommand | StepUntil:
     if reader.take("until"):
         return StepUntil(reader.condition())
     servers = reader.one_group() if reader.take("server") else None
@@ -147,13 +147,13 @@ def _step(reader: Reader) -> Step | StepUntil:
     if not reader.at_end and not reader.comes(_DIGIT):
         words = _DUE if servers is not None else {**_DUE, "server": Due.ANY, "until": Due.ANY}
         due = reader.choice(words, "a number of steps, message, timer, event, server or until")
-    return Step(1 if reader.at_end else reader.count(MAX_STEPS), due, servers)
+    return StepCommand(1 if reader.at_end else reader.count(MAX_STEPS), due, servers)
 
 
-def _run(reader: Reader) -> Run:
+def _run(reader: Reader) -> RunUntil:
     if not reader.take("until"):
         reader.fail("until", ("until",))
-    return Run(*reader.condition_within(RUN_SECONDS))
+    return RunUntil(*reader.condition_within(RUN_SECONDS))
 
 
 SPECS: tuple[CommandSpec[TimeCommand], ...] = (

@@ -15,7 +15,7 @@ from pathlib import Path
 
 from raftviz.experiments.experiment import Series, number_text
 from raftviz.experiments.spreadsheet import CsvError, Sheet, quote_formula
-from raftviz.experiments.trials import Key, Order, Results, Trial
+from raftviz.experiments.trials import Key, Results, Trial, TrialJob
 from raftviz.model.simulation import SIMULATION_VERSION, UNSTATED_VERSION
 from raftviz.script.text_file import MIB
 
@@ -33,7 +33,7 @@ _REGROUPED = re.compile(r"[0-9]{1,3}(\.[0-9]{3}){2,}")
 class ResultsFile:
     """The trials of earlier runs, and the place for new ones."""
 
-    def __init__(self, file: Path, order: Order) -> None:
+    def __init__(self, file: Path, order: TrialJob) -> None:
         """Read the file, or create it. Raises OSError, and CsvError without changing the file."""
         self._file = file
         self._in_process = order.in_process

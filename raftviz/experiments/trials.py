@@ -28,7 +28,7 @@ class Trial:
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class TrialJob:
     """What a campaign does with each number: trials of all series, one after the other."""
 
     experiment: Experiment

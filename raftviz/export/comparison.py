@@ -13,7 +13,7 @@ from raft.core.events import MessageIgnored, RuleApplied
 from raft.printable import printable
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.model import events as ev
-from raftviz.model.explain.summary import Summary
+from raftviz.model.explain.summary import RunSummary
 from raftviz.model.text.events import clock_text, describe
 from raftviz.model.text.json import OF_THE_MACHINE, event_json
 from raftviz.model.trace import change_of
@@ -31,12 +31,12 @@ _NOT_CHOSEN = {"cluster", "rate", "in_process", "version", "simulation", *OF_THE
 """Settings that change nothing of what happens."""
 
 
-class Run:
+class ComparedRun:
     """One of the two, as far as it has been read."""
 
     def __init__(self, name: str, events: Iterable[ev.Event]) -> None:
         self.name = name
-        self.summary = Summary()
+        self.summary = RunSummary()
         self.commands: list[str] = []
         self.began: ev.LabStarted | None = None
         """With all that was chosen then."""
@@ -92,7 +92,7 @@ class Run:
             self.summary.apply(event)
 
 
-def compare(one: Run, other: Run) -> tuple[bool, Iterator[str]]:
+def compare(one: ComparedRun, other: ComparedRun) -> tuple[bool, Iterator[str]]:
     """Return whether both tell the same, as far as both go, and that in words.
 
     Releases may differ in the events that they emit, so only the traces of their runs are compared.
@@ -115,7 +115,7 @@ def compare(one: Run, other: Run) -> tuple[bool, Iterator[str]]:
     return not parted, iter([*_releases(one, other), *_settings(one, other), *said, "", *table])
 
 
-def _releases(one: Run, other: Run) -> Iterator[str]:
+def _releases(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
     if one.trace_only:
         here, there = (printable(run.release, 20) or "unknown" for run in (one, other))
         yield (
@@ -124,13 +124,13 @@ def _releases(one: Run, other: Run) -> Iterator[str]:
         )
 
 
-def _failures(run: Run, other: Run) -> Iterator[str]:
+def _failures(run: ComparedRun, other: ComparedRun) -> Iterator[str]:
     """Yield the first commands that failed in this run, and not in the other."""
     for text in islice((one for one in run.summary.refused if one not in other.summary.refused), 3):
         yield f"{run.name}: `{printable(text, 40)}` failed"
 
 
-def _parting(one: Run, other: Run, count: int) -> Iterator[str]:
+def _parting(one: ComparedRun, other: ComparedRun, count: int) -> Iterator[str]:
     if one.event is None and other.event is None:
         yield f"both tell the same: {count:,} events"
         return
@@ -147,7 +147,7 @@ def _parting(one: Run, other: Run, count: int) -> Iterator[str]:
             yield f"  {run.name}: {run.commands[-1] if run.commands else 'none'}"
 
 
-def _settings(one: Run, other: Run) -> Iterator[str]:
+def _settings(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
     """Yield what was chosen otherwise when the two began."""
     here, there = one.began, other.began
     for field in fields(ev.LabStarted):
@@ -165,7 +165,7 @@ def _shown(value: object) -> str:
     return format_duration(value) if isinstance(value, float) else str(value) or "none"
 
 
-def _table(one: Run, other: Run) -> Iterator[str]:
+def _table(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
     here, there = one.summary.rows(), other.summary.rows()
     wide = max(map(len, [one.name, *here.values()]))
     yield f"{'':<27}{one.name:<{wide}}  {other.name}"

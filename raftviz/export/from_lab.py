@@ -8,7 +8,7 @@ from collections import Counter
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError
 from raftviz.commands.language import only_waits
-from raftviz.export.comparison import Run, compare
+from raftviz.export.comparison import ComparedRun, compare
 from raftviz.model.events import CommandBegun, Event, LabStarted
 
 LONG = 24
@@ -49,7 +49,9 @@ async def comparison(lab: Lab, fork: tuple[int, int] = (0, 0)) -> str:
     origin = fork[0] if fork[1] >= after[0].sequence else 0
     of_origin = (one for one in earlier if one[0].sequence <= origin <= one[-1].sequence)
     before = next(of_origin, earlier[-1])
-    _, said = await asyncio.to_thread(compare, Run("before", before), Run("now", after))
+    _, said = await asyncio.to_thread(
+        compare, ComparedRun("before", before), ComparedRun("now", after)
+    )
     return _left_out(before, after) + "\n".join(said)
 
 

@@ -18,7 +18,7 @@ from raftviz.commands.language import (
     parse,
 )
 from raftviz.commands.syntax.reader import format_duration
-from raftviz.commands.time import Advance, Run, Step, StepUntil
+from raftviz.commands.time import Advance, RunUntil, StepCommand, StepUntil
 from raftviz.model import events as ev
 from raftviz.recording.legacy_commands import with_current_commands
 from raftviz.script.parser import MAX_BYTES, first_line
@@ -91,8 +91,8 @@ class _Steps:
             return
         if isinstance(command, TimeCommand):
             self._under_way.add(number)
-        if isinstance(command, StepUntil | Advance | Run) or (
-            isinstance(command, Step) and command.count > 1
+        if isinstance(command, StepUntil | Advance | RunUntil) or (
+            isinstance(command, StepCommand) and command.count > 1
         ):
             self._long[number] = "" if self._runs else "thaw"
         if not isinstance(command, ScriptCommand | FreezeAt):  # when that came is known now

@@ -26,9 +26,9 @@ def main(options: bytes | None) -> int:
     if options is None:
         options = sys.stdin.buffer.readline()
         size = int(sys.argv[1]) if sys.argv[1:] else 0
-    from raftviz.lab.backends.zygote import ForkServer
+    from raftviz.lab.backends.zygote import Zygote
 
-    forks = ForkServer.start()  # before there is a thread: those do not go well with a fork
+    forks = Zygote.start()  # before there is a thread: those do not go well with a fork
     sequel = sys.stdin.buffer.read(size) if size else b""
     if len(sequel) < size:  # whoever started us has gone
         forks.close()

@@ -16,14 +16,20 @@ from raftviz.api.lab import Answer, RecordingError
 from raftviz.api.options import LabOptions
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
-from raftviz.lab.backends.base import Processes, ServerStartError, first_of
+from raftviz.lab.backends.base import Backend, ServerStartError, first_of
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.stream import Stream
-from raftviz.lab.run import Run
+from raftviz.lab.run import ClusterRun
 from raftviz.model.events import Warned
 from raftviz.model.text.events import unused_programs
 from raftviz.recording.chapters import Recorder
-from raftviz.recording.replay_plan import OTHER_PROGRAMS, Order, Retelling, as_it_was, too_late
+from raftviz.recording.replay_plan import (
+    OTHER_PROGRAMS,
+    LoggedCommand,
+    ReplayPlan,
+    as_it_was,
+    too_late,
+)
 from raftviz.recording.verification import Verifier
 
 REPLACED = "another cluster has taken the place of this one"
@@ -37,7 +43,7 @@ NOT_FORKING = "no servers of a past moment are being made"
 
 
 @dataclass(frozen=True, slots=True)
-class Desk:
+class LabHandle:
     """What a laboratory offers to whoever lets viewers in."""
 
     carry_out: Callable[[str], Coroutine[Any, Any, Answer]]
@@ -51,14 +57,14 @@ class Desk:
 class Successor(Protocol):
     """Makes the cluster of a past moment aside, so that the present is there until it is done."""
 
-    async def succeed(self, past: Retelling, rest: str) -> Answer:
+    async def succeed(self, past: ReplayPlan, rest: str) -> Answer:
         """Make it, let it take the place of the one that is there, and carry out ``rest`` there."""
 
     def give_up(self) -> bool:
         """Stop making it; tell whether it was not there yet."""
 
 
-Reception = Callable[[Desk], AbstractAsyncContextManager[None]]
+Reception = Callable[[LabHandle], AbstractAsyncContextManager[None]]
 
 
 class Laboratory:
@@ -68,7 +74,7 @@ class Laboratory:
         self,
         options: LabOptions,
         secret: bytes,
-        processes: Processes,
+        processes: Backend,
         pace: Callable[[float], object],
         recorder: Recorder | None = None,
         *,
@@ -91,14 +97,14 @@ class Laboratory:
         self.progress: Callable[[float], object] = lambda share: None
         """Called now and then while what was happens once more, with how much of it is done."""
         processes.warn = self.warn
-        self._run: Run | None = None
+        self._run: ClusterRun | None = None
         self._verifier = Verifier()
         self._life: asyncio.Task[None] | None = None
         self._commands: set[asyncio.Task[Answer]] = set()
         """Those that are being carried out on the cluster that is there."""
-        self._orders: list[Order] = []
+        self._orders: list[LoggedCommand] = []
         """All that was given since that cluster began: commands and whole scripts ..."""
-        self._lines: list[Order] = []
+        self._lines: list[LoggedCommand] = []
         """... and each command of it by itself."""
         self._before = 0
         """The number of the last event before that."""
@@ -117,7 +123,7 @@ class Laboratory:
         self._broken: asyncio.Future[None]
         """Fails when a cluster does that ran."""
 
-    async def live(self, reception: Reception, past: Retelling | None = None) -> None:
+    async def live(self, reception: Reception, past: ReplayPlan | None = None) -> None:
         """Run until cancelled, and stop every server before returning.
 
         With a ``past`` the first cluster begins as that did; ``repeat`` leads it to its moment.
@@ -132,7 +138,9 @@ class Laboratory:
         async with asyncio.TaskGroup() as tasks:
             try:
                 await self._start(self._options if past is None else past.options)
-                async with reception(Desk(self.carry_out, self._stream, tasks, self.slow_down)):
+                async with reception(
+                    LabHandle(self.carry_out, self._stream, tasks, self.slow_down)
+                ):
                     self._warn()
                     await self._broken
             finally:
@@ -176,7 +184,9 @@ class Laboratory:
         self._stream.witnesses.clear()
         self._verifier = Verifier()
         self._stream.witnesses.add(self._verifier.on_event)
-        run = Run(options, self._secret, self._processes, self._stream, self._pace, self._note)
+        run = ClusterRun(
+            options, self._secret, self._processes, self._stream, self._pace, self._note
+        )
         self._life = life = asyncio.get_running_loop().create_task(run.live())
         started: set[asyncio.Future[Any]] = {life, run.dispatcher}
         await asyncio.wait(started, return_when=asyncio.FIRST_COMPLETED)
@@ -260,7 +270,7 @@ class Laboratory:
             answer = await self._replace(past.options)
             return await self.repeat(past) if answer.ok else answer
 
-    def _past(self, run: Run, fork: Fork) -> Retelling:
+    def _past(self, run: ClusterRun, fork: Fork) -> ReplayPlan:
         """Return what led to the moment that is meant. Raises ValueError and RecordingError."""
         if self._options.real_time:
             raise ValueError(UNREPEATABLE)
@@ -277,9 +287,9 @@ class Laboratory:
             raise ValueError(f"event {fork.event} is not one of this cluster's")
         return self._known(run).up_to(fork.time, event).changed(fork)
 
-    def _earlier(self, recorder: Recorder, fork: Fork) -> Retelling:
+    def _earlier(self, recorder: Recorder, fork: Fork) -> ReplayPlan:
         """Return what led to a moment of a cluster before this one, for servers such as ours."""
-        past, ours = Retelling.recorded(recorder.chapters, fork), self._options
+        past, ours = ReplayPlan.recorded(recorder.chapters, fork), self._options
         if past.programs != ours.own_programs:
             raise ValueError(OTHER_PROGRAMS)
         options = replace(
@@ -287,17 +297,19 @@ class Laboratory:
         )
         return replace(past, options=options).changed(fork)
 
-    def _known(self, run: Run) -> Retelling:
-        return Retelling(run.options, tuple(self._orders), tuple(self._lines), run.time.clock.now())
+    def _known(self, run: ClusterRun) -> ReplayPlan:
+        return ReplayPlan(
+            run.options, tuple(self._orders), tuple(self._lines), run.time.clock.now()
+        )
 
     @property
-    def past(self) -> Retelling | None:
+    def past(self) -> ReplayPlan | None:
         """What led to the present; None if that cannot happen once more."""
         if self._run is None or self._options.real_time or self._options.directory is not None:
             return None
         return self._known(self._run)
 
-    def is_before(self, past: Retelling) -> bool:
+    def is_before(self, past: ReplayPlan) -> bool:
         """Tell whether all that happened here is the beginning of a past, so that it can go on."""
         run, recorder, given = self._run, self._stream.recorder, len(self._orders)
         if run is None or run.options != past.options:
@@ -323,7 +335,7 @@ class Laboratory:
         self._uncounted = [number + by for number in self._uncounted]
         self._stream.renumber(by)
 
-    async def approach(self, past: Retelling, moment: float) -> None:
+    async def approach(self, past: ReplayPlan, moment: float) -> None:
         """Let a past happen up to a moment of the machine's time, but not the commands of it."""
         assert self._run is not None
         with self._run.time.hurried():
@@ -331,7 +343,7 @@ class Laboratory:
             await _machine_reaches(moment)
             await at_rest(last=True)
 
-    async def _give_again(self, past: Retelling, before: float = math.inf) -> None:
+    async def _give_again(self, past: ReplayPlan, before: float = math.inf) -> None:
         """Give the commands of a past that were not given yet, each at its moment."""
         for order in past.orders[len(self._orders) :]:
             if order.machine < before:
@@ -339,7 +351,7 @@ class Laboratory:
                 await at_rest(last=True)
                 self._give(order.text)
 
-    async def repeat(self, past: Retelling) -> Answer:
+    async def repeat(self, past: ReplayPlan) -> Answer:
         """Lead a cluster that is before a moment of the past there, and let time stand still.
 
         A replay of a recording fails as soon as it diverges from the recorded trace.
@@ -358,7 +370,7 @@ class Laboratory:
             return Answer(False, past.trace.explain(divergence))
         return answer
 
-    async def _repeat(self, run: Run, past: Retelling) -> Answer:
+    async def _repeat(self, run: ClusterRun, past: ReplayPlan) -> Answer:
         loop, time = asyncio.get_running_loop(), run.time
         reached: asyncio.Future[None] = loop.create_future()
         if past.event is None:
@@ -408,7 +420,7 @@ class Laboratory:
             else:
                 await time.runs_until(reached)
 
-    async def _add(self, run: Run, past: Retelling) -> str:
+    async def _add(self, run: ClusterRun, past: ReplayPlan) -> str:
         """Give the command that was not given then; return why it was refused, if it was."""
         if past.added is None:
             return ""
@@ -465,10 +477,10 @@ class Laboratory:
         """Take note of a command that is about to be carried out."""
         self._lines.append(self._order(number, text))
 
-    def _order(self, number: int, text: str) -> Order:
+    def _order(self, number: int, text: str) -> LoggedCommand:
         after = self._events
         leader = self._stream.view.leader or 0
-        return Order(machine_time(), self._stream.now, after, number, text, leader)
+        return LoggedCommand(machine_time(), self._stream.now, after, number, text, leader)
 
     def _do(self, work: Coroutine[Any, Any, Answer]) -> asyncio.Task[Answer]:
         """Do something for as long as the cluster is there."""

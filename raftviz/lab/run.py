@@ -11,7 +11,7 @@ from raft.core.messages import ServerId
 from raft.transport import Identity
 from raft.wire.frames import SetClock
 from raftviz.api.options import CLUSTER, LabOptions, beginning
-from raftviz.lab.backends.base import Processes
+from raftviz.lab.backends.base import Backend
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.operations import Operations
@@ -23,14 +23,14 @@ from raftviz.lab.network.fabric import Fabric
 from raftviz.model.events import ClockChanged, LinkChanged, RuleBroken, Warned
 
 
-class Run:
+class ClusterRun:
     """The parts that a laboratory has for one cluster, put together."""
 
     def __init__(
         self,
         options: LabOptions,
         secret: bytes,
-        processes: Processes,
+        processes: Backend,
         stream: Stream,
         pace: Callable[[float], object],
         note: Callable[[int, str], object],

@@ -165,6 +165,8 @@ class ServerExited:
     pid: int
     how: str
     expected: bool
+    status: int = 0
+    """The exit status, or the negated number of the signal. Recordings of raftviz 0.1 have 0."""
 
 
 @value

@@ -31,7 +31,7 @@ of which only one has been compacted yet."""
 
 
 @dataclass(slots=True)
-class Past:
+class CompactedPrefix:
     """What is known of the time before a log begins: the last ``entries``, and their start."""
 
     entries: list[Entry] = field(default_factory=list)
@@ -54,7 +54,7 @@ class Past:
         del self.entries[: len(old)]
 
 
-Elsewhere = Callable[[Index, Term], Past | None]
+Elsewhere = Callable[[Index, Term], CompactedPrefix | None]
 """Returns what led up to an entry with this index and term, None if no known server has it."""
 
 MAX_APPLIED_AGAIN = 200
@@ -66,7 +66,7 @@ MAX_SNAPSHOT = MAX_OBSERVATION // 2
 NO_MEMBERS = core.ConfigurationChanged(Index(0), (), (), ())
 
 
-def unknown(index: Index, term: Term) -> Past | None:
+def unknown(index: Index, term: Term) -> CompactedPrefix | None:
     """Find nothing: the ``Elsewhere`` of a view that has no other servers."""
     return None
 
@@ -95,7 +95,7 @@ class ServerView:
     log: list[Entry] = field(default_factory=list)
     """``log[0]`` has index ``first_index``."""
     first_index: Index = Index(1)
-    past: Past = field(default_factory=Past)
+    past: CompactedPrefix = field(default_factory=CompactedPrefix)
     """The entries before its log, which a snapshot stands for."""
     snapshot: tuple[Index, Term] | None = None
     """The last entry that its snapshot stands for."""
@@ -194,7 +194,7 @@ class ServerView:
         """All entries that are known, from ``known_from`` on."""
         return [*self.past.entries, *self.log]
 
-    def leading_to(self, index: Index, term: Term) -> Past | None:
+    def leading_to(self, index: Index, term: Term) -> CompactedPrefix | None:
         """Return what is known of the entries up to ``index``, if that one is of ``term``.
 
         Equal terms there make all entries before equal, too (Log Matching, §5.3).
@@ -204,7 +204,7 @@ class ServerView:
         if (past.term_before if index == forgotten else last and last.term) != term:
             return None
         machine = past.machine and KnownMachine(past.machine.snapshot())
-        return Past(self.known[: index - forgotten], past.term_before, machine)
+        return CompactedPrefix(self.known[: index - forgotten], past.term_before, machine)
 
     # --- Folding -----------------------------------------------------------------------------
 
@@ -400,7 +400,7 @@ class ServerView:
             if what.current:
                 self.machine, self.last_applied = machine, what.index
             else:
-                self._begin_log(what.index, what.term, Past([], what.term, machine))
+                self._begin_log(what.index, what.term, CompactedPrefix([], what.term, machine))
 
     # --- What happened inside ----------------------------------------------------------------
 
@@ -479,9 +479,9 @@ class ServerView:
         if self.alive:
             self.commit_index = index
 
-    def _begin_log(self, before: Index, term: Term, past: Past | None) -> None:
+    def _begin_log(self, before: Index, term: Term, past: CompactedPrefix | None) -> None:
         """Let a log without entries follow on ``before``, which has ``term``."""
-        self.past = past or Past([], term, None if before else KnownMachine())
+        self.past = past or CompactedPrefix([], term, None if before else KnownMachine())
         self.first_index, self.log = Index(before + 1), []
         self.past.add(self.first_index, ())
         self.snapshot = (before, term) if before else None
@@ -534,7 +534,7 @@ class Installed:
     """A snapshot that was installed, and what is known of the entries that it stands for."""
 
     event: core.SnapshotInstalled
-    past: Past | None
+    past: CompactedPrefix | None
 
 
 _Handler = Callable[[ServerView, Any], None]

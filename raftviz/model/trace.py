@@ -20,14 +20,14 @@ RESOLUTION = 1e-6
 """Times that differ by no more than this many seconds are equal."""
 
 
-class Change(NamedTuple):
+class TraceEntry(NamedTuple):
     """One change to the role, term or log of a server. ``time`` is in simulated seconds."""
 
     time: float
     server: int
     what: str
 
-    def matches(self, other: Change) -> bool:
+    def matches(self, other: TraceEntry) -> bool:
         """Return whether both are the same change at the same time."""
         same = self.server == other.server and self.what == other.what
         return same and abs(self.time - other.time) <= RESOLUTION
@@ -36,19 +36,19 @@ class Change(NamedTuple):
         return f"{self.time:.6f} S{self.server} {self.what}"
 
     @classmethod
-    def parse(cls, line: str) -> Change:
+    def parse(cls, line: str) -> TraceEntry:
         """Read what ``str`` wrote. Raises ValueError."""
         time, server, what = line.split(" ", 2)
         return cls(float(time), int(server.removeprefix("S")), what)
 
 
-def change_of(event: Event) -> Change | None:
+def change_of(event: Event) -> TraceEntry | None:
     """Return what an event adds to the trace, if anything."""
     what = _format(event.what) if type(event.what) in _TRACED else ""
-    return Change(event.virtual_time, event.source, what) if what else None
+    return TraceEntry(event.virtual_time, event.source, what) if what else None
 
 
-def trace_of(events: Iterable[Event]) -> Iterator[Change]:
+def trace_of(events: Iterable[Event]) -> Iterator[TraceEntry]:
     """Yield the trace of a cluster's events."""
     return filter(None, map(change_of, events))
 
@@ -102,8 +102,8 @@ def _checksum(entries: Iterable[Entry]) -> int:
 class Divergence(NamedTuple):
     """The first changes that differ between two traces. None: that trace has no more changes."""
 
-    recorded: Change | None
-    replayed: Change | None
+    recorded: TraceEntry | None
+    replayed: TraceEntry | None
 
     def __str__(self) -> str:
         time = min(change.time for change in self if change is not None)
@@ -111,7 +111,7 @@ class Divergence(NamedTuple):
         return f"at {time:.6f} s: recorded {recorded}, replayed {replayed}"
 
 
-def _describe(change: Change | None, time: float) -> str:
+def _describe(change: TraceEntry | None, time: float) -> str:
     """Describe one side of a divergence, with its own time if that is later."""
     if change is None:
         return "nothing"
@@ -126,12 +126,12 @@ class TraceCheck:
     events of one instant, and a replay finishes that instant.
     """
 
-    def __init__(self, recorded: Sequence[Change], end: float) -> None:
+    def __init__(self, recorded: Sequence[TraceEntry], end: float) -> None:
         self.divergence: Divergence | None = None
         self._recorded = iter(recorded)
         self._end = end
 
-    def add(self, replayed: Change) -> None:
+    def add(self, replayed: TraceEntry) -> None:
         """Compare the next change of the replay."""
         if self.divergence is not None:
             return

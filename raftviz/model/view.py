@@ -19,7 +19,7 @@ from raft.core.value import value
 from raft.wire.frames import Consistency
 from raftviz.model import events as ev
 from raftviz.model.link_rules import CLIENT, LinkRules
-from raftviz.model.server_view import LAB, NO_MEMBERS, Past
+from raftviz.model.server_view import LAB, NO_MEMBERS, CompactedPrefix
 from raftviz.model.server_view import ServerView as ServerView
 
 FULL_SPEED = 10.0
@@ -294,7 +294,7 @@ class ClusterView:
         self.time = max(self.time, event.virtual_time)
         self.monotonic = max(self.monotonic, event.monotonic_time)
 
-    def _leading_to(self, index: Index, term: Term) -> Past | None:
+    def _leading_to(self, index: Index, term: Term) -> CompactedPrefix | None:
         """Return all that led up to an entry of this term, if any server is known to have it."""
         known = (server.leading_to(index, term) for server in self.servers.values())
         return next((past for past in known if past is not None and past.machine is not None), None)

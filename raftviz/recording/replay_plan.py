@@ -28,7 +28,7 @@ from raftviz.commands.language import (
 from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model import events as ev
 from raftviz.model.text.events import clock_text
-from raftviz.model.trace import Change, change_of
+from raftviz.model.trace import TraceEntry, change_of
 from raftviz.recording.chapters import Chapter, happened, last_cluster
 from raftviz.recording.legacy_commands import with_current_commands
 from raftviz.recording.verification import RecordedTrace
@@ -38,7 +38,7 @@ MAX_LISTED = 8
 OTHER_PROGRAMS = "it ran with --program, and no recording starts programs: export a scenario"
 
 
-class Order(NamedTuple):
+class LoggedCommand(NamedTuple):
     """A command as it was given."""
 
     machine: float
@@ -62,13 +62,13 @@ class Order(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Retelling:
+class ReplayPlan:
     """What led to a moment of a cluster."""
 
     options: LabOptions
-    orders: tuple[Order, ...]
+    orders: tuple[LoggedCommand, ...]
     """All that was given. If it is given again just like this, each event is the same."""
-    lines: tuple[Order, ...]
+    lines: tuple[LoggedCommand, ...]
     """Each command of it by itself."""
     time: float
     """The moment, by the cluster's clock ..."""
@@ -78,17 +78,17 @@ class Retelling:
     """A command that was not given then, and when it is, by the cluster's clock."""
     trace: RecordedTrace | None = None
     """What the replay must reproduce, if the plan comes unchanged from a recording."""
-    baseline: Retelling | None = None
+    baseline: ReplayPlan | None = None
     """The unchanged plan, if this one changes a recorded run. Unless the baseline reproduces its
     trace, a difference from the recording cannot be attributed to the change."""
     programs: tuple[ev.Program, ...] = ()
     """The programs that the recording names. They are data: only ``options`` can start one."""
 
     @classmethod
-    def of(cls, events: Iterable[ev.Event]) -> Retelling:
+    def of(cls, events: Iterable[ev.Event]) -> ReplayPlan:
         """Return what led to the end of a recorded cluster. Raises RecordingError."""
-        orders: list[Order] = []
-        changes: list[Change] = []
+        orders: list[LoggedCommand] = []
+        changes: list[TraceEntry] = []
         options, now, leader, release = LabOptions(), 0.0, 0, ""
         programs: tuple[ev.Program, ...] = ()
         for count, event in enumerate(with_current_commands(events)):
@@ -103,12 +103,14 @@ class Retelling:
             elif isinstance(event.what, ev.CommandBegun):
                 number, text = event.what.number, event.what.text
                 if not isinstance(_recorded_command(text), ScriptCommand):
-                    orders.append(Order(event.monotonic_time, now, count, number, text, leader))
+                    orders.append(
+                        LoggedCommand(event.monotonic_time, now, count, number, text, leader)
+                    )
         trace = RecordedTrace(tuple(changes), now, release)
         return cls(options, tuple(orders), tuple(orders), now, trace=trace, programs=programs)
 
     @classmethod
-    def recorded(cls, chapters: Iterable[Chapter], fork: Fork) -> Retelling:
+    def recorded(cls, chapters: Iterable[Chapter], fork: Fork) -> ReplayPlan:
         """Return what led to the moment of a fork, in whichever recorded cluster that is.
 
         Nothing is ``changed`` yet. Raises RecordingError and ValueError.
@@ -126,7 +128,7 @@ class Retelling:
         done, all_of_it = (now, self.time) if self.event is None else (events, self.event)
         return min(done / all_of_it, 1.0) if all_of_it else 1.0
 
-    def up_to(self, time: float, event: int | None = None) -> Retelling:
+    def up_to(self, time: float, event: int | None = None) -> ReplayPlan:
         """Return what led to an earlier moment, or right behind an event. Raises ValueError."""
         if event is not None:
             return replace(self._given(lambda one: one.after < event), event=event)
@@ -137,7 +139,7 @@ class Retelling:
         time, earlier = min(time, self.time), self._given(lambda one: one.time <= time)
         return replace(earlier, time=time, trace=self.trace and self.trace.before(time))
 
-    def _given(self, is_early: Callable[[Order], bool]) -> Retelling:
+    def _given(self, is_early: Callable[[LoggedCommand], bool]) -> ReplayPlan:
         orders, lines = [*filter(is_early, self.orders)], tuple(filter(is_early, self.lines))
         last, late = lines[-1:], self.lines[len(lines) :]
         # The lines of a script follow each other at once: no freezing could come between two.
@@ -145,7 +147,7 @@ class Retelling:
             orders[-1] = _cut(orders[-1], lines, late[0])
         return replace(self, orders=tuple(orders), lines=lines)
 
-    def changed(self, fork: Fork) -> Retelling:
+    def changed(self, fork: Fork) -> ReplayPlan:
         """Return it with what is otherwise in a fork. Raises ValueError."""
         options, orders = replace(self.options, **fork.changed.settings), self.orders
         if fork.without:
@@ -157,7 +159,7 @@ class Retelling:
             return changed
         return replace(changed, trace=None, baseline=self)
 
-    def _line(self, wanted: str) -> Order:
+    def _line(self, wanted: str) -> LoggedCommand:
         """Return the last command with this number, or that says this. Raises ValueError."""
         for one in reversed(self.lines):
             if one.is_meant(wanted):
@@ -167,10 +169,10 @@ class Retelling:
 
 
 @dataclass(frozen=True, slots=True)
-class Sequel:
+class ForkRequest:
     """What a laboratory needs to go on from a moment of a recording."""
 
-    past: Retelling
+    past: ReplayPlan
     chapters: list[Chapter]
     """All that is recorded: the new laboratory remembers it."""
     after: int
@@ -195,7 +197,9 @@ def _recorded_command(text: str) -> Command:
         raise RecordingError(f"it has the unknown command `{shown}`: {error.reason}") from None
 
 
-def _cut(script: Order, given: tuple[Order, ...], late: Order) -> Order:
+def _cut(
+    script: LoggedCommand, given: tuple[LoggedCommand, ...], late: LoggedCommand
+) -> LoggedCommand:
     """Return a script up to a line that comes too late; before it those were ``given``."""
     rows, done = script.text.split("\n"), 0
     for line in given:
@@ -206,7 +210,9 @@ def _cut(script: Order, given: tuple[Order, ...], late: Order) -> Order:
     return script._replace(text="\n".join(rows[:done]) + "\n")
 
 
-def _without(line: Order, given: tuple[Order, ...], orders: tuple[Order, ...]) -> tuple[Order, ...]:
+def _without(
+    line: LoggedCommand, given: tuple[LoggedCommand, ...], orders: tuple[LoggedCommand, ...]
+) -> tuple[LoggedCommand, ...]:
     """Leave out one of the commands that were ``given``: alone, or as a line of a script."""
     for place, order in reversed(list(enumerate(orders))):
         lines = order.text.split("\n")

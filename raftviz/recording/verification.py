@@ -10,14 +10,14 @@ from dataclasses import dataclass, replace
 from raft.printable import printable
 from raftviz import __version__
 from raftviz.model.events import Event
-from raftviz.model.trace import RESOLUTION, Change, Divergence, TraceCheck, change_of
+from raftviz.model.trace import RESOLUTION, Divergence, TraceCheck, TraceEntry, change_of
 
 
 @dataclass(frozen=True, slots=True)
 class RecordedTrace:
     """The trace that a replay must reproduce."""
 
-    changes: tuple[Change, ...]
+    changes: tuple[TraceEntry, ...]
     end: float
     """The changes are complete before this time."""
     release: str
@@ -80,5 +80,5 @@ class Verifier:
             self._checking = None
 
 
-def _extend(digest: int, change: Change) -> int:
+def _extend(digest: int, change: TraceEntry) -> int:
     return hash((digest, round(change.time / RESOLUTION), change.server, change.what))

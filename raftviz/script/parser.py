@@ -13,7 +13,7 @@ from raftviz.commands.language import (
     Command,
     CommandError,
     Expect,
-    Run,
+    RunUntil,
     StepUntil,
     ViewerCommand,
     is_blank,
@@ -199,7 +199,7 @@ def _read_line(number: int, text: str, sample: ClusterView) -> Line:
             place = re.search(rf"\b[sS]?0*{server}\b", plain)
             reason = f"there is no S{server} in a cluster of {len(sample.servers)}"
             raise unusable(place.start() + 1 if place else first, reason)
-    if not isinstance(command, Expect | Run | StepUntil):
+    if not isinstance(command, Expect | RunUntil | StepUntil):
         return Line(number, text.strip(), command)
     try:
         condition = Condition(command.condition)

@@ -24,7 +24,7 @@ class Scene:
 
 
 @dataclass(frozen=True, slots=True)
-class Story:
+class Walkthrough:
     """What a script tells. ``title`` is its first comment."""
 
     title: str
@@ -45,7 +45,7 @@ class Story:
         return self.scenes[-1], first - len(self.scenes[-1].lines)
 
 
-def tell(text: str, lines: Sequence[Line]) -> Story:
+def tell(text: str, lines: Sequence[Line]) -> Walkthrough:
     """Return the story of a script, of which ``lines`` are those with commands.
 
     A caption is a paragraph of comments. It holds up to the next one.
@@ -65,7 +65,9 @@ def tell(text: str, lines: Sequence[Line]) -> Story:
                 scenes.append((captions[-1], []))
                 said = []
     title = captions[0] if captions else ""
-    return Story(title, tuple(Scene(caption, tuple(told)) for caption, told in scenes if told))
+    return Walkthrough(
+        title, tuple(Scene(caption, tuple(told)) for caption, told in scenes if told)
+    )
 
 
 def _goes_on(row: str) -> bool:
@@ -73,10 +75,10 @@ def _goes_on(row: str) -> bool:
     return is_blank(row) and bool(row)
 
 
-class StoryRun:
+class WalkthroughRun:
     """A story on a laboratory. ``place`` is how many of its lines have been played."""
 
-    def __init__(self, story: Story, lab: Lab) -> None:
+    def __init__(self, story: Walkthrough, lab: Lab) -> None:
         self.story = story
         self.place = 0
         self.answer: Answer | None = None

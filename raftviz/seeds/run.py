@@ -15,7 +15,7 @@ from raftviz.seeds.plan import Plan, planned
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class SeedResult:
     """What came of a run."""
 
     plan: Plan
@@ -41,12 +41,12 @@ class Outcome:
         return self.plan.scenario(f"seed {self.seed}: {self.failure.text}", self.refused)
 
 
-def run(plan: Plan) -> Outcome:
+def run(plan: Plan) -> SeedResult:
     """Let a plan happen, and tell what came of it."""
     return asyncio.run(run_here(plan.options, lambda lab: _play(plan, lab)))
 
 
-async def _play(plan: Plan, lab: Lab) -> Outcome:
+async def _play(plan: Plan, lab: Lab) -> SeedResult:
     script = "\n".join(plan.commands()).encode()
     lines = read_script(script, plan.options.servers)
     play = Headless(lab, lines, Transcript(io.StringIO()), searching=True)
@@ -56,7 +56,7 @@ async def _play(plan: Plan, lab: Lab) -> Outcome:
     faults = {planned.fault.command for planned in plan.faults}
     done = (line for line in lines if play.at and line.number <= play.at.number)
     begun = (line.text for line in done if line.text in faults and line.number not in refused)
-    return Outcome(
+    return SeedResult(
         plan,
         play.failure,
         play.view.sequence,
@@ -69,7 +69,7 @@ async def _play(plan: Plan, lab: Lab) -> Outcome:
 
 
 @dataclass(slots=True)
-class Summary:
+class SeedTotals:
     """Many outcomes, added up."""
 
     seeds: int = 0
@@ -78,9 +78,9 @@ class Summary:
     answered: int = 0
     undecided: int = 0
     faults: Counter[str] = field(default_factory=Counter)
-    failures: list[Outcome] = field(default_factory=list)
+    failures: list[SeedResult] = field(default_factory=list)
 
-    def add(self, outcome: Outcome) -> None:
+    def add(self, outcome: SeedResult) -> None:
         """Count one run."""
         self.seeds += 1
         self.events += outcome.events
@@ -91,7 +91,7 @@ class Summary:
         if outcome.failure is not None:
             self.failures.append(outcome)
 
-    def merge(self, other: Summary) -> None:
+    def merge(self, other: SeedTotals) -> None:
         """Count all runs of another summary."""
         self.seeds += other.seeds
         self.events += other.events
@@ -116,16 +116,16 @@ class Summary:
 
 
 @dataclass(frozen=True, slots=True)
-class Order:
+class SeedJob:
     """What is done with each seed."""
 
     broken: str | None = None
     """A rule that all servers break."""
 
-    def summary(self) -> Summary:
+    def summary(self) -> SeedTotals:
         """Return a summary of nothing yet."""
-        return Summary()
+        return SeedTotals()
 
-    def run(self, seed: int) -> Outcome:
+    def run(self, seed: int) -> SeedResult:
         """Run one seed."""
         return run(planned(seed, self.broken))

@@ -12,7 +12,7 @@ from raft.testing.sim.shrink import drop_needless
 from raftviz.commands.load import Load
 from raftviz.script.parser import ScriptError
 from raftviz.seeds.plan import Plan
-from raftviz.seeds.run import Outcome, run
+from raftviz.seeds.run import SeedResult, run
 
 MOST_RUNS, MOST_EVENTS = 150, 500_000
 """Of all runs together. Then what has been reached is good enough."""
@@ -20,20 +20,20 @@ SHORTEST = 50
 """Milliseconds: a run is not made shorter by less."""
 
 
-def shrink(outcome: Outcome, again: Callable[[Plan], Outcome] = run) -> Outcome:
+def shrink(outcome: SeedResult, again: Callable[[Plan], SeedResult] = run) -> SeedResult:
     """Return the outcome of a smaller plan that fails for the same reason."""
     return _Shrinker(outcome, again).shrink()
 
 
 class _Shrinker:
-    def __init__(self, outcome: Outcome, again: Callable[[Plan], Outcome]) -> None:
+    def __init__(self, outcome: SeedResult, again: Callable[[Plan], SeedResult]) -> None:
         assert outcome.failure is not None
         self._best = outcome
         self._what = outcome.failure.what
         self._again = again
         self._runs_left, self._events_left = MOST_RUNS, MOST_EVENTS
 
-    def shrink(self) -> Outcome:
+    def shrink(self) -> SeedResult:
         self._fails(replace(self._best.plan, recovers=False))
         self._shorten()
         self._drop_faults()

@@ -7,8 +7,8 @@ import gzip
 from pathlib import Path
 
 from raft.printable import printable
-from raftviz.share.place import ShareError
-from raftviz.share.visitor import Visitor
+from raftviz.share.endpoint import ShareError
+from raftviz.share.guests import GuestConnection
 
 KINDS = {
     ".html": "text/html; charset=utf-8",
@@ -54,7 +54,7 @@ class Files:
         """Tell whether there is such a file."""
         return name in self._paths
 
-    async def send(self, name: str, guest: Visitor) -> None:
+    async def send(self, name: str, guest: GuestConnection) -> None:
         """Send a file as the answer to a guest's request, and end the connection."""
         guest.allow(WHOLE)
         async with self._turns:

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from raft.printable import printable
-from raftviz.share.place import ShareError
+from raftviz.share.endpoint import ShareError
 
 VALID = datetime.timedelta(days=2)
 """Before and after now: the clock of a telephone may be wrong."""

@@ -198,7 +198,7 @@ class Actions:
         if sys.platform == "emscripten":  # where nobody can listen
             self._say(text, Answer(False, "this is a page already: send its address"))
             return
-        from raftviz.share.place import HERE, ShareError
+        from raftviz.share.endpoint import HERE, ShareError
         from raftviz.tui.screens.share import ShareScreen
 
         sharing = self._app.sharing

@@ -21,18 +21,18 @@ from raftviz.lesson.progress import Progress
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.screenshot import still_of
-from raftviz.tui.state.moment import Picture
+from raftviz.tui.state.moment import Moment
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.script.walkthrough import Story
+    from raftviz.script.walkthrough import Walkthrough
 
 ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def run(
     options: LabOptions,
-    lesson: Lesson | Story | None = None,
+    lesson: Lesson | Walkthrough | None = None,
     start: Callable[[LabOptions], Coroutine[Any, Any, Lab]] = LabClient.spawn,
     *,
     in_class: bool = False,
@@ -63,7 +63,7 @@ def show(lab: Coroutine[Any, Any, Lab]) -> int:
 
 async def _explore(
     start: Coroutine[Any, Any, Lab],
-    lesson: Lesson | Story | None,
+    lesson: Lesson | Walkthrough | None,
     *,
     in_class: bool = False,
     first: Trusted[str] | None = None,
@@ -127,7 +127,7 @@ async def draw(past: Past, at: float) -> str:
     nobody: asyncio.Future[Lab] = asyncio.get_running_loop().create_future()
     app = Explorer(nobody, now=lambda: now)
     async with app.run_test(size=SIZE) as pilot:
-        app.state.live = Picture.after(past.events)
+        app.state.live = Moment.after(past.events)
         app.travel.marks += past.marks
         app.panels.arrange(app.size)
         app.frame()

@@ -46,7 +46,7 @@ from raftviz.tui.widgets.timeline import Timeline
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.lesson.progress import Progress
-    from raftviz.script.walkthrough import Story
+    from raftviz.script.walkthrough import Walkthrough
     from raftviz.tui.teaching.lesson import LessonPanel
 
 EVENTS_AT_ONCE, PORTIONS = 200, 25
@@ -109,7 +109,7 @@ class Explorer(App[None]):
     def __init__(
         self,
         lab: Awaitable[Lab],
-        lesson: Lesson | Story | None = None,
+        lesson: Lesson | Walkthrough | None = None,
         *,
         progress: Progress | None = None,
         in_class: bool = False,

@@ -33,9 +33,9 @@ from raftviz.tui.widgets.why import WhyPanel
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.lesson.progress import Progress
-    from raftviz.script.walkthrough import Story
+    from raftviz.script.walkthrough import Walkthrough
     from raftviz.tui.teaching.lesson import LessonPanel
-    from raftviz.tui.teaching.walkthrough import StoryPanel
+    from raftviz.tui.teaching.walkthrough import WalkthroughPanel
 
 FROZEN_TITLE = "cluster · ❄ time stands still"
 PAST_TITLE = "cluster · ◀ THE PAST · , . go · f begin again here · Esc"
@@ -48,7 +48,7 @@ TEXTS_AT_ONCE = 3
 class Panels:
     """What stands on the screen. Each panel's id is its name in ``arrange``."""
 
-    lesson: LessonPanel | StoryPanel | None = None
+    lesson: LessonPanel | WalkthroughPanel | None = None
 
     def __init__(self, state: ScreenState, travel: Travel, progress: Progress | None) -> None:
         self.state = state
@@ -70,7 +70,7 @@ class Panels:
         self._header = Header(state, id="header")
         self._keys = KeysLine(state, id="keys")
         self._notes = NotesPanel(state, id="notes")
-        self._panels: list[Panel | LessonPanel | StoryPanel] = [
+        self._panels: list[Panel | LessonPanel | WalkthroughPanel] = [
             self._header,
             CaptionLine(state, id="caption"),
             self.cluster,
@@ -84,7 +84,7 @@ class Panels:
             Timeline(state, travel, id="timeline"),
             self._notes,
         ]
-        self._stale: dict[Panel | LessonPanel | StoryPanel, None] = {}
+        self._stale: dict[Panel | LessonPanel | WalkthroughPanel, None] = {}
         """Those that wait for their turn to be drawn, in its order."""
         self.hint.display = self.line.display = False
 
@@ -93,7 +93,7 @@ class Panels:
         """All widgets, those that lie over others last."""
         return [*self._panels, self.too_small, self.hint, self.line]
 
-    def lead(self, lesson: Lesson | Story | None) -> LessonPanel | StoryPanel | None:
+    def lead(self, lesson: Lesson | Walkthrough | None) -> LessonPanel | WalkthroughPanel | None:
         """Lead through a lesson, or a story, or nothing, in place of what was; return its panel."""
         if self.lesson is not None:
             self._panels.remove(self.lesson)
@@ -104,13 +104,13 @@ class Panels:
         self.tab = TABS[0]
         return self.lesson
 
-    def _guide(self, lesson: Lesson | Story) -> LessonPanel | StoryPanel:
-        from raftviz.script.walkthrough import Story
+    def _guide(self, lesson: Lesson | Walkthrough) -> LessonPanel | WalkthroughPanel:
+        from raftviz.script.walkthrough import Walkthrough
 
-        if isinstance(lesson, Story):
-            from raftviz.tui.teaching.walkthrough import StoryPanel
+        if isinstance(lesson, Walkthrough):
+            from raftviz.tui.teaching.walkthrough import WalkthroughPanel
 
-            return StoryPanel(self.state, lesson, id="lesson")
+            return WalkthroughPanel(self.state, lesson, id="lesson")
         # What reads Markdown takes long to load, and only lessons need it.
         from raftviz.tui.teaching.lesson import LessonPanel
 
@@ -140,7 +140,7 @@ class Panels:
         if due or texts:
             self._draw([*(panel for panel in due if panel in followed), *texts])
 
-    def _draw(self, drawn: Iterable[Panel | LessonPanel | StoryPanel]) -> None:
+    def _draw(self, drawn: Iterable[Panel | LessonPanel | WalkthroughPanel]) -> None:
         ended = self.state.ended is not None and not self.state.starting
         past = self.state.past is not None
         frozen = (self.state.frozen or past) and not ended
@@ -170,7 +170,7 @@ class Panels:
         return tuple(Part(panel.id or "", *panel.region) for panel in seen)
 
     @property
-    def reader(self) -> LessonPanel | StoryPanel | ServerPanel | Feed | WhyPanel | Diagram:
+    def reader(self) -> LessonPanel | WalkthroughPanel | ServerPanel | Feed | WhyPanel | Diagram:
         """The panel that the keys up and down scroll: of those that are seen, what one reads."""
         for panel in (self.why, self.diagram):
             if panel.display:

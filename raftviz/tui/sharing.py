@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from ssl import SSLContext
 
     from raftviz.share.files import Files
-    from raftviz.share.room import Room
+    from raftviz.share.server import ShareServer
     from raftviz.tui.explorer import Explorer
 
 PICTURE = 1 / 10
@@ -48,18 +48,18 @@ class Sharing:
         """What those who look around alone have not been told yet."""
         self._past: deque[_Chapter] = deque(maxlen=2)
         """What they are told first: to load the explorer takes a while, and they may go back."""
-        self.room: Room | None = None
+        self.room: ShareServer | None = None
 
-    async def begin(self, address: str, page: str = "", tls: str | None = None) -> Room:
+    async def begin(self, address: str, page: str = "", tls: str | None = None) -> ShareServer:
         """Open a room at an address, in place of the one before. Raises ShareError.
 
         ``page`` is the folder with the explorer's page, in which guests can look around alone;
         without one it is the last one that was given. ``tls`` is as in the command ``share``.
         """
         # What talks to browsers takes long to load, and few need it.
+        from raftviz.share.endpoint import listen
         from raftviz.share.files import Files
-        from raftviz.share.place import listen
-        from raftviz.share.room import Room
+        from raftviz.share.server import ShareServer
 
         context = None if tls is None else _tls(address, tls)
         if page:
@@ -68,7 +68,7 @@ class Sharing:
             await self.end()  # two cannot listen at one port
         place = listen(address, context)
         await self.end()
-        self.room = await Room.open(place, self._files)
+        self.room = await ShareServer.open(place, self._files)
         self._app.state.guests = 0
         self._past.clear()
         self._begin_chapter()
@@ -149,11 +149,11 @@ class Sharing:
 
 def _tls(address: str, file: str) -> SSLContext:
     """Return TLS with the certificate in a file, or else with a new one. Raises ShareError."""
-    from raftviz.share import place, tls
+    from raftviz.share import endpoint, tls
 
     if file:
         return tls.from_file(Path(os.path.expanduser(file)))
-    return tls.self_signed(place.host_and_port(address)[0])
+    return tls.self_signed(endpoint.host_and_port(address)[0])
 
 
 def _frames(events: Iterable[Event]) -> bytes:

@@ -19,7 +19,7 @@ from raftviz.model.simulation import UNSTATED_VERSION
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.script.walkthrough import Story
+    from raftviz.script.walkthrough import Walkthrough
 
 MAX_SHOWN = 200
 MAX_ADDRESS = 2 * 1024 * 1024
@@ -40,7 +40,7 @@ class Opened:
     """What a page starts with."""
 
     options: LabOptions
-    told: Lesson | Story | None = None
+    told: Lesson | Walkthrough | None = None
     commands: str = ""
     """What has been done already when the page opens."""
     recording: str = ""
@@ -98,7 +98,7 @@ def _is_known(name: str) -> bool:
     return is_lab_option(f"--{name}")
 
 
-def _opened(asked: dict[str, str]) -> tuple[LabOptions, Lesson | Story | None]:
+def _opened(asked: dict[str, str]) -> tuple[LabOptions, Lesson | Walkthrough | None]:
     lesson, story = asked.pop("lesson", None), asked.pop("play", None)
     if not asked and story is None:
         options = LabOptions(rate=SLOW_MOTION, in_process=True)
@@ -120,7 +120,7 @@ def _lesson(options: LabOptions, name: str, rate: float | None = None) -> tuple[
 
 def _with_options(
     asked: dict[str, str], lesson: str | None, story: str | None
-) -> tuple[LabOptions, Lesson | Story | None]:
+) -> tuple[LabOptions, Lesson | Walkthrough | None]:
     """Parse options as a script's first line is parsed. The parser is slow to import."""
     import click
 
@@ -140,7 +140,7 @@ def _with_options(
     return (options, None) if lesson is None else _lesson(options, lesson, settings.get("rate"))
 
 
-def _story(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Story]:
+def _story(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Walkthrough]:
     from raftviz.scenarios import names
     from raftviz.script.loader import load_script
     from raftviz.script.parser import ScriptError

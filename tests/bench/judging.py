@@ -13,7 +13,7 @@ from collections.abc import Callable
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_here
-from raftviz.model.checkers.checker import Judge
+from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import Recorder
@@ -67,7 +67,7 @@ def main() -> None:
     for name, doing in CLUSTERS.items():
         happened = events(f"wait settled\n{doing}\nwait {seconds}s")
         folding = cost(happened, lambda: lambda event, view: None)
-        looks = (lambda: Judge().apply, lambda: Recorder().take)
+        looks = (lambda: Checker().apply, lambda: Recorder().take)
         spent = [cost(happened, look) - folding for look in looks]
         rate = len(happened) / happened[-1].virtual_time
         each = "".join(f"{1e6 * one / len(happened):6.1f}" for one in spent)

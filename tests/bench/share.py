@@ -16,7 +16,7 @@ from typing import Any
 import psutil
 from websockets.exceptions import ConnectionClosed
 
-from raftviz.share.place import Place
+from raftviz.share.endpoint import ShareEndpoint
 from tests.bench.idle import seconds_used
 from tests.bench.machine import asked, describe
 from tests.bench.terminal import Explorer
@@ -31,7 +31,7 @@ def watch(address: str, secret: str, guests: int, heard: Any) -> None:
     async def one(number: int) -> None:
         await asyncio.sleep(number / 100)  # a room fills within seconds, not at once
         with suppress(ConnectionClosed):
-            async with line_to(Place((), address, secret)) as line:
+            async with line_to(ShareEndpoint((), address, secret)) as line:
                 while True:
                     data = await line.recv()
                     heard.value += len(data)

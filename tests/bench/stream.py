@@ -35,7 +35,7 @@ from raftviz.api.lab import Answer
 from raftviz.lab.cluster.host import ServerClock
 from raftviz.lab.cluster.observer import Observer
 from raftviz.lab.cluster.stream import Stream
-from raftviz.lab.laboratory import Desk
+from raftviz.lab.laboratory import LabHandle
 from raftviz.lab.launch.viewers import Viewers
 from raftviz.model.events import LabStarted
 from tests.bench.machine import asked, describe
@@ -145,7 +145,7 @@ async def measure(events: int) -> None:
         socket = Path(folder) / "viewers.sock"
         async with asyncio.TaskGroup() as tasks:
             viewers = Viewers(lambda: None)
-            desk = Desk(carry_out, stream, tasks, lambda: None)
+            desk = LabHandle(carry_out, stream, tasks, lambda: None)
             viewers.show(desk, tasks, lambda: MachineClock(0.0, 0.0, 1.0))
             await viewers.open(socket)
             viewer = child("watch", socket, total)

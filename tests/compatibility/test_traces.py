@@ -20,7 +20,7 @@ import pytest
 
 from raft.core.rules import Rules
 from raftviz.model.simulation import SIMULATION_VERSION
-from raftviz.model.trace import Change, TraceCheck, trace_of
+from raftviz.model.trace import TraceCheck, TraceEntry, trace_of
 from raftviz.recording.chapters import happened, open_recording
 from tests.raftviz.cli.test_main import raftviz
 
@@ -98,7 +98,7 @@ def check(name):
         f"simulation version {SIMULATION_VERSION} has no trace of `{name}`. Write it with:\n"
         "    python -m tests.compatibility.test_traces NEW_RELEASE"
     )
-    golden = [Change.parse(line) for line in file.read_text().splitlines()[1:]]
+    golden = [TraceEntry.parse(line) for line in file.read_text().splitlines()[1:]]
     comparison = TraceCheck(golden, end=math.inf)
     for change in trace(name):
         comparison.add(change)

@@ -8,12 +8,12 @@ from pathlib import Path
 
 from raft.wire.frames import ServerState
 from raftviz.api.lab import RecordingError
-from raftviz.export.comparison import Run, compare
+from raftviz.export.comparison import ComparedRun, compare
 from raftviz.export.lesson import lesson
 from raftviz.export.perfetto import perfetto_trace
 from raftviz.export.scenario import scenario
 from raftviz.export.shiviz import shiviz_log
-from raftviz.model.checkers.checker import Judge
+from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import LabStarted, ServerSpawned
 from raftviz.model.text.events import describe
 from raftviz.model.text.json import event_json
@@ -102,7 +102,7 @@ def _mutated(value, rng):
 
 
 def _check_and_describe(events):
-    view, judge = ClusterView(), Judge()
+    view, judge = ClusterView(), Checker()
     for event in events:
         judge.apply(event, view)
         yield describe(event, view)
@@ -112,7 +112,7 @@ def _check_and_describe(events):
 
 
 def _compare(events):
-    return compare(Run("A", events), Run("B", streams()[0]))[1]
+    return compare(ComparedRun("A", events), ComparedRun("B", streams()[0]))[1]
 
 
 CONSUMERS = (_check_and_describe, _compare, shiviz_log, perfetto_trace, scenario, lesson)

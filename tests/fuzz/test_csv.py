@@ -10,7 +10,7 @@ from raftviz.experiments.reference import read_curves
 from raftviz.experiments.report import chart, table
 from raftviz.experiments.results_file import ResultsFile
 from raftviz.experiments.spreadsheet import CsvError
-from raftviz.experiments.trials import Order, Results, Trial
+from raftviz.experiments.trials import Results, Trial, TrialJob
 from tests.fuzz.mutations import fuzz
 
 SERIES = tuple(
@@ -18,7 +18,7 @@ SERIES = tuple(
     for servers, line in enumerate(("150–300 ms", "=1+1", 'a "b", c'), 3)
 )
 EXPERIMENT = Experiment("fuzz", "Title", "ms", 2, SERIES)
-ORDER = Order(EXPERIMENT)
+ORDER = TrialJob(EXPERIMENT)
 TRIALS = [
     Trial(series.name, number, value)
     for series in SERIES

@@ -26,7 +26,7 @@ from raftviz.recording.chapters import (
     record,
 )
 from raftviz.recording.log_parts import LogPacker
-from raftviz.tui.state.moment import Picture
+from raftviz.tui.state.moment import Moment
 from tests.fuzz.event_streams import consume, mutate_events, streams
 from tests.fuzz.mutations import BINARY, flip_bit, fuzz, mutate, randomize_span
 
@@ -117,7 +117,7 @@ def open_and_use(data):
     try:
         chapters = read(io.BytesIO(data))
         consume(list(happened(last_cluster(chapters))))
-        Picture.after(moment(chapters)[0].events)
+        Moment.after(moment(chapters)[0].events)
     except RecordingError:
         return "refused"
     return "opened"

@@ -60,7 +60,7 @@ class Process(Protocol):
         """Wait until it is gone; return how it ended, in words."""
 
 
-class Processes(Protocol):
+class Backend(Protocol):
     """Where the servers of a lab run: in processes of the machine, or all in this one."""
 
     warn: Callable[[str], None]

@@ -36,7 +36,7 @@ from raft.wire.frames import Turn
 from raftviz.api.options import CLUSTER, LabOptions
 from raftviz.lab.backends.base import KILLED, Founders, Seeds, ServerStartError
 from raftviz.lab.backends.lockstep import HeldServer
-from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lab.clock.scheduler import Scheduler
 
 FIRST_PID = 1001
 _NOWHERE = logging.NullHandler()
@@ -123,7 +123,7 @@ class SimulatedServer(HeldServer):
     """A server without a process of its own: its event loop takes its turns in this process."""
 
     def __init__(
-        self, server: ServerId, port: int, pacer: Pacer, disk: HostDisk, pid: int, seed: int
+        self, server: ServerId, port: int, pacer: Scheduler, disk: HostDisk, pid: int, seed: int
     ) -> None:
         super().__init__(server, port, pacer)
         self.pid = pid
@@ -206,7 +206,7 @@ def _in_words(error: BaseException | None) -> str:
 class InProcess:
     """Runs servers within this process."""
 
-    def __init__(self, options: LabOptions, secret: bytes, pacer: Pacer) -> None:
+    def __init__(self, options: LabOptions, secret: bytes, pacer: Scheduler) -> None:
         logging.getLogger("raft").addHandler(_NOWHERE)
         self._pacer = pacer
         self._options = options

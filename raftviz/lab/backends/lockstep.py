@@ -16,13 +16,13 @@ from raft.deterministic.lockstep import Lines, Said
 from raft.deterministic.loop import End, MachineLoop
 from raft.wire.frames import Resting, Turn
 from raftviz.lab.backends.base import ServerStartError
-from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lab.clock.scheduler import Scheduler
 
 
 class HeldServer:
     """One server from its start to its end: what a ``Process`` is to a laboratory."""
 
-    def __init__(self, server: ServerId, port: int, pacer: Pacer) -> None:
+    def __init__(self, server: ServerId, port: int, pacer: Scheduler) -> None:
         self.server = server
         self.address = f"127.0.0.1:{port}"
         self.pid = 0

@@ -20,10 +20,10 @@ from raft.deterministic.lockstep import Hearing, Said, encode_all
 from raft.printable import printable
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
-from raftviz.api.subprocess import LastWords
+from raftviz.api.subprocess import StderrTail
 from raftviz.lab.backends.lockstep import HeldServer
-from raftviz.lab.backends.zygote import ForkedProcess, ForkServer
-from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lab.backends.zygote import ForkedProcess, Zygote
+from raftviz.lab.clock.scheduler import Scheduler
 
 START_SECONDS = 60.0
 """Real seconds that a server may take to start."""
@@ -47,7 +47,7 @@ class ServerProcess(HeldServer, asyncio.Protocol):
     """A server with a process of its own."""
 
     def __init__(
-        self, server: ServerId, port: int, pacer: Pacer, warn: Callable[[str], None], home: Path
+        self, server: ServerId, port: int, pacer: Scheduler, warn: Callable[[str], None], home: Path
     ) -> None:
         super().__init__(server, port, pacer)
         self._home = home
@@ -71,7 +71,7 @@ class ServerProcess(HeldServer, asyncio.Protocol):
         self._alarm: asyncio.TimerHandle | None = None
 
     async def spawn(
-        self, arguments: Sequence[str], forks: ForkServer, program: Sequence[str] = ()
+        self, arguments: Sequence[str], forks: Zygote, program: Sequence[str] = ()
     ) -> None:
         """Start the process, with a TCP connection for its standard input. Raises OSError."""
         self._is_foreign = bool(program)
@@ -80,11 +80,11 @@ class ServerProcess(HeldServer, asyncio.Protocol):
             self._process = await forks.spawn(arguments, theirs.fileno(), program)
         self.pid = self._process.pid
         await asyncio.get_running_loop().create_connection(lambda: self, sock=ours)
-        self._reaping = asyncio.create_task(self._reap(LastWords(self._process)))
+        self._reaping = asyncio.create_task(self._reap(StderrTail(self._process)))
         if self._ending:
             self.kill()  # it was given up meanwhile
 
-    async def _reap(self, last_words: LastWords) -> None:
+    async def _reap(self, last_words: StderrTail) -> None:
         how = (await last_words.ended()).replace(str(self._home), "")
         if self._is_foreign and not self.up.done():
             how = f"it ended in its first turn: {how}"

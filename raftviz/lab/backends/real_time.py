@@ -22,24 +22,24 @@ from raft.transport.addresses import require_loopback
 from raft.wire.frames import Resting
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.process import ServerProcess
-from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lab.clock.scheduler import Scheduler
 
 MAX_LINE = 4096
 """Bytes in which a program must have said where it listens."""
 
 
-def pacer_for(options: LabOptions, *, paced: bool = True) -> Pacer:
+def pacer_for(options: LabOptions, *, paced: bool = True) -> Scheduler:
     """Return the machine of a laboratory, and what lets its time pass."""
     assert options.seed is not None, "chance is decided before anything begins"
     if options.real_time:
-        return RealTimePacer(OpenMachine(options.seed))
-    return Pacer(MachineLoop(options.seed), paced=paced)
+        return RealTimeScheduler(OpenMachine(options.seed))
+    return Scheduler(MachineLoop(options.seed), paced=paced)
 
 
 class OpenMachine(MachineLoop):
     """A machine that can be called from outside, at the ports at which anybody listens in it."""
 
-    pacer: RealTimePacer
+    pacer: RealTimeScheduler
 
     async def create_server(  # type: ignore[override]
         self,
@@ -52,7 +52,7 @@ class OpenMachine(MachineLoop):
         return await super().create_server(factory, host, await self.pacer.open(), **options)
 
 
-class RealTimePacer(Pacer):
+class RealTimeScheduler(Scheduler):
     """Lets a machine's time pass as it does on the wall, whatever others would like."""
 
     def __init__(self, machine: OpenMachine) -> None:
@@ -86,7 +86,7 @@ class Outside(asyncio.Protocol):
     Without one, somebody calls the machine at ``port``.
     """
 
-    def __init__(self, pacer: Pacer, port: int = 0, peer: End | None = None) -> None:
+    def __init__(self, pacer: Scheduler, port: int = 0, peer: End | None = None) -> None:
         self._pacer = pacer
         self._port = port
         self._peer = peer

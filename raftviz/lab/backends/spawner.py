@@ -14,18 +14,18 @@ from raftviz.lab.backends.base import Founders, Seeds, ServerStartError
 from raftviz.lab.backends.process import ServerProcess
 from raftviz.lab.backends.real_time import RealTimeServer
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.zygote import ForkServer
-from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lab.backends.zygote import Zygote
+from raftviz.lab.clock.scheduler import Scheduler
 
 
 class ServerProcesses:
     """Starts the server processes of one lab: its ``Processes``."""
 
     def __init__(
-        self, options: LabOptions, run: RunDirectory, pacer: Pacer, forks: ForkServer | None = None
+        self, options: LabOptions, run: RunDirectory, pacer: Scheduler, forks: Zygote | None = None
     ) -> None:
         self.warn: Callable[[str], None] = lambda text: None
-        self.forks = forks or ForkServer.start()
+        self.forks = forks or Zygote.start()
         """Another one if somebody killed it."""
         self.joining: set[ServerId] = set()
         self._options = options
@@ -63,7 +63,7 @@ class ServerProcesses:
             arguments = [*listen, *self._arguments(server, peers, broken)]
             if self.forks.gone:
                 self.forks.close()
-                self.forks = ForkServer.start()
+                self.forks = Zygote.start()
             await pacer.outside(process.spawn(arguments, self.forks, program))
             await process.begin()
         except OSError as error:

@@ -46,7 +46,7 @@ SET_NAME = 15
 class ForkedProcess:
     """A process that a fork server started: a ``raftviz.api.subprocess.Child``."""
 
-    def __init__(self, pid: int, stderr: asyncio.StreamReader, parent: ForkServer) -> None:
+    def __init__(self, pid: int, stderr: asyncio.StreamReader, parent: Zygote) -> None:
         self.pid = pid
         self.stderr = stderr
         self._parent = parent
@@ -66,7 +66,7 @@ class ForkedProcess:
         self._parent.send_signal(self.pid, number, sent)
 
 
-class ForkServer:
+class Zygote:
     """The fork server as its owner knows it."""
 
     def __init__(self, control: socket.socket, pid: int) -> None:
@@ -81,7 +81,7 @@ class ForkServer:
         self._loop: asyncio.AbstractEventLoop | None = None
 
     @classmethod
-    def start(cls) -> ForkServer:
+    def start(cls) -> Zygote:
         """Fork it from this process. Raises OSError.
 
         Beside threads or an event loop that is not safe: there it is a new program.

@@ -54,7 +54,7 @@ class Held(Protocol):
 class Life(Generic[_Result]):
     """A coroutine that runs on a machine, as the outer loop knows it."""
 
-    def __init__(self, task: asyncio.Task[_Result], pacer: Pacer) -> None:
+    def __init__(self, task: asyncio.Task[_Result], pacer: Scheduler) -> None:
         self.task = task
         self.over: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the coroutine has ended, however it did."""
@@ -75,7 +75,7 @@ class Life(Generic[_Result]):
 class AwakeTasks:
     """A group of tasks on a machine, to which the outer loop may add."""
 
-    def __init__(self, pacer: Pacer, tasks: asyncio.TaskGroup) -> None:
+    def __init__(self, pacer: Scheduler, tasks: asyncio.TaskGroup) -> None:
         self._pacer = pacer
         self._tasks = tasks
 
@@ -87,7 +87,7 @@ class AwakeTasks:
         return task
 
 
-class Pacer:
+class Scheduler:
     """Runs a machine in the running event loop, as fast as both can until ``run`` says otherwise.
 
     Not ``paced`` it stays like that: nobody watches.

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from raft.clock import VirtualClock
 from raft.core.messages import ServerId
-from raftviz.model.checkers.checker import Judge
+from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import Event, Happening
 from raftviz.model.view import ClusterView
 
@@ -34,7 +34,7 @@ class Stream:
         """Called with each event just before the view takes it in."""
         self.clock = clock
         """The cluster's."""
-        self._judge = Judge()
+        self._judge = Checker()
         self._silent = False
         self.sequence = 0
         """The number of the newest event."""

@@ -12,7 +12,7 @@ from raft.core.messages import ServerId
 from raft.storage.disk import Disk
 from raft.transport import HandshakeError, Identity
 from raft.wire.frames import Control, CutPower, SetClock
-from raftviz.lab.backends.base import KILLED, Process, Processes, ServerStartError
+from raftviz.lab.backends.base import KILLED, Backend, Process, ServerStartError
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.host import Host
 from raftviz.lab.cluster.observer import Observer
@@ -49,7 +49,7 @@ class Cluster:
 
     def __init__(
         self,
-        processes: Processes,
+        processes: Backend,
         fabric: Fabric,
         stream: Stream,
         time: ClusterTime,

@@ -136,7 +136,7 @@ _TAKES_AWAY = frozenset({"kill", "power", "pause", "disk"})
 _NEEDS_TWO = frozenset(CHAOS_KINDS) - _TAKES_AWAY - {"clock", "timeout"}
 
 
-class OnChaos:
+class ChaosHandler:
     """The commands on chaos. ``obey`` carries out a command as if a person had given it."""
 
     def __init__(self, context: Context, obey: Callable[[str], Awaitable[Answer]]) -> None:

@@ -12,7 +12,7 @@ from raftviz.lab.cluster.operations import Operation
 from raftviz.model.events import OperationKind
 
 
-class OnClients:
+class ClientHandler:
     """The commands that are operations on the cluster's keys."""
 
     def __init__(self, context: Context) -> None:

@@ -20,17 +20,17 @@ from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused
 from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.cluster.context import Context
-from raftviz.lab.commands.chaos import OnChaos
-from raftviz.lab.commands.clients import OnClients
-from raftviz.lab.commands.hosts import OnMachines
-from raftviz.lab.commands.load import OnLoad
-from raftviz.lab.commands.members import OnMembers
-from raftviz.lab.commands.messages import OnMessages
-from raftviz.lab.commands.network import OnNetwork
-from raftviz.lab.commands.rules import OnRules
-from raftviz.lab.commands.scripts import OnScripts
-from raftviz.lab.commands.servers import OnServers
-from raftviz.lab.commands.time import OnTime
+from raftviz.lab.commands.chaos import ChaosHandler
+from raftviz.lab.commands.clients import ClientHandler
+from raftviz.lab.commands.hosts import HostHandler
+from raftviz.lab.commands.load import LoadHandler
+from raftviz.lab.commands.members import MembershipHandler
+from raftviz.lab.commands.messages import MessageHandler
+from raftviz.lab.commands.network import NetworkHandler
+from raftviz.lab.commands.rules import RuleHandler
+from raftviz.lab.commands.scripts import ScriptHandler
+from raftviz.lab.commands.servers import ServerHandler
+from raftviz.lab.commands.time import TimeHandler
 from raftviz.model.events import CommandBegun, CommandGiven, StepTaught
 
 MAX_SHOWN_TEXT = 2000
@@ -44,17 +44,17 @@ class Dispatcher:
         self._note = note
         self._commanded = context.time.commanded
         self._stream = context.stream
-        self._servers = OnServers(context)
-        self._machines = OnMachines(context)
-        self._rules = OnRules(context)
-        self._members = OnMembers(context)
-        self._network = OnNetwork(context)
-        self._messages = OnMessages(context)
-        self._clients = OnClients(context)
-        self._load = OnLoad(context)
-        self._chaos = OnChaos(context, self._carry_out)
-        self._time = OnTime(context)
-        self._scripts = OnScripts(context, self._give)
+        self._servers = ServerHandler(context)
+        self._machines = HostHandler(context)
+        self._rules = RuleHandler(context)
+        self._members = MembershipHandler(context)
+        self._network = NetworkHandler(context)
+        self._messages = MessageHandler(context)
+        self._clients = ClientHandler(context)
+        self._load = LoadHandler(context)
+        self._chaos = ChaosHandler(context, self._carry_out)
+        self._time = TimeHandler(context)
+        self._scripts = ScriptHandler(context, self._give)
         self._numbers = itertools.count(1)
         self._turn = asyncio.Lock()
 

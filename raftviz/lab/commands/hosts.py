@@ -26,7 +26,7 @@ _Change = Callable[[DiskChanged], DiskChanged]
 _Harm = Callable[[Disk, Path], str]
 
 
-class OnMachines:
+class HostHandler:
     """The commands on machines."""
 
     def __init__(self, context: Context) -> None:

@@ -182,7 +182,7 @@ def _operations(load: Load, chance: random.Random) -> Iterator[Operation]:
         yield Operation(kind, key, value)
 
 
-class OnLoad:
+class LoadHandler:
     """The commands on the load."""
 
     def __init__(self, context: Context) -> None:

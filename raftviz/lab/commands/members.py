@@ -30,7 +30,7 @@ CHANGE_SECONDS = 5.0
 real time, real seconds count, for the client that asks for the changes does not run faster."""
 
 
-class OnMembers:
+class MembershipHandler:
     """The commands on members."""
 
     def __init__(self, context: Context) -> None:

@@ -26,7 +26,7 @@ MAX_WITH_COPIES = 2000
 """Messages in flight up to which more can be made by hand: each command may double them."""
 
 
-class OnMessages:
+class MessageHandler:
     """The commands on messages in flight, and on those that will be."""
 
     def __init__(self, context: Context) -> None:

@@ -17,7 +17,7 @@ from raftviz.model.text.links import bandwidth_text, delay_text, end_text, rules
 from raftviz.model.view import ClusterView
 
 
-class OnNetwork:
+class NetworkHandler:
     """The commands on links."""
 
     def __init__(self, context: Context) -> None:

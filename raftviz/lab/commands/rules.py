@@ -10,7 +10,7 @@ from raftviz.lab.cluster.context import Context
 from raftviz.model.events import RuleBroken, RuleMended
 
 
-class OnRules:
+class RuleHandler:
     """The commands on rules. A server learns of them when it starts, so it is started anew."""
 
     def __init__(self, context: Context) -> None:

@@ -19,7 +19,7 @@ from raftviz.model.text.events import clock_text, duration_text
 ANOTHER = "another script has begun"
 
 
-class OnScripts:
+class ScriptHandler:
     """Plays scripts, one at a time; ``obey`` carries out a line."""
 
     def __init__(self, context: Context, obey: Callable[[str], Awaitable[Answer]]) -> None:

@@ -11,7 +11,7 @@ from raftviz.commands.targets import fit, names
 from raftviz.lab.cluster.context import Context
 
 
-class OnServers:
+class ServerHandler:
     """The commands on server processes."""
 
     def __init__(self, context: Context) -> None:

@@ -20,7 +20,7 @@ TIMEOUTS = 3
 """After so many of the longest election timeouts a cluster is at peace: no event is near."""
 
 
-class OnTime:
+class TimeHandler:
     """The commands on the cluster's time."""
 
     def __init__(self, context: Context) -> None:
@@ -51,13 +51,13 @@ class OnTime:
                     raise CommandRefused("time does not stand still")
                 self._time.thaw()
                 return f"time runs at {rate_text(self._time.rate)}"
-            case cmd.Step():
+            case cmd.StepCommand():
                 return await self._step(command)
             case cmd.StepUntil(condition):
                 return await self._step_until(Watch(condition, self._context))
             case cmd.Advance(seconds):
                 return await self._advance(seconds)
-            case cmd.Run(condition, within):
+            case cmd.RunUntil(condition, within):
                 return self._run(Watch(condition, self._context), within)
             case cmd.Fire(servers):
                 return await self._fire(servers)
@@ -77,7 +77,7 @@ class OnTime:
         if not self._time.frozen:
             raise CommandRefused("time runs; freeze it to go step by step")
 
-    async def _step(self, command: cmd.Step) -> str:
+    async def _step(self, command: cmd.StepCommand) -> str:
         self._must_be_frozen()
         at = None if command.servers is None else resolve(command.servers, self._context.view)
         go_on = partial(self._stepper.step, command.due, at)

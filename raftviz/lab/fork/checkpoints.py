@@ -20,8 +20,8 @@ from dataclasses import dataclass
 
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import ServerStartError
-from raftviz.lab.fork.instance import Generation
-from raftviz.recording.replay_plan import Retelling
+from raftviz.lab.fork.instance import LabInstance
+from raftviz.recording.replay_plan import ReplayPlan
 
 DISTANCE = 20
 """Milestones between two states: 10,000 events, which five idle servers have in 24 seconds."""
@@ -37,8 +37,8 @@ SHARE = 0.1
 
 
 @dataclass(slots=True, eq=False)
-class _Standby:
-    generation: Generation
+class _Checkpoint:
+    generation: LabInstance
     milestone: int = 0
     """How many milestones of the present it was led to."""
     events: int = 0
@@ -50,14 +50,14 @@ class _Standby:
         return not there.life.over.done() and there.desk.stream.sequence == self.events
 
 
-class Standbys:
+class Checkpoints:
     """Keeps them behind the present. ``start`` starts one, as a past began."""
 
-    def __init__(self, start: Callable[[Retelling], Awaitable[Generation]]) -> None:
+    def __init__(self, start: Callable[[ReplayPlan], Awaitable[LabInstance]]) -> None:
         self._start = start
-        self._all: list[_Standby] = []
+        self._all: list[_Checkpoint] = []
         """The one that is nearest to the present first."""
-        self._present: Generation | None = None
+        self._present: LabInstance | None = None
         self._moved = asyncio.Event()
         self._working = asyncio.Lock()
         self._keeping: asyncio.Task[None] | None = None
@@ -67,7 +67,7 @@ class Standbys:
         self.rested = asyncio.Event()
         """All of them are where they should be."""
 
-    def follow(self, present: Generation) -> None:
+    def follow(self, present: LabInstance) -> None:
         """Follow this laboratory from now on, with those who have come the same way so far."""
         self._present = present
         present.laboratory.passed = self._wake
@@ -78,7 +78,7 @@ class Standbys:
         self.rested.clear()
         self._moved.set()
 
-    async def take(self, past: Retelling) -> Generation | None:
+    async def take(self, past: ReplayPlan) -> LabInstance | None:
         """Give away the one that is nearest before a moment; None: all have gone beyond it."""
         async with self._working:
             for one in self._all:
@@ -134,15 +134,15 @@ class Standbys:
                 return True
         return False
 
-    async def _add(self, past: Retelling, milestones: list[float]) -> None:
+    async def _add(self, past: ReplayPlan, milestones: list[float]) -> None:
         try:
             made = await self._start(past)
         except (ServerStartError, OSError):  # a fork will say why, if it fails, too
             self._hopeless = milestones
         else:
-            self._all.append(_Standby(made, events=made.desk.stream.sequence))
+            self._all.append(_Checkpoint(made, events=made.desk.stream.sequence))
 
-    async def _lead(self, one: _Standby, past: Retelling, milestones: list[float]) -> None:
+    async def _lead(self, one: _Checkpoint, past: ReplayPlan, milestones: list[float]) -> None:
         """Lead it to its next milestone, and see that it got there as the present did."""
         there = one.generation
         await there.approach(past, milestones[one.milestone])
@@ -160,6 +160,6 @@ def _distances(options: LabOptions) -> list[int]:
     return [(1 + place * stride) * DISTANCE for place in range(count)]
 
 
-def _can_be_followed(past: Retelling) -> bool:
+def _can_be_followed(past: ReplayPlan) -> bool:
     """Tell whether a cluster gets standbys. Nobody's own program is started without being asked."""
     return past.options.servers <= MAX_SERVERS and not past.options.programs

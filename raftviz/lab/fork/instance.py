@@ -10,27 +10,27 @@ from dataclasses import dataclass
 from raft.deterministic.loop import MachineLoop
 from raftviz.api.lab import Answer
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.base import Processes
+from raftviz.lab.backends.base import Backend
 from raftviz.lab.backends.in_process import InProcess
-from raftviz.lab.clock.scheduler import Life, Pacer
-from raftviz.lab.laboratory import Desk, Laboratory
-from raftviz.recording.replay_plan import Retelling
+from raftviz.lab.clock.scheduler import Life, Scheduler
+from raftviz.lab.laboratory import LabHandle, Laboratory
+from raftviz.recording.replay_plan import ReplayPlan
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Place:
+class LabEnvironment:
     """Where a laboratory can be: a machine, and what starts its servers."""
 
-    pacer: Pacer
-    processes: Processes
+    pacer: Scheduler
+    processes: Backend
     clear: Callable[[], None] = lambda: None
     """Removes what the servers left behind, once they have ended."""
 
     @classmethod
-    def in_process(cls, options: LabOptions, secret: bytes) -> Place:
+    def in_process(cls, options: LabOptions, secret: bytes) -> LabEnvironment:
         """Return an environment for the in-process backend. ``options`` have a seed."""
         assert options.seed is not None
-        pacer = Pacer(MachineLoop(options.seed))
+        pacer = Scheduler(MachineLoop(options.seed))
         return cls(pacer, InProcess(options, secret, pacer), pacer.machine.close)
 
     async def vacate(self, life: Life[None]) -> None:
@@ -45,20 +45,20 @@ class Place:
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Generation:
+class LabInstance:
     """A laboratory that runs."""
 
-    place: Place
+    place: LabEnvironment
     laboratory: Laboratory
     life: Life[None]
-    desk: Desk
+    desk: LabHandle
 
-    async def approach(self, past: Retelling, moment: float) -> None:
+    async def approach(self, past: ReplayPlan, moment: float) -> None:
         """Let a past happen up to a moment of the machine's time, and wait there."""
         self.place.pacer.horizon = moment
         await self.place.pacer.call(self.laboratory.approach(past, moment))
 
-    async def repeat(self, past: Retelling) -> Answer:
+    async def repeat(self, past: ReplayPlan) -> Answer:
         """Let the rest of a past happen; then the cluster's time stands still."""
         self.place.pacer.horizon = math.inf
         return await self.place.pacer.call(self.laboratory.repeat(past))

@@ -22,17 +22,17 @@ from raft.deterministic.loop import at_rest
 from raftviz.api.lab import NOT_FORKING, Answer, LabError
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import ServerStartError, first_of
-from raftviz.lab.fork.checkpoints import Standbys
-from raftviz.lab.fork.instance import Generation, Place
-from raftviz.lab.laboratory import Desk, Laboratory
+from raftviz.lab.fork.checkpoints import Checkpoints
+from raftviz.lab.fork.instance import LabEnvironment, LabInstance
+from raftviz.lab.laboratory import LabHandle, Laboratory
 from raftviz.recording.chapters import Recorder
-from raftviz.recording.replay_plan import Retelling, Sequel
+from raftviz.recording.replay_plan import ForkRequest, ReplayPlan
 
 STANDING = 1e-9
 """How much faster than real time a machine runs that waits for its successor."""
 
 
-class Succession:
+class Switchover:
     """The laboratory that is there, and whoever takes its place.
 
     ``find_place`` makes room for another one, ``entered`` is called when one is there.
@@ -41,13 +41,13 @@ class Succession:
     def __init__(
         self,
         secret: bytes,
-        find_place: Callable[[LabOptions], Place],
-        entered: Callable[[Generation], None],
+        find_place: Callable[[LabOptions], LabEnvironment],
+        entered: Callable[[LabInstance], None],
     ) -> None:
-        self.current: Generation | None = None
+        self.current: LabInstance | None = None
         self.forked: Callable[[float], object] = lambda share: None
         """Called now and then with how much is done, and with ``NOT_FORKING`` at the end."""
-        self.standbys = Standbys(lambda past: self._start(Recorder(), past))
+        self.standbys = Checkpoints(lambda past: self._start(Recorder(), past))
         self._secret = secret
         self._find_place = find_place
         self._entered = entered
@@ -60,12 +60,12 @@ class Succession:
         self._options = options
         self._enter(await self._start(recorder))
 
-    def _enter(self, there: Generation) -> None:
+    def _enter(self, there: LabInstance) -> None:
         self.current = there
         self._entered(there)
         self.standbys.follow(there)
 
-    async def go_on(self, sequel: Sequel, progress: Callable[[float], object]) -> None:
+    async def go_on(self, sequel: ForkRequest, progress: Callable[[float], object]) -> None:
         """Start the first one at a moment of a recording; ``progress`` hears how much is done.
 
         Raises ServerStartError, and LabError if it does not get there. Then ``close`` is due.
@@ -80,7 +80,7 @@ class Succession:
         self._enter(there)
 
     async def _verify_baseline(
-        self, past: Retelling, progress: Callable[[float], object]
+        self, past: ReplayPlan, progress: Callable[[float], object]
     ) -> Callable[[float], object]:
         """Replay the recorded run that a what-if changes, in a lab that is then discarded.
 
@@ -99,28 +99,28 @@ class Succession:
             raise LabError(answer.text)
         return lambda share: progress((1 + share) / 2)
 
-    async def _start_baseline(self, baseline: Retelling) -> Generation:
+    async def _start_baseline(self, baseline: ReplayPlan) -> LabInstance:
         """Start a lab without a recorder, on the faster backend if the servers can run there."""
         if baseline.options.programs:
             return await self._start(None, baseline)
         return await self._start(
-            None, baseline, place=Place.in_process(baseline.options, self._secret)
+            None, baseline, place=LabEnvironment.in_process(baseline.options, self._secret)
         )
 
     async def _start(
         self,
         recorder: Recorder | None,
-        past: Retelling | None = None,
+        past: ReplayPlan | None = None,
         after: int = 0,
-        place: Place | None = None,
-    ) -> Generation:
+        place: LabEnvironment | None = None,
+    ) -> LabInstance:
         """Start a laboratory, or leave nothing behind. Raises ServerStartError."""
         place = place or self._find_place(self._options if past is None else past.options)
         pacer, loop = place.pacer, asyncio.get_running_loop()
-        ready: asyncio.Future[Desk] = loop.create_future()
+        ready: asyncio.Future[LabHandle] = loop.create_future()
 
         @asynccontextmanager
-        async def reception(desk: Desk) -> AsyncIterator[None]:
+        async def reception(desk: LabHandle) -> AsyncIterator[None]:
             if past is not None:  # its first command may be due at this very moment
                 pacer.horizon = pacer.machine.time()
             await at_rest()
@@ -146,11 +146,11 @@ class Succession:
         except BaseException:
             await place.vacate(life)
             raise
-        return Generation(place, laboratory, life, ready.result())
+        return LabInstance(place, laboratory, life, ready.result())
 
     # --- What a laboratory asks, on its machine ----------------------------------------------
 
-    async def succeed(self, past: Retelling, rest: str) -> Answer:
+    async def succeed(self, past: ReplayPlan, rest: str) -> Answer:
         """Make the cluster of a past moment, and let it take the place of the one that is there."""
         assert self.current is not None
         before, pacer = self.current, self.current.place.pacer
@@ -168,7 +168,9 @@ class Succession:
 
     # --- Beside the machines -----------------------------------------------------------------
 
-    async def _succeed(self, before: Generation, making: asyncio.Task[Answer], rest: str) -> Answer:
+    async def _succeed(
+        self, before: LabInstance, making: asyncio.Task[Answer], rest: str
+    ) -> Answer:
         pacer = before.place.pacer
         speed = pacer.speed
         pacer.run(STANDING if speed else 0.0)
@@ -186,7 +188,7 @@ class Succession:
             answer = await self.current.place.pacer.call(self.current.desk.carry_out(rest))
         return answer
 
-    async def _make(self, before: Generation, past: Retelling) -> Answer:
+    async def _make(self, before: LabInstance, past: ReplayPlan) -> Answer:
         after = before.desk.stream.sequence
         try:
             progress = await self._verify_baseline(past, self.forked)
@@ -215,14 +217,14 @@ class Succession:
         leaving.add_done_callback(self._leaving.discard)
         return answer
 
-    async def _nearest(self, past: Retelling, after: int) -> Generation:
+    async def _nearest(self, past: ReplayPlan, after: int) -> LabInstance:
         """Return a laboratory on its way to a moment, with events numbered from ``after`` on."""
         if (standby := await self.standbys.take(past)) is None:
             return await self._start(Recorder(limit=math.inf), past, after)
         standby.laboratory.renumber(after)
         return standby
 
-    async def _leave(self, before: Generation) -> None:
+    async def _leave(self, before: LabInstance) -> None:
         """End the one whose place was taken, once it has answered whoever wanted that."""
         await before.place.pacer.call(at_rest())
         await before.end()

@@ -11,16 +11,16 @@ from typing import Any, TypeVar
 from raftviz.api.lab import NOT_STARTED, Lab, LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lab.backends.base import Processes, ServerStartError, first_of
+from raftviz.lab.backends.base import Backend, ServerStartError, first_of
 from raftviz.lab.backends.in_process import InProcess
 from raftviz.lab.backends.real_time import pacer_for
 from raftviz.lab.backends.run_directory import RunDirectory
 from raftviz.lab.backends.spawner import ServerProcesses
-from raftviz.lab.backends.zygote import ForkServer
+from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import Life
 from raftviz.lab.launch.embedded import LocalLab
 from raftviz.recording.chapters import recorder_for
-from raftviz.recording.replay_plan import Retelling
+from raftviz.recording.replay_plan import ReplayPlan
 
 SECRET = b"nobody else has it"
 """Of a cluster whose connections never leave this process."""
@@ -31,9 +31,9 @@ _Result = TypeVar("_Result")
 async def run_here(
     options: LabOptions,
     main: Callable[[Lab], Coroutine[Any, Any, _Result]],
-    forks: ForkServer | None = None,
+    forks: Zygote | None = None,
     *,
-    past: Retelling | None = None,
+    past: ReplayPlan | None = None,
     progress: Callable[[float], object] = lambda share: None,
 ) -> _Result:
     """Run a laboratory, and on its machine what uses it, as fast as both can.
@@ -72,7 +72,7 @@ async def run_here(
 
 
 async def verify(
-    past: Retelling,
+    past: ReplayPlan,
     progress: Callable[[float], object] = lambda share: None,
     record: Trusted[Path] | None = None,
 ) -> None:
@@ -93,11 +93,11 @@ async def _ended(life: Life[_Result]) -> _Result:
 
 
 async def _run(
-    past: Retelling | None,
+    past: ReplayPlan | None,
     progress: Callable[[float], object],
     options: LabOptions,
     secret: bytes,
-    processes: Processes,
+    processes: Backend,
     main: Callable[[Lab], Coroutine[Any, Any, _Result]],
 ) -> _Result:
     recorder = None if options.record is None else recorder_for(options)

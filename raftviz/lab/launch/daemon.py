@@ -19,16 +19,16 @@ from raftviz.lab.backends.base import ServerStartError, first_of
 from raftviz.lab.backends.real_time import pacer_for
 from raftviz.lab.backends.run_directory import RunDirectory
 from raftviz.lab.backends.spawner import ServerProcesses
-from raftviz.lab.backends.zygote import ForkServer
+from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import AwakeTasks
-from raftviz.lab.fork.instance import Generation, Place
-from raftviz.lab.fork.switchover import Succession
+from raftviz.lab.fork.instance import LabEnvironment, LabInstance
+from raftviz.lab.fork.switchover import Switchover
 from raftviz.lab.launch.viewers import Viewers
 from raftviz.recording.chapters import recorder_for
-from raftviz.recording.replay_plan import Sequel
+from raftviz.recording.replay_plan import ForkRequest
 
 
-def run(line: bytes, forks: ForkServer, sequel: bytes = b"") -> int:
+def run(line: bytes, forks: Zygote, sequel: bytes = b"") -> int:
     """Run a laboratory with the options that this line says, and return the exit status.
 
     With a pickled ``sequel`` it goes on from a moment of a recording.
@@ -56,7 +56,7 @@ def _say(**what: object) -> None:
         print(json.dumps(what), flush=True)
 
 
-async def _live(options: LabOptions, forks: ForkServer, sequel: Sequel | None) -> None:
+async def _live(options: LabOptions, forks: Zygote, sequel: ForkRequest | None) -> None:
     options = options.with_seed()
     recorder = recorder_for(options)  # first: if there is none, nothing else is left behind
     run = RunDirectory(options.directory)
@@ -65,7 +65,7 @@ async def _live(options: LabOptions, forks: ForkServer, sequel: Sequel | None) -
     stop = functools.cache(main.cancel)  # once: a second time would disturb the cleaning up
     viewers = Viewers(stop)
 
-    def find_place(options: LabOptions) -> Place:
+    def find_place(options: LabOptions) -> LabEnvironment:
         is_first = laboratories.current is None
         place, pacer = run if is_first else run.another(), pacer_for(options)
         servers = ServerProcesses(options, place, pacer, forks)
@@ -76,14 +76,14 @@ async def _live(options: LabOptions, forks: ForkServer, sequel: Sequel | None) -
             if not is_first:  # else the data may be what was asked for
                 shutil.rmtree(place.data, ignore_errors=True)
 
-        return Place(pacer, servers, clear)
+        return LabEnvironment(pacer, servers, clear)
 
-    def enter(there: Generation) -> None:
+    def enter(there: LabInstance) -> None:
         pacer = there.place.pacer
         viewers.show(there.desk, AwakeTasks(pacer, there.desk.tasks), lambda: pacer.clock)
         pacer.clock_set = viewers.clock_set
 
-    laboratories = Succession(run.secret, find_place, enter)
+    laboratories = Switchover(run.secret, find_place, enter)
     laboratories.forked = viewers.forking
     # Until nothing is left: that our owner lets go of us is told by a signal, and may come late.
     with ended_by((signal.SIGTERM, signal.SIGINT, signal.SIGHUP), stop):

@@ -14,14 +14,14 @@ from raft.clock import machine_time
 from raftviz.api.frames import past_of
 from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.base import Processes, ServerStartError, first_of
+from raftviz.lab.backends.base import Backend, ServerStartError, first_of
 from raftviz.lab.cluster.stream import Stream
-from raftviz.lab.fork.instance import Generation, Place
-from raftviz.lab.fork.switchover import Succession
-from raftviz.lab.laboratory import Desk, Laboratory
+from raftviz.lab.fork.instance import LabEnvironment, LabInstance
+from raftviz.lab.fork.switchover import Switchover
+from raftviz.lab.laboratory import LabHandle, Laboratory
 from raftviz.model.events import Event
 from raftviz.recording.chapters import Recorder, recorder_for
-from raftviz.recording.replay_plan import Retelling, Sequel
+from raftviz.recording.replay_plan import ForkRequest, ReplayPlan
 
 SECRET = b"known to nobody else"
 
@@ -63,7 +63,7 @@ class LocalLab:
     watching = recorded = False
     forking = NOT_FORKING
 
-    def __init__(self, desk: Desk) -> None:
+    def __init__(self, desk: LabHandle) -> None:
         self._desk = desk
         self._inbox = _Inbox(desk.stream.view.as_events())
         self._life: asyncio.Task[None] | None = None
@@ -74,10 +74,10 @@ class LocalLab:
         cls,
         options: LabOptions,
         secret: bytes,
-        processes: Processes,
+        processes: Backend,
         pace: Callable[[float], object],
         recorder: Recorder | None = None,
-        past: Retelling | None = None,
+        past: ReplayPlan | None = None,
         progress: Callable[[float], object] = lambda share: None,
     ) -> LocalLab:
         """Start a laboratory, and lead it to a moment of the past.
@@ -89,7 +89,7 @@ class LocalLab:
         ready: asyncio.Future[LocalLab] = loop.create_future()
 
         @asynccontextmanager
-        async def reception(desk: Desk) -> AsyncIterator[None]:
+        async def reception(desk: LabHandle) -> AsyncIterator[None]:
             ready.set_result(cls(desk))
             yield
 
@@ -143,7 +143,7 @@ class PacedLab:
 
     def __init__(self) -> None:
         self.forking = NOT_FORKING
-        self._laboratories = Succession(SECRET, _place, self._show)
+        self._laboratories = Switchover(SECRET, _place, self._show)
         self._laboratories.forked = self._forked
         self._inbox = _Inbox()
         self._ending: asyncio.Task[None] | None = None
@@ -158,7 +158,7 @@ class PacedLab:
         self._ending = asyncio.create_task(self._wait_for_end())
         return self
 
-    async def go_on(self, sequel: Sequel, progress: Callable[[float], object]) -> PacedLab:
+    async def go_on(self, sequel: ForkRequest, progress: Callable[[float], object]) -> PacedLab:
         """Start at a moment of a recording, or leave nothing behind. Raises LabError."""
         try:
             await self._laboratories.go_on(sequel, progress)
@@ -170,7 +170,7 @@ class PacedLab:
         self._ending = asyncio.create_task(self._wait_for_end())
         return self
 
-    def _show(self, there: Generation) -> None:
+    def _show(self, there: LabInstance) -> None:
         self._inbox.add(*there.desk.stream.view.as_events())
         there.desk.stream.listener = self._inbox.add
 
@@ -184,7 +184,7 @@ class PacedLab:
             self._inbox.end()
 
     @property
-    def _there(self) -> Generation:
+    def _there(self) -> LabInstance:
         assert self._laboratories.current is not None
         return self._laboratories.current
 
@@ -215,5 +215,5 @@ class PacedLab:
             self._inbox.end()
 
 
-def _place(options: LabOptions) -> Place:
-    return Place.in_process(options, SECRET)
+def _place(options: LabOptions) -> LabEnvironment:
+    return LabEnvironment.in_process(options, SECRET)

@@ -20,12 +20,12 @@ from raftviz.commands.members import Add
 from raftviz.lab.launch.embedded import PacedLab
 from raftviz.model.events import Event
 from raftviz.recording.chapters import Chapter, chapter_of, marks_of, open_recording
-from raftviz.recording.replay_plan import OTHER_PROGRAMS, Retelling, Sequel, as_it_was
+from raftviz.recording.replay_plan import OTHER_PROGRAMS, ForkRequest, ReplayPlan, as_it_was
 
 ONLY_SHOWN = "this is a recording: to change something, begin again from one of its moments (f)"
 
 
-async def _start(sequel: Sequel, progress: Callable[[float], object]) -> Lab:
+async def _start(sequel: ForkRequest, progress: Callable[[float], object]) -> Lab:
     """Start the laboratory that goes on from a recording. Raises LabError."""
     options = sequel.past.options
     if options.in_process:
@@ -117,7 +117,7 @@ class RecordedLab:
             past = self._past(fork)
         except (ValueError, RecordingError) as error:
             return Answer(False, str(error))
-        sequel = Sequel(past, self._chapters, self._end.sequence)
+        sequel = ForkRequest(past, self._chapters, self._end.sequence)
         self._note(0.0)
         try:
             self._live = live = await _start(sequel, self._note)
@@ -135,11 +135,11 @@ class RecordedLab:
     def _note(self, done: float) -> None:
         self._done = done
 
-    def _past(self, fork: Fork) -> Retelling:
+    def _past(self, fork: Fork) -> ReplayPlan:
         """Return what led to the moment that is meant. Raises ValueError and RecordingError."""
         if self._end is None or fork.event > self._end.sequence:
             raise ValueError(f"event {fork.event} is not in it")
-        past = Retelling.recorded(self._chapters, fork)
+        past = ReplayPlan.recorded(self._chapters, fork)
         if past.programs:
             raise ValueError(OTHER_PROGRAMS)
         # With the wider limits at first: the fork may ask for more servers.

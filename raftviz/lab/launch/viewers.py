@@ -30,7 +30,7 @@ from raftviz.api.frames import (
 )
 from raftviz.api.lab import Answer
 from raftviz.lab.cluster.stream import Stream
-from raftviz.lab.laboratory import Desk
+from raftviz.lab.laboratory import LabHandle
 from raftviz.model.events import Event, Warned
 
 MAX_UNSENT = 32 * 1024 * 1024
@@ -67,7 +67,7 @@ class Viewers:
         self._attached: set[_Viewer] = set()
         self._listener: asyncio.Server | None = None
 
-    def show(self, desk: Desk, tasks: Tasks, clock: Callable[[], MachineClock]) -> None:
+    def show(self, desk: LabHandle, tasks: Tasks, clock: Callable[[], MachineClock]) -> None:
         """Let them see a laboratory from now on, in place of the one that they saw."""
         self.carry_out, self.late, self.stream = desk.carry_out, desk.late, desk.stream
         self.tasks, self.clock = tasks, clock

@@ -21,7 +21,7 @@ from raftviz.model.cel.operations import (
 MACROS = ("all", "exists", "exists_one", "filter", "map")
 
 
-class Scope(Budget):
+class Activation(Budget):
     """The variables and the budget of one evaluation."""
 
     def __init__(self, values: Mapping[str, Any]) -> None:
@@ -29,7 +29,7 @@ class Scope(Budget):
         self.values = values
 
 
-Evaluation = Callable[[Scope], Any]
+Evaluation = Callable[[Activation], Any]
 
 
 def constant(value: object) -> Evaluation:
@@ -40,7 +40,7 @@ def constant(value: object) -> Evaluation:
 def variable(name: str) -> Evaluation:
     """Compile a name."""
 
-    def evaluate(scope: Scope) -> Any:
+    def evaluate(scope: Activation) -> Any:
         try:
             return scope.values[name]
         except KeyError:
@@ -67,7 +67,7 @@ def conditional(test: Evaluation, yes: Evaluation, no: Evaluation) -> Evaluation
 def unary(signs: Sequence[str], operand: Evaluation) -> Evaluation:
     """Compile an operand behind any number of ``!`` and ``-``."""
 
-    def evaluate(scope: Scope) -> Any:
+    def evaluate(scope: Activation) -> Any:
         value = operand(scope)
         for sign in reversed(signs):
             value = not truth(value) if sign == "!" else negative(value)
@@ -87,7 +87,7 @@ def binary(sign: str, left: Evaluation, right: Evaluation) -> Evaluation:
 def _logical(decisive: bool, *operands: Evaluation) -> Evaluation:
     """Return ``decisive`` if either operand has that value, even if the other one fails."""
 
-    def evaluate(scope: Scope) -> bool:
+    def evaluate(scope: Activation) -> bool:
         error: Exception | None = None
         fits = True
         for operand in operands:
@@ -121,7 +121,7 @@ def has_field(owner: Evaluation, name: str) -> Evaluation:
 def indexed(owner: Evaluation, index: Evaluation) -> Evaluation:
     """Compile ``owner[index]``."""
 
-    def evaluate(scope: Scope) -> Any:
+    def evaluate(scope: Activation) -> Any:
         found = owner(scope)
         return element(found, index(scope)) if isinstance(found, list | dict) else mismatch()
 
@@ -136,7 +136,7 @@ def called(name: str, function: Function | None, arguments: Sequence[Evaluation]
 def tolerant(test: Evaluation) -> Evaluation:
     """Wrap a test so that it is false where it needs something that is missing."""
 
-    def evaluate(scope: Scope) -> Any:
+    def evaluate(scope: Activation) -> Any:
         try:
             return test(scope)
         except MISSING:
@@ -153,7 +153,7 @@ def macro(
     if kind == "map" and len(body) == 1:
         test = constant(True)
 
-    def tested(scope: Scope) -> Iterator[bool]:
+    def tested(scope: Activation) -> Iterator[bool]:
         found = owner(scope)
         if not isinstance(found, list | dict):
             mismatch()
@@ -162,7 +162,7 @@ def macro(
             scope.spend(cost)
             yield truth(test(scope))
 
-    def evaluate(scope: Scope) -> Any:
+    def evaluate(scope: Activation) -> Any:
         outer = scope.values
         try:
             match kind:

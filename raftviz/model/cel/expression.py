@@ -11,11 +11,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
-from raftviz.model.cel.evaluation import Scope
+from raftviz.model.cel.evaluation import Activation
 from raftviz.model.cel.parser import Parser
 
 
-class Program:
+class Expression:
     """A compiled expression. Raises ParseError, a ValueError, for a text that is not one.
 
     CEL fails on a whole list at the first element that lacks a key or an index. On a variable
@@ -32,9 +32,9 @@ class Program:
 
     def execute(self, values: Mapping[str, Any]) -> Any:
         """Return its value. Raises one of ``cel_operations.MISSING``, TypeError or RuntimeError."""
-        return self._evaluate(Scope(values))
+        return self._evaluate(Activation(values))
 
 
-def compiled(text: str) -> Program:
+def compiled(text: str) -> Expression:
     """Compile an expression of plain CEL. Raises ValueError."""
-    return Program(text)
+    return Expression(text)

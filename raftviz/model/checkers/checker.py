@@ -25,7 +25,7 @@ MAX_QUOTED = 6
 """Lines of a proof."""
 
 
-class Judge:
+class Checker:
     """Judges one cluster after the other. Of each promise it reports the first violation."""
 
     def __init__(self) -> None:

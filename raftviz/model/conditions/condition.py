@@ -13,7 +13,7 @@ from typing import Any, NoReturn
 
 from raft.core.messages import ServerId
 from raft.printable import printable
-from raftviz.model.cel.expression import Program
+from raftviz.model.cel.expression import Expression
 from raftviz.model.cel.operations import MISSING
 from raftviz.model.cel.parser import MAX_LENGTH as MAX_LENGTH
 from raftviz.model.cel.parser import ParseError
@@ -201,10 +201,10 @@ def _bound_names(code: str) -> dict[str, tuple[str, ...]]:
     return bound
 
 
-def _compile(text: str) -> Program:
+def _compile(text: str) -> Expression:
     try:
         # A server that lacks a key or an entry must not hide the servers that have it.
-        return Program(text, tolerant=("servers",))
+        return Expression(text, tolerant=("servers",))
     except ParseError as error:
         raise ConditionError(error.column, str(error)) from None
 

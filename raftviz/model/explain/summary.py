@@ -15,7 +15,7 @@ _WRITES = EntryKind.COMMAND, EntryKind.BATCH
 
 
 @dataclass(slots=True)
-class Summary:
+class RunSummary:
     """The fold of a run's events."""
 
     view: ClusterView = field(default_factory=ClusterView)

@@ -32,7 +32,7 @@ Dots = Sequence[tuple[int, int, int]]
 """Braille dots: for each cell its column, its row, and a bit for each dot in it."""
 
 
-class Run(NamedTuple):
+class Span(NamedTuple):
     """Cells of one style beside each other, of which the first is at (x, y)."""
 
     x: int
@@ -194,16 +194,16 @@ class Canvas:
         segments.append(Segment("".join(chars[start:]), current))
         return Strip(segments, self.width)
 
-    def changes(self, before: Canvas) -> list[Run]:
+    def changes(self, before: Canvas) -> list[Span]:
         """Return the cells that look different than in ``before``, which has the same size."""
-        runs: list[Run] = []
+        runs: list[Span] = []
         for y, (row, old) in enumerate(zip(self.rows, before.rows, strict=True)):
             if row != old:
                 runs += _changes(y, row, old)
         return runs
 
 
-def _changes(y: int, row: Row, old: Row) -> Iterator[Run]:
+def _changes(y: int, row: Row, old: Row) -> Iterator[Span]:
     """Find the cells of a row that differ.
 
     Equal styles are one object, except those of an earlier theme: then more is sent, not less.
@@ -220,11 +220,11 @@ def _changes(y: int, row: Row, old: Row) -> Iterator[Run]:
             continue  # the second half of a wide character comes with the first
         if x > end or not _is_alike(char, style, styles[start]):
             if end > start:
-                yield Run(start, y, "".join(chars[start:end]), styles[start])
+                yield Span(start, y, "".join(chars[start:end]), styles[start])
             start = x
         end = x + 1
     if end > start:
-        yield Run(start, y, "".join(chars[start:end]), styles[start])
+        yield Span(start, y, "".join(chars[start:end]), styles[start])
 
 
 def _is_alike(char: str, one: Style, other: Style) -> bool:

@@ -40,7 +40,7 @@ class Point:
 
 
 @value
-class Ring:
+class Seating:
     """Servers on an ellipse, each a circle ``rows`` cells high (or two lines of text)."""
 
     centres: tuple[Point, ...]
@@ -144,7 +144,7 @@ CLEAR, HARDLY = 30.0, 12.0
 
 
 @lru_cache(maxsize=32)
-def ring(count: int, width: int, height: int) -> Ring:
+def ring(count: int, width: int, height: int) -> Seating:
     """Place ``count`` servers in ``width`` × ``height`` cells, as large as they fit."""
     for rows in SIZES:
         rings = [_ring(count, width, height, rows, *shape) for shape in SHAPES]
@@ -164,7 +164,7 @@ def ring(count: int, width: int, height: int) -> Ring:
     return next((one for one in cards if _fits(one, width, height)), last)
 
 
-def _ring(count: int, width: int, height: int, rows: int, shape: float, pull: float) -> Ring:
+def _ring(count: int, width: int, height: int, rows: int, shape: float, pull: float) -> Seating:
     columns = rows * 2 if rows > CARD_ROWS else CARD_WIDTH
     radius_y = max((height - rows) / 2, 0) * DOTS_Y
     radius_x = min(max((width - columns - 1) / 2, 0) * DOTS_X, radius_y * shape)
@@ -174,7 +174,7 @@ def _ring(count: int, width: int, height: int, rows: int, shape: float, pull: fl
     stretch = 2 / deepest if count > 1 else 0.0
     middle = width * DOTS_X / 2
     top = rows * DOTS_Y / 2 if count > 1 else height * DOTS_Y / 2
-    return Ring(
+    return Seating(
         tuple(
             Point(
                 middle + radius_x * math.copysign(abs(math.sin(angle)) ** pull, math.sin(angle)),
@@ -186,7 +186,7 @@ def _ring(count: int, width: int, height: int, rows: int, shape: float, pull: fl
     )
 
 
-def _fits(ring: Ring, width: int, height: int) -> bool:
+def _fits(ring: Seating, width: int, height: int) -> bool:
     if ring.rows > height or ring.columns > width:
         return False
     boxes = [ring.box(place) for place in range(len(ring.centres))]

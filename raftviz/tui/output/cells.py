@@ -20,10 +20,10 @@ from textual.geometry import Region
 from textual.strip import Strip
 from textual.widget import Widget
 
-from raftviz.tui.draw.canvas import Run, width_of
+from raftviz.tui.draw.canvas import Span, width_of
 
 
-def write(widget: Widget, runs: Sequence[Run]) -> None:
+def write(widget: Widget, runs: Sequence[Span]) -> None:
     """Write cells to the terminal on which a widget is shown, each run at its place there."""
     if runs:
         # The toolkit's own way out: synchronized, and the cursor goes back to where it was.
@@ -31,7 +31,7 @@ def write(widget: Widget, runs: Sequence[Run]) -> None:
         widget.app._display(widget.screen, update)
 
 
-def writable(widget: Widget, changes: Iterable[Run]) -> list[Run]:
+def writable(widget: Widget, changes: Iterable[Span]) -> list[Span]:
     """Return which of a widget's changed cells to write, with their places on the screen.
 
     Those that lie beneath something else are drawn when that goes. Where the toolkit must put a
@@ -42,7 +42,7 @@ def writable(widget: Widget, changes: Iterable[Run]) -> list[Run]:
         widget.refresh(*map(_region, changes))
         return []
     origin = widget.content_region.offset
-    runs = [Run(x + origin.x, y + origin.y, text, style) for x, y, text, style in changes]
+    runs = [Span(x + origin.x, y + origin.y, text, style) for x, y, text, style in changes]
     if not (above := _above(widget)):
         return runs
     seen = []
@@ -56,7 +56,7 @@ def writable(widget: Widget, changes: Iterable[Run]) -> list[Run]:
     return seen
 
 
-def _region(run: Run) -> Region:
+def _region(run: Span) -> Region:
     return Region(run.x, run.y, width_of(run.text), 1)
 
 
@@ -71,7 +71,7 @@ def _above(widget: Widget) -> list[Region]:
 class _Update(CompositorUpdate):
     """Runs of cells, as the toolkit wants an update."""
 
-    def __init__(self, widget: Widget, runs: Sequence[Run]) -> None:
+    def __init__(self, widget: Widget, runs: Sequence[Span]) -> None:
         self._widget = widget
         self._runs = runs
 

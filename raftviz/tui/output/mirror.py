@@ -15,7 +15,7 @@ from rich.console import Console, RenderableType
 from rich.segment import ControlType
 from rich.style import Style
 
-from raftviz.tui.draw.canvas import Canvas, Run, glyphs
+from raftviz.tui.draw.canvas import Canvas, Span, glyphs
 
 MANY = 4096
 """Styles that are known again without a look at their colours."""
@@ -107,7 +107,7 @@ class Mirror:
         size = shown.width, shown.height
         return self._frame(0, runs, size=size, ground=ground, parts=self._parts)
 
-    def _encode(self, runs: Iterable[Run]) -> list[Any]:
+    def _encode(self, runs: Iterable[Span]) -> list[Any]:
         """Return x, y, look and text of each run, one after the other."""
         cells: list[Any] = []
         for x, y, text, style in runs:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.model.view import ClusterView
-from raftviz.tui.draw.geometry import Ring
+from raftviz.tui.draw.geometry import Seating
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.messages import SLOW, MessageLooks
 
@@ -17,7 +17,7 @@ class Frame:
     view: ClusterView
     traffic: MessageLooks
     palette: Palette
-    ring: Ring
+    ring: Seating
     order: tuple[ServerId, ...]
     """The servers as they stand on the ring."""
     now: float

@@ -12,7 +12,7 @@ from functools import lru_cache
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
 from raftviz.tui.draw.canvas import Canvas, dots_at, width_of
-from raftviz.tui.draw.geometry import DOTS_X, DOTS_Y, Point, Ring
+from raftviz.tui.draw.geometry import DOTS_X, DOTS_Y, Point, Seating
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.frame import Frame
 
@@ -45,7 +45,7 @@ def ring_order(view: ClusterView, groups: Groups) -> tuple[ServerId, ...]:
 
 
 def draw_groups(
-    canvas: Canvas, ring: Ring, order: Sequence[ServerId], groups: Groups, palette: Palette
+    canvas: Canvas, ring: Seating, order: Sequence[ServerId], groups: Groups, palette: Palette
 ) -> None:
     """Draw the outlines, on the layer that stays until a link changes."""
     places = tuple(tuple(map(order.index, group)) for group in groups)
@@ -71,7 +71,7 @@ def draw_sizes(canvas: Canvas, frame: Frame, groups: Groups) -> None:
 
 
 def _room(
-    canvas: Canvas, ring: Ring, middle: tuple[int, int], width: int
+    canvas: Canvas, ring: Seating, middle: tuple[int, int], width: int
 ) -> tuple[int, int] | None:
     """Return where a text can stand near a place without hiding a part of a server."""
     x, middle_row = middle[0] - width // 2, middle[1]
@@ -89,7 +89,7 @@ def _middle(centres: Sequence[Point]) -> tuple[int, int]:
 
 @lru_cache(maxsize=16)
 def outlines(
-    ring: Ring, places: tuple[tuple[int, ...], ...], width: int, height: int
+    ring: Seating, places: tuple[tuple[int, ...], ...], width: int, height: int
 ) -> tuple[tuple[int, int], ...]:
     """Return the dots of the lines around groups, on a canvas of so many cells."""
     shapes = [_Shape([ring.centres[place] for place in group], ring.columns) for group in places]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from rich.style import Style
 
 from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.draw.geometry import Ring
+from raftviz.tui.draw.geometry import Seating
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.links import CUT, HELD, RESET, SHAPED, STALLED
 
@@ -66,7 +66,7 @@ def link_rows(palette: Palette) -> list[Row]:
     ]
 
 
-def draw_legend(canvas: Canvas, ring: Ring, palette: Palette) -> None:
+def draw_legend(canvas: Canvas, ring: Seating, palette: Palette) -> None:
     """Draw the legend where it covers no server and no link; leave out what finds no room."""
     left, right = message_rows(palette), server_rows(palette)
     _draw(canvas, ring, left, 1)
@@ -77,7 +77,7 @@ def _width(rows: list[Row]) -> int:
     return max(sum(width_of(text) for text, _ in row) for row in rows)
 
 
-def _draw(canvas: Canvas, ring: Ring, rows: list[Row], x: int) -> None:
+def _draw(canvas: Canvas, ring: Seating, rows: list[Row], x: int) -> None:
     width = _width(rows)
     blank = all(
         char == " " for chars, _ in canvas.rows[: len(rows)] for char in chars[x : x + width]

@@ -12,7 +12,7 @@ from rich.style import Style
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
 from raftviz.tui.draw.canvas import Canvas, Dots, dots_at
-from raftviz.tui.draw.geometry import Point, Ring
+from raftviz.tui.draw.geometry import Point, Seating
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.groups import Groups, ring_order
 
@@ -29,7 +29,7 @@ MOST_SERVERS = 12
 
 
 def draw_links(
-    canvas: Canvas, view: ClusterView, ring: Ring, palette: Palette, groups: Groups
+    canvas: Canvas, view: ClusterView, ring: Seating, palette: Palette, groups: Groups
 ) -> None:
     """Draw every link within a group; the canvas is the layer that stays until a link changes.
 
@@ -46,7 +46,7 @@ def draw_links(
 
 
 def link_at(
-    order: Sequence[ServerId], ring: Ring, column: int, row: int
+    order: Sequence[ServerId], ring: Seating, column: int, row: int
 ) -> tuple[ServerId, ServerId] | None:
     """Return the link whose middle is at a cell or beside it, None when there is none."""
     for (i, one), (j, two) in itertools.combinations(enumerate(order), 2):
@@ -56,7 +56,7 @@ def link_at(
     return None
 
 
-def middle(ring: Ring, one: int, two: int) -> Point:
+def middle(ring: Seating, one: int, two: int) -> Point:
     """Return where a link's mark stands: in its middle, moved off the crossings of an even ring."""
     start, end = ring.path(one, two)
     count = len(ring.centres)
@@ -67,7 +67,7 @@ def middle(ring: Ring, one: int, two: int) -> Point:
 def _draw_link(
     canvas: Canvas,
     view: ClusterView,
-    ring: Ring,
+    ring: Seating,
     palette: Palette,
     one: tuple[int, ServerId],
     two: tuple[int, ServerId],

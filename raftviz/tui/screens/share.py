@@ -13,10 +13,10 @@ from textual.containers import Container
 from textual.screen import ModalScreen
 from textual.widgets import Static
 
-from raftviz.share.place import own_address
+from raftviz.share.endpoint import own_address
 
 if TYPE_CHECKING:
-    from raftviz.share.room import Room
+    from raftviz.share.server import ShareServer
 
 MARGIN = 2
 """Light modules around a code, by which a camera finds it."""
@@ -29,7 +29,7 @@ class ShareScreen(ModalScreen[None]):
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,enter,space", "dismiss", "close")]
 
-    def __init__(self, room: Room) -> None:
+    def __init__(self, room: ShareServer) -> None:
         super().__init__()
         self._room = room
         self._words = Static(markup=False, id="share-words")

@@ -43,7 +43,7 @@ class Committed:
 
 
 @dataclass(slots=True)
-class Picture:
+class Moment:
     """A moment of the cluster, and what led to it."""
 
     view: ClusterView = field(default_factory=ClusterView)
@@ -58,7 +58,7 @@ class Picture:
     (Leader Completeness)."""
 
     @classmethod
-    def after(cls, events: Sequence[Event]) -> Picture:
+    def after(cls, events: Sequence[Event]) -> Moment:
         """Return the moment right after these events, the first of which tell how things stood.
 
         Of the messages that arrived or were lost, only that of the last event is seen.

@@ -17,7 +17,7 @@ from raftviz.model.view import ClusterView, ServerView
 from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.state.feed import Caption, History
 from raftviz.tui.state.messages import MessageLooks
-from raftviz.tui.state.moment import Committed, Picture
+from raftviz.tui.state.moment import Committed, Moment
 
 LATE = 1.0
 """If the newest event is drawn this many real seconds after it happened, the picture is behind."""
@@ -50,13 +50,13 @@ class ScreenState:
     ``now`` is the frame's moment on the machine's clock.
     """
 
-    live: Picture = field(default_factory=Picture)
+    live: Moment = field(default_factory=Moment)
     """The present."""
     usual: LabStarted | None = None
     """How the laboratory began, before other clusters took the place of its first one."""
     remembered: int = 0
     """Bytes that the laboratory had kept of the past when it was last asked."""
-    past: Picture | None = None
+    past: Moment | None = None
     """The moment of the past that is shown instead."""
     palette: Palette = field(default_factory=lambda: Palette.of(DARK))
     now: float = 0.0
@@ -115,7 +115,7 @@ class ScreenState:
     # --- What is shown -----------------------------------------------------------------------
 
     @property
-    def shown(self) -> Picture:
+    def shown(self) -> Moment:
         """The picture that all panels draw: of the present, or of the past."""
         return self.past or self.live
 

@@ -20,7 +20,7 @@ from raftviz.model.events import CommandBegun, CommandGiven, Event
 from raftviz.model.explain.timeline import Mark, MarkKind, mark_of
 from raftviz.model.text.events import clock_text, noteworthy
 from raftviz.model.view import ClusterView
-from raftviz.tui.state.moment import Picture
+from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 
 MAX_MARKS = 5000
@@ -151,7 +151,7 @@ class Travel:
             return
         self._learn(past, asked)
         if live.view.sequence == asked and live.view.time and not self._state.recorded:
-            again = Picture.after(_Chapter(past.events).leading_to(asked))
+            again = Moment.after(_Chapter(past.events).leading_to(asked))
             live.history, live.causes, live.decisions = again.history, again.causes, again.decisions
 
     def leave(self) -> None:
@@ -169,7 +169,7 @@ class Travel:
             earlier = await self._recall(past.first - 1)
             if earlier is not None and earlier.events[-1].sequence == past.first:
                 self._past = past = past.behind(earlier)
-        self._state.past = Picture.after(past.leading_to(event))
+        self._state.past = Moment.after(past.leading_to(event))
 
     async def _recall(self, event: int) -> _Chapter | None:
         """Return the chapter that tells of an event; if there is none, say so: None."""

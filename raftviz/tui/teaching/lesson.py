@@ -19,7 +19,7 @@ from raftviz.commands.language import Teach
 from raftviz.lesson import Lesson, LessonRun, Outline, SceneError, Step, after
 from raftviz.lesson.progress import Progress, Reading
 from raftviz.share.poll import Poll
-from raftviz.tui.draw.canvas import Run
+from raftviz.tui.draw.canvas import Span
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.lesson_frame import LessonFoot, LessonHead
 from raftviz.tui.teaching.question import Asked, Quiz, ReadAndAsked
@@ -97,7 +97,7 @@ class LessonPanel(Vertical):
         """Leave a blank row above the text where there is room for one."""
         self._head.styles.height = 3 if event.size.height >= ROOMY else 2
 
-    def changes(self) -> list[Run]:
+    def changes(self) -> list[Span]:
         """Draw what may have changed; return the cells that are to be written."""
         self._show()
         self._foot.reads_on = self.reads_on

@@ -14,7 +14,7 @@ from textual.geometry import Offset
 from raft.printable import printable
 from raftviz.api.lab import Lab
 from raftviz.script.parser import Line
-from raftviz.script.walkthrough import Story, StoryRun
+from raftviz.script.walkthrough import Walkthrough, WalkthroughRun
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
@@ -22,7 +22,7 @@ from raftviz.tui.widgets.panel import Panel
 BACK, NEXT = " ‹N back ", " next n› "
 
 
-class StoryPanel(Panel):
+class WalkthroughPanel(Panel):
     """The caption of a scene, its lines with a mark at the next one, and how the last one went."""
 
     BORDER_TITLE = "story"
@@ -34,16 +34,16 @@ class StoryPanel(Panel):
     opens_at = 0
     """How many lines are played at once when it begins."""
 
-    def __init__(self, state: ScreenState, story: Story, *, id: str) -> None:
+    def __init__(self, state: ScreenState, story: Walkthrough, *, id: str) -> None:
         super().__init__(state, id=id)
         self.border_title = Content(f"story · {printable(story.title)}")
         self._story = story
-        self._run: StoryRun | None = None
+        self._run: WalkthroughRun | None = None
 
     def start(self, lab: Lab) -> None:
         """Begin, once; later calls change nothing."""
         if self._run is None:
-            self._run = StoryRun(self._story, lab)
+            self._run = WalkthroughRun(self._story, lab)
             if self.opens_at:
                 self._do(self._run.go(min(self.opens_at, len(self._story.lines))))
 

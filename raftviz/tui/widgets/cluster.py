@@ -8,7 +8,7 @@ from textual.message import Message
 from raft.core.messages import ServerId
 from raftviz.model.view import Flight, LinkView
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.geometry import Ring, ring
+from raftviz.tui.draw.geometry import Seating, ring
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.groups import Groups, draw_groups, draw_sizes, groups_of, ring_order
@@ -19,7 +19,7 @@ from raftviz.tui.scene.servers import draw_servers
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
-Layer = tuple[Ring, Palette, dict[tuple[ServerId, ServerId], LinkView], Canvas]
+Layer = tuple[Seating, Palette, dict[tuple[ServerId, ServerId], LinkView], Canvas]
 
 
 class ClusterPanel(Panel):
@@ -88,7 +88,7 @@ class ClusterPanel(Panel):
             moving=state.moving,
         )
 
-    def _static_layer(self, canvas: Canvas, where: Ring) -> Canvas:
+    def _static_layer(self, canvas: Canvas, where: Seating) -> Canvas:
         state = self.state
         if self._layer is not None:
             ring_then, palette, links, layer = self._layer

@@ -14,7 +14,7 @@ from textual.strip import Strip
 from textual.widget import Widget
 
 from raft.core.messages import ServerId
-from raftviz.tui.draw.canvas import Canvas, Run, width_of
+from raftviz.tui.draw.canvas import Canvas, Span, width_of
 from raftviz.tui.output.cells import writable, write
 from raftviz.tui.state.screen import ScreenState
 
@@ -69,7 +69,7 @@ class Panel(Widget):
         """Draw, and write the cells that changed."""
         write(self, self.changes())
 
-    def changes(self) -> list[Run]:
+    def changes(self) -> list[Span]:
         """Draw; return the cells that are to be written, with their places on the screen."""
         width, height = self.content_size if self.display else (0, 0)
         if width <= 0 or height <= 0:

@@ -33,11 +33,11 @@ from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.backends.in_process import InProcess
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.stream import Stream
-from raftviz.lab.laboratory import Desk
+from raftviz.lab.laboratory import LabHandle
 from raftviz.lab.launch import viewers as viewers_module
 from raftviz.lab.launch.embedded import PacedLab
 from raftviz.lab.launch.viewers import Lag, Viewers
-from raftviz.lab.run import Run
+from raftviz.lab.run import ClusterRun
 from raftviz.model.events import (
     ClockChanged,
     CommandGiven,
@@ -239,7 +239,7 @@ class Room:
         self.path = path
         self.times_late = 0
         self.viewers = Viewers(self.abandoned.set)
-        desk = Desk(self.carry_out, self.stream, tasks, self.late)
+        desk = LabHandle(self.carry_out, self.stream, tasks, self.late)
         self.viewers.show(desk, tasks, lambda: CLOCK)
 
     def late(self):
@@ -411,7 +411,9 @@ def test_the_lag_is_the_age_of_the_oldest_byte_that_waits():
 async def test_a_viewer_that_is_behind_brings_fast_time_back_to_real_time():
     paces = []
     stream = Stream(VirtualClock())
-    lab = Run(LabOptions(servers=1, seed=1), b"", SimpleNamespace(), stream, paces.append, print)
+    lab = ClusterRun(
+        LabOptions(servers=1, seed=1), b"", SimpleNamespace(), stream, paces.append, print
+    )
     told = []
     stream.listener = lambda event: told.append(event.what)
     lab.time.run(10.0)

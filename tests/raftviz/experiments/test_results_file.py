@@ -12,7 +12,7 @@ import pytest
 from raftviz.experiments.experiment import Experiment, Series
 from raftviz.experiments.results_file import COLUMNS, ResultsFile
 from raftviz.experiments.spreadsheet import MAX_LINES, MAX_ROW, CsvError
-from raftviz.experiments.trials import Order, Results, Trial
+from raftviz.experiments.trials import Results, Trial, TrialJob
 
 HEADER = ",".join(COLUMNS) + "\n"
 
@@ -23,7 +23,7 @@ def order_of(*lines):
         for servers, line in enumerate(lines, 3)
         for x in (1.5, 20)
     )
-    return Order(Experiment("mine", "Title", "ms", 2, series, "delay"))
+    return TrialJob(Experiment("mine", "Title", "ms", 2, series, "delay"))
 
 
 ORDER = order_of("150–300 ms", "café, lent")
@@ -126,7 +126,7 @@ def test_an_old_checksum_that_became_a_number_still_matches(file, pattern, conve
     file.write_text(f'{HEADER}{series.line},1.5,{number},200,"{convert(checksum)}"', "utf-8")
     assert ResultsFile(file, ORDER).known == {(series.name, number): 200}
     with pytest.raises(CsvError, match="line 2: "):
-        ResultsFile(file, Order(ORDER.experiment, in_process=False))
+        ResultsFile(file, TrialJob(ORDER.experiment, in_process=False))
 
 
 @pytest.mark.parametrize("name", ["=1+1", "+ pre-vote", "-1", "@A1", " =A1"])

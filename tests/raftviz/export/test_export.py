@@ -20,7 +20,7 @@ from raftviz.lab.launch.batch import run_here
 from raftviz.lesson import load
 from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Program
-from raftviz.model.explain.summary import Summary
+from raftviz.model.explain.summary import RunSummary
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import happened, last_cluster, open_recording
 from tests.fake_lab import Stream, cluster
@@ -213,7 +213,7 @@ def test_a_run_is_the_same_as_its_json_and_whoever_goes_on_longer_is_named(recor
 
 
 def test_a_write_that_was_committed_and_is_gone_is_lost():
-    summary = Summary()
+    summary = RunSummary()
     mine, others = put(1, "x", "1"), put(2, "x", "2")
     told = [*cluster(3, leader=1, term=1), (1, EntriesAppended(Index(1), (mine,)))]
     told += [(1, CommitAdvanced(Index(1))), (2, EntriesAppended(Index(1), (others,)))]

@@ -4,7 +4,7 @@ import pytest
 
 from raftviz.api.lab import RecordingError
 from raftviz.export import json_events
-from raftviz.export.comparison import Run, compare
+from raftviz.export.comparison import ComparedRun, compare
 from raftviz.export.json_events import is_json_events, open_json_events
 from raftviz.export.shiviz import shiviz_log
 from raftviz.model.text.json_reader import event_of
@@ -80,7 +80,7 @@ def changed(old, new):
 
 def test_a_commit_index_far_beyond_the_log_does_not_hang_compare():
     events = changed('"commit_index":0', f'"commit_index":{2**60}')
-    assert compare(Run("A", events), Run("B", events))[0]
+    assert compare(ComparedRun("A", events), ComparedRun("B", events))[0]
 
 
 def test_a_message_from_server_0_is_left_out_of_shiviz():

@@ -5,9 +5,9 @@ import pytest
 from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Entry, EntryKind
 from raftviz.model.events import Event, Warned
-from raftviz.model.trace import Change, TraceCheck, trace_of
+from raftviz.model.trace import TraceCheck, TraceEntry, trace_of
 
-CANDIDATE, LEADER = Change(0.1, 1, "candidate term 1"), Change(0.2, 1, "leader term 1")
+CANDIDATE, LEADER = TraceEntry(0.1, 1, "candidate term 1"), TraceEntry(0.2, 1, "leader term 1")
 
 
 def test_a_trace_omits_wording_reasons_and_sequence_numbers():
@@ -16,7 +16,7 @@ def test_a_trace_omits_wording_reasons_and_sequence_numbers():
         Event(9, 0.1, 5.0, 1, RoleChanged(Role.CANDIDATE, 1, RoleReason.ASKED)),
     ]
     assert list(trace_of(events)) == [CANDIDATE]
-    assert Change.parse(str(CANDIDATE)) == CANDIDATE
+    assert TraceEntry.parse(str(CANDIDATE)) == CANDIDATE
 
 
 def test_entries_differ_by_term_kind_and_data():
@@ -29,10 +29,10 @@ def test_entries_differ_by_term_kind_and_data():
     ("replayed", "expected"),
     [
         ([CANDIDATE, LEADER._replace(time=0.2 + 1e-9)], "None"),
-        ([CANDIDATE, LEADER, Change(1.0, 2, "term 2")], "None"),
+        ([CANDIDATE, LEADER, TraceEntry(1.0, 2, "term 2")], "None"),
         ([CANDIDATE], "at 0.200000 s: recorded `S1 leader term 1`, replayed nothing"),
         (
-            [CANDIDATE, LEADER, Change(0.9, 2, "term 2")],
+            [CANDIDATE, LEADER, TraceEntry(0.9, 2, "term 2")],
             "at 0.900000 s: recorded nothing, replayed `S2 term 2`",
         ),
         (

@@ -9,7 +9,7 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_here
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import read_script
-from raftviz.script.walkthrough import StoryRun, tell
+from raftviz.script.walkthrough import WalkthroughRun, tell
 
 TEXT = """\
 #!/usr/bin/env -S raftviz run --rate 0
@@ -47,7 +47,7 @@ def test_back_is_where_one_was():
 
     async def main(lab):
         view = ClusterView()
-        run = StoryRun(story, lab)
+        run = WalkthroughRun(story, lab)
 
         async def told():
             for event in await lab.next_events():

@@ -10,7 +10,7 @@ from click.testing import CliRunner
 from raftviz.cli.main import main
 from raftviz.script.parser import options, read_script
 from raftviz.seeds.plan import planned
-from raftviz.seeds.run import Order, run
+from raftviz.seeds.run import SeedJob, run
 from raftviz.seeds.shrink import shrink
 
 CAUGHT = {
@@ -38,7 +38,7 @@ def test_every_plan_and_its_first_part_is_a_scenario() -> None:
 
 @pytest.mark.parametrize("seed", range(1, 4))
 def test_a_cluster_keeps_its_promises_whatever_goes_wrong(seed: int) -> None:
-    outcome = Order().run(seed)
+    outcome = SeedJob().run(seed)
     assert outcome.failure is None, outcome.scenario()
     assert outcome.undecided == 0
     assert outcome.answered > 10
@@ -48,7 +48,7 @@ def test_a_cluster_keeps_its_promises_whatever_goes_wrong(seed: int) -> None:
 @pytest.mark.parametrize("block", range(10))
 def test_many_clusters_keep_their_promises(block: int) -> None:
     for seed in range(1000 + 30 * block, 1030 + 30 * block):
-        outcome = Order().run(seed)
+        outcome = SeedJob().run(seed)
         assert outcome.failure is None, outcome.scenario()
 
 
@@ -71,14 +71,14 @@ def test_a_broken_rule_is_caught_and_its_scenario_repeats_it() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("rule", CAUGHT)
 def test_a_broken_rule_is_caught_by_what_it_breaks(rule: str) -> None:
-    failure = Order(rule).run(1).failure
+    failure = SeedJob(rule).run(1).failure
     assert failure is not None
     assert failure.what == CAUGHT[rule]
 
 
 @pytest.mark.processes
 def test_what_was_found_in_one_process_is_repeated_on_processes() -> None:
-    outcome = shrink(Order("vote-twice").run(1))
+    outcome = shrink(SeedJob("vote-twice").run(1))
     again = CliRunner().invoke(main, ["run", "-"], input=outcome.scenario())
     assert again.exit_code == 1
     assert outcome.failure is not None

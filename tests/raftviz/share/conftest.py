@@ -4,12 +4,12 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from raftviz.share.place import listen
-from raftviz.share.room import Room
+from raftviz.share.endpoint import listen
+from raftviz.share.server import ShareServer
 
 
 @pytest.fixture
-async def room() -> AsyncIterator[Room]:
-    room = await Room.open(listen("127.0.0.1"))
+async def room() -> AsyncIterator[ShareServer]:
+    room = await ShareServer.open(listen("127.0.0.1"))
     yield room
     await room.close()

@@ -11,7 +11,7 @@ from typing import Any
 
 from websockets.asyncio.client import ClientConnection, connect
 
-from raftviz.share.place import Place
+from raftviz.share.endpoint import ShareEndpoint
 
 
 class Guest:
@@ -62,7 +62,12 @@ class Guest:
 
 
 def line_to(
-    place: Place, path: str = "", *, origin: str | None = None, cookie: str = "", **options: Any
+    place: ShareEndpoint,
+    path: str = "",
+    *,
+    origin: str | None = None,
+    cookie: str = "",
+    **options: Any,
 ) -> connect:
     if place.tls is not None:  # as a guest who has clicked the browser's warning away
         options["ssl"] = ssl._create_unverified_context()
@@ -76,7 +81,7 @@ def line_to(
 
 
 @asynccontextmanager
-async def guest(place: Place, cookie: str = "", **options: Any) -> AsyncIterator[Guest]:
+async def guest(place: ShareEndpoint, cookie: str = "", **options: Any) -> AsyncIterator[Guest]:
     """Let a guest in. One with a ``cookie`` is known again."""
     async with line_to(place, cookie=cookie, **options) as line:
         yield Guest(line)

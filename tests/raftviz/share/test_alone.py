@@ -21,9 +21,9 @@ from raftviz.api.frames import encode_event
 from raftviz.model.events import StepTaught
 from raftviz.model.view import ClusterView
 from raftviz.share import files
+from raftviz.share.endpoint import ShareEndpoint, ShareError, listen
 from raftviz.share.files import NEEDED, Files
-from raftviz.share.place import Place, ShareError, listen
-from raftviz.share.room import ALONE, Room
+from raftviz.share.server import ALONE, ShareServer
 from raftviz.tui import sharing
 from raftviz.web import watched
 from raftviz.web.watched import WatchedLab
@@ -42,8 +42,8 @@ def folder(tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-async def room(folder: Path) -> AsyncIterator[Room]:
-    room = await Room.open(listen("127.0.0.1"), Files(folder))
+async def room(folder: Path) -> AsyncIterator[ShareServer]:
+    room = await ShareServer.open(listen("127.0.0.1"), Files(folder))
     yield room
     await room.close()
 
@@ -107,13 +107,13 @@ def test_time_stands_still_when_the_teacher_has_gone(monkeypatch: pytest.MonkeyP
     assert heard.now() > told[-1].monotonic_time
 
 
-async def link_in(room: Room) -> str:
+async def link_in(room: ShareServer) -> str:
     """Return what the light page has behind its link."""
     _, page = await fetch(room.place, f"/{room.place.secret}")
     return page.decode().partition('id="alone" ')[2].partition(">")[0]
 
 
-async def fetch(place: Place, path: str) -> tuple[bytes, bytes]:
+async def fetch(place: ShareEndpoint, path: str) -> tuple[bytes, bytes]:
     """Return the head and the body of an answer."""
     reader, writer = await asyncio.open_connection(*parse_address(place.address))
     writer.write(f"GET {path} HTTP/1.1\r\nHost: {place.address}\r\n\r\n".encode())
@@ -122,7 +122,7 @@ async def fetch(place: Place, path: str) -> tuple[bytes, bytes]:
     return head, body
 
 
-async def test_the_explorer_comes_from_the_room_itself(room: Room) -> None:
+async def test_the_explorer_comes_from_the_room_itself(room: ShareServer) -> None:
     secret = room.place.secret
     assert f'href="/{secret}/{ALONE}?watch"' in await link_in(room)
     for path, name in ((f"{ALONE}?watch", "index.html"), (f"{ALONE}python.zip", "python.zip")):
@@ -134,7 +134,9 @@ async def test_the_explorer_comes_from_the_room_itself(room: Room) -> None:
         assert b" 404 " in head
 
 
-async def test_a_file_that_was_away_for_a_moment_can_be_had_again(room: Room, folder: Path) -> None:
+async def test_a_file_that_was_away_for_a_moment_can_be_had_again(
+    room: ShareServer, folder: Path
+) -> None:
     path, file = f"/{room.place.secret}/{ALONE}page.mjs", folder / "page.mjs"
     file.rename(folder / "away")
     assert b" 500 " in (await fetch(room.place, path))[0]
@@ -143,7 +145,7 @@ async def test_a_file_that_was_away_for_a_moment_can_be_had_again(room: Room, fo
 
 
 async def test_who_does_not_take_a_file_keeps_nobody_from_it(
-    room: Room, monkeypatch: pytest.MonkeyPatch
+    room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(files, "PATIENCE", 0.05)
     monkeypatch.setattr(files, "_pack", lambda path: b"x" * 10_000_000)
@@ -166,7 +168,7 @@ def test_a_folder_without_the_page_is_told_with_what_makes_it(tmp_path: Path) ->
 
 
 async def test_without_the_page_nobody_is_led_to_it() -> None:
-    room = await Room.open(listen("127.0.0.1"))
+    room = await ShareServer.open(listen("127.0.0.1"))
     assert "hidden" in await link_in(room)
     with pytest.raises(InvalidStatus, match="404"):
         await line_to(room.place, ALONE)

@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
-from raftviz.share.place import Place
+from raftviz.share.endpoint import ShareEndpoint
 from tests.bench.terminal import Explorer
 from tests.raftviz.share.guest import Guest, guest
-from tests.raftviz.share.test_room import GARBAGE, send
+from tests.raftviz.share.test_server import GARBAGE, send
 from tests.raftviz.web.browser import CHROMIUM, browser
 from tests.raftviz.web.firefox import FIREFOX, firefox
 
@@ -96,7 +96,7 @@ async def test_a_class_predicts_and_five_processes_tell_the_truth(tmp_path: Path
         await until(lambda: "http://" in explorer.shown)
         link = re.search(r"http://(\S+)/(\w+)", explorer.shown)
         assert link
-        place = Place((), link[1], link[2])
+        place = ShareEndpoint((), link[1], link[2])
         pages = [
             tasks.create_task(asyncio.to_thread(visit, link[0], profile))
             for visit, profile in zip((in_chromium, in_firefox), profiles, strict=True)
@@ -137,7 +137,7 @@ async def test_the_cluster_goes_on_under_a_flood_of_garbage() -> None:
         await until(lambda: "http://" in explorer.shown)
         link = re.search(r"http://(\S+)/(\w+)", explorer.shown)
         assert link
-        place = Place((), link[1], link[2])
+        place = ShareEndpoint((), link[1], link[2])
         async with guest(place) as watching:
             listening = asyncio.create_task(listen(watching))
             explorer.press("q")

@@ -9,9 +9,9 @@ from websockets.exceptions import ConnectionClosed
 
 from raftviz.api.trust import Trusted
 from raftviz.share import commands, tls
-from raftviz.share import room as room_module
-from raftviz.share.place import ShareError, listen
-from raftviz.share.room import Room
+from raftviz.share import server as room_module
+from raftviz.share.endpoint import ShareError, listen
+from raftviz.share.server import ShareServer
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.share.guest import line_to
 from tests.raftviz.share.test_page import RED
@@ -21,7 +21,7 @@ from tests.raftviz.web.browser import CHROMIUM, browser
 
 @pytest.fixture
 async def encrypted():
-    room = await Room.open(listen("127.0.0.1", tls.self_signed("127.0.0.1")))
+    room = await ShareServer.open(listen("127.0.0.1", tls.self_signed("127.0.0.1")))
     yield room
     await room.close()
 

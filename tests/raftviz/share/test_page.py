@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from raftviz.share.poll import Poll
-from raftviz.share.room import Room
+from raftviz.share.server import ShareServer
 from tests.raftviz.web.browser import CHROMIUM, browser
 
 POLL = Poll("Who leads then?", ("nobody", "another", "the same"))
@@ -49,7 +49,7 @@ def visit(link: str, profile: Path) -> tuple[Any, list[str]]:
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")
-async def test_a_browser_shows_the_picture_and_votes(room: Room, tmp_path: Path) -> None:
+async def test_a_browser_shows_the_picture_and_votes(room: ShareServer, tmp_path: Path) -> None:
     room.ballot.ask(POLL)
     visiting = asyncio.create_task(asyncio.to_thread(visit, room.place.link, tmp_path))
     while not visiting.done():

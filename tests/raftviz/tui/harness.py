@@ -10,7 +10,7 @@ from textual.pilot import Pilot
 from raftviz.api.lab import Lab
 from raftviz.lesson import Lesson
 from raftviz.lesson.progress import Progress
-from raftviz.script.walkthrough import Story
+from raftviz.script.walkthrough import Walkthrough
 from raftviz.tui.explorer import Explorer
 from tests.fake_lab import FakeLab
 from tests.raftviz.tui.scenes import Moment
@@ -34,7 +34,7 @@ async def promise(lab: Lab) -> Lab:
 async def explorer(
     lab: FakeLab,
     size: tuple[int, int] = WIDE,
-    lesson: Lesson | Story | None = None,
+    lesson: Lesson | Walkthrough | None = None,
     progress: Progress | None = None,
     *,
     in_class: bool = False,

@@ -7,7 +7,7 @@ from raftviz.commands.syntax.reader import MAX_SCRIPT
 from raftviz.lesson import Lesson
 from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView
-from raftviz.script.walkthrough import Story
+from raftviz.script.walkthrough import Walkthrough
 from raftviz.web.address import AddressError, at_step, opened
 from raftviz.web.lab import PageLab
 
@@ -22,7 +22,7 @@ FIRST = "wait until 400ms\nkill leader\nwait until 1s\nput x 1\nfreeze"
         ("?seed=7&rate=1&utm_source=course", type(None), {"seed": 7, "rate": 1}),
         ("?lesson=figure-8", Lesson, {"servers": 5, "seed": 1}),
         ("?lesson=figure-8&seed=9", Lesson, {"seed": 9}),
-        ("?play=split-vote&seed=7&rate=1/5", Story, {"servers": 4, "seed": 7, "rate": 0.2}),
+        ("?play=split-vote&seed=7&rate=1/5", Walkthrough, {"servers": 4, "seed": 7, "rate": 0.2}),
     ],
 )
 def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) -> None:

@@ -16,10 +16,10 @@ import pytest
 
 from raftviz import lesson
 from raftviz.api.frames import encode_event
+from raftviz.share.endpoint import listen
 from raftviz.share.files import Files
-from raftviz.share.place import listen
 from raftviz.share.poll import Poll
-from raftviz.share.room import Room
+from raftviz.share.server import ShareServer
 from raftviz.web.build import build
 from tests.fake_lab import Stream, cluster
 from tests.raftviz.web.browser import CHROMIUM, ChromiumPage, Page, browser
@@ -256,7 +256,7 @@ async def test_a_guest_of_a_class_sees_the_teachers_cluster_there(
             page.until("document.getElementById('class').textContent === 'Vote: Who leads then?'")
             return page.errors
 
-    room = await Room.open(listen("127.0.0.1"), Files(folder))
+    room = await ShareServer.open(listen("127.0.0.1"), Files(folder))
     room.ballot.ask(Poll("Who leads then?", ("nobody", "another")))
     told = b"".join(map(encode_event, Stream().events(*cluster(5, leader=2, term=3))))
     looking = asyncio.create_task(asyncio.to_thread(look, room.place.link))

@@ -17,9 +17,9 @@ from raft.deterministic.loop import MachineLoop
 from raftviz import lesson, scenarios
 from raftviz.cli.main import main
 from raftviz.lab.backends import process
-from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lesson.rehearsal import rehearse
-from raftviz.model.checkers.checker import Judge
+from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import Warned
 from raftviz.model.text.json import event_json
 
@@ -82,7 +82,7 @@ def test_seldom_things_are_the_same_on_processes_and_without(options, script):
 
 async def test_what_is_done_outside_comes_back_in_the_order_in_which_it_was_asked():
     """Else servers would start in the order in which the system happens to make processes."""
-    pacer, second_done, back = Pacer(MachineLoop(), paced=False), asyncio.Event(), []
+    pacer, second_done, back = Scheduler(MachineLoop(), paced=False), asyncio.Event(), []
 
     async def second():
         second_done.set()
@@ -167,9 +167,9 @@ def test_a_lesson_tells_one_story_on_processes_and_without(name, monkeypatch):
             lines.append(event_json(replace(event, sequence=0), comparable=True))
             return judged(judge, event, view)
 
-        monkeypatch.setattr(Judge, "apply", apply)  # it sees each event once
+        monkeypatch.setattr(Checker, "apply", apply)  # it sees each event once
         assert rehearse(lesson.load(name), lambda step, problem: None, rules=0, **how)
         return lines
 
-    judged = Judge.apply
+    judged = Checker.apply
     assert first_difference(told(in_process=False), told()) is None

@@ -13,13 +13,13 @@ from raft.deterministic.loop import MachineLoop
 from raft.transport import Identity, connect
 from raft.wire.frames import Caller, Campaign, CutPower, SetDisk
 from raftviz.api.options import CLUSTER, LabOptions
-from raftviz.api.subprocess import LastWords
+from raftviz.api.subprocess import StderrTail
 from raftviz.lab.backends import process as held_process
 from raftviz.lab.backends.base import Seeds, ServerStartError
 from raftviz.lab.backends.run_directory import RunDirectory
 from raftviz.lab.backends.spawner import ServerProcesses
-from raftviz.lab.backends.zygote import ForkServer
-from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lab.backends.zygote import Zygote
+from raftviz.lab.clock.scheduler import Scheduler
 
 PEERS = {1: "127.0.0.1:1", 2: "127.0.0.1:2", 3: "127.0.0.1:3"}
 
@@ -37,7 +37,7 @@ class Place:
 
     def __init__(self, run):
         self.run = run
-        self.pacer = Pacer(MachineLoop(), paced=False)
+        self.pacer = Scheduler(MachineLoop(), paced=False)
         self.servers = ServerProcesses(LabOptions(servers=3, seed=1), run, self.pacer)
         self.started = []
 
@@ -114,7 +114,7 @@ async def test_how_a_process_ended_is_told_with_its_last_words():
     said = r"so long \x1b[2J\n2026-11-24 12:02:25,705 WARNING dropped 58 bytes\n"
     code = f"import sys; sys.stderr.write('x' * 100_000 + '\\n{said}'); sys.exit(3)"
     process = await asyncio.create_subprocess_exec(sys.executable, "-c", code, stderr=PIPE)
-    assert await LastWords(process).ended() == r"exit status 3: so long \x1b[2J"
+    assert await StderrTail(process).ended() == r"exit status 3: so long \x1b[2J"
 
 
 async def test_a_server_that_cannot_start_says_why(place, run):
@@ -124,14 +124,14 @@ async def test_a_server_that_cannot_start_says_why(place, run):
 
 
 async def test_a_server_that_says_nothing_when_it_starts_is_given_up(place, monkeypatch):
-    fork = ForkServer.spawn
+    fork = Zygote.spawn
 
     async def stopped(self, *arguments):
         process = await fork(self, *arguments)
         os.kill(process.pid, signal.SIGSTOP)
         return process
 
-    monkeypatch.setattr(ForkServer, "spawn", stopped)
+    monkeypatch.setattr(Zygote, "spawn", stopped)
     monkeypatch.setattr(held_process, "START_SECONDS", 0.1)
     async with asyncio.timeout(20):
         with pytest.raises(ServerStartError, match=r"S2 did not start: no word from it in 0\.1 s"):

@@ -16,7 +16,7 @@ from raftviz.api.lab import NOT_FORKING
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import parse
-from raftviz.export.comparison import Run, compare
+from raftviz.export.comparison import ComparedRun, compare
 from raftviz.export.from_lab import clusters_of, comparison
 from raftviz.lab.backends import in_process
 from raftviz.lab.laboratory import REPLACED
@@ -26,7 +26,7 @@ from raftviz.lab.launch.embedded import PacedLab, _place
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, OperationReturned
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.recording.replay_plan import Retelling
+from raftviz.recording.replay_plan import ReplayPlan
 
 STORY = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
 
@@ -224,7 +224,7 @@ def test_who_stops_waiting_for_a_past_leaves_no_server(monkeypatch):
 
     async def leave():
         repeats = asyncio.Event()
-        past = Retelling(options, (), (), 60.0)
+        past = ReplayPlan(options, (), (), 60.0)
         running = asyncio.create_task(
             run_here(options, main, past=past, progress=lambda share: repeats.set())
         )
@@ -318,7 +318,7 @@ async def test_a_fork_made_aside_goes_on_as_the_original_did(long_lab):
     await long_lab.command("fork 1s")
     await long_lab.command("\nthaw\nwait 900ms")
     original, again = await clusters_of(long_lab)
-    is_same, said = compare(Run("once", original), Run("again", again))
+    is_same, said = compare(ComparedRun("once", original), ComparedRun("again", again))
     assert is_same, [*said]
     assert again[-1].virtual_time > 1.8
 
@@ -363,7 +363,7 @@ def test_a_server_that_led_when_a_command_named_it_can_be_called_the_leader(tmp_
             await lab.command(f"pause {server}")
         leader = next(event.source for event in events if is_won(event.what))
         [events] = await clusters_of(lab)
-        known = Retelling.of(events)
+        known = ReplayPlan.of(events)
         assert len(known.changed(parse("fork now without pause leader")).orders) == 2
         answer = await lab.command("fork now without pause leader")
         assert answer.ok, answer.text

@@ -16,10 +16,10 @@ from raftviz.export.from_lab import clusters_of
 from raftviz.lab import laboratory
 from raftviz.lab.backends.run_directory import RunDirectory
 from raftviz.lab.backends.spawner import ServerProcesses
-from raftviz.lab.backends.zygote import ForkServer
-from raftviz.lab.clock.scheduler import Pacer
+from raftviz.lab.backends.zygote import Zygote
+from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lab.fork import checkpoints
-from raftviz.lab.fork.instance import Place
+from raftviz.lab.fork.instance import LabEnvironment
 from raftviz.lab.launch import embedded
 from tests.raftviz.lab.fork.test_begin import without_aside
 
@@ -38,15 +38,15 @@ def on_processes(monkeypatch):
     """Give the servers of a laboratory in this process a process each."""
 
     def place(options):
-        pacer = Pacer(MachineLoop(options.seed))
-        return Place(
+        pacer = Scheduler(MachineLoop(options.seed))
+        return LabEnvironment(
             pacer, ServerProcesses(options, run.another(), pacer, forks), pacer.machine.close
         )
 
     run = RunDirectory()
     monkeypatch.setattr(embedded, "_place", place)
     monkeypatch.setattr(embedded, "SECRET", run.secret)
-    with closing(ForkServer.start()) as forks:
+    with closing(Zygote.start()) as forks:
         yield psutil.Process(forks.pid)
     run.remove()
 

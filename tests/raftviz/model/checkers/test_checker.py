@@ -4,7 +4,7 @@ import pytest
 
 from raft.core.events import Applied, CommitAdvanced, TermChanged
 from raftviz.model.checkers import linearizability
-from raftviz.model.checkers.checker import Judge
+from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
 from raftviz.model.text.events import verdict_text
 from raftviz.model.view import ClusterView
@@ -18,7 +18,7 @@ WRITE = (
 
 
 def verdicts(*told):
-    judge, view, found = Judge(), ClusterView(), []
+    judge, view, found = Checker(), ClusterView(), []
     for event in Stream().events(*told):
         found += judge.apply(event, view)
         view.apply(event)

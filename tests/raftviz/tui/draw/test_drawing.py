@@ -17,7 +17,7 @@ from raft.printable import printable
 from raftviz.model.events import Event, LinkChanged
 from raftviz.model.text.events import milliseconds, rate_text
 from raftviz.model.view import ClusterView
-from raftviz.tui.draw.canvas import Canvas, Run, clip, dots_at, width_of
+from raftviz.tui.draw.canvas import Canvas, Span, clip, dots_at, width_of
 from raftviz.tui.draw.geometry import CARD_ROWS, circle, ring
 from raftviz.tui.draw.theme import DARK, LIGHT, TERM_COLOURS, Palette
 from raftviz.tui.output.frame_rate import SLOWEST, Pace, ReachedRate, sweep
@@ -73,19 +73,19 @@ def test_only_cells_that_look_different_are_changes() -> None:
     second.text(5, 1, "c", GROUND)
     second.text(40, 1, "漢", INK)
     assert second.changes(first) == [
-        Run(3, 1, "ab", INK),
-        Run(5, 1, "c", GROUND),
-        Run(40, 1, "漢", INK),
+        Span(3, 1, "ab", INK),
+        Span(5, 1, "c", GROUND),
+        Span(40, 1, "漢", INK),
     ]
     assert second.copy().changes(second) == []
     third = second.copy()
     third.text(40, 1, "漢", GROUND)
     third.text(50, 1, " ", INK)
-    assert third.changes(second) == [Run(40, 1, "漢", GROUND)], "nobody sees the ink of a blank"
+    assert third.changes(second) == [Span(40, 1, "漢", GROUND)], "nobody sees the ink of a blank"
     third.text(42, 1, "ab", GROUND)
     marked = third.copy()
     marked.paint(1, 41, 43, INK)  # begins in the middle of a wide character
-    assert marked.changes(third) == [Run(42, 1, "a", INK)]
+    assert marked.changes(third) == [Span(42, 1, "a", INK)]
 
 
 @pytest.mark.parametrize("count", range(1, 10))

@@ -39,7 +39,7 @@ from raftviz.model.events import (
     ServerSpawned,
 )
 from raftviz.tui.state.feed import History
-from raftviz.tui.state.moment import Picture
+from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import Said, ScreenState
 from tests.fake_lab import Stream, Told, cluster, server_state
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
@@ -61,7 +61,7 @@ def test_how_things_stood_when_one_comes_is_no_news() -> None:
     lab = lab_of(replication())
     lab.feed((2, VoteCast(Term(2), ServerId(4), AlreadyVoted(ServerId(3)))))
     lab.feed(ServerExited(ServerId(1), 81, "killed (SIGKILL)", True))
-    before, later = Picture.after(lab.told), Picture()
+    before, later = Moment.after(lab.told), Moment()
     later.fold(before.view.as_events())
     assert [line.text for line in later.history.notable] == ["5 servers as they stood then"]
     assert later.caption.line is None

@@ -17,7 +17,7 @@ from raftviz.model.explain.timeline import MarkKind
 from raftviz.recording.chapters import CHAPTER_EVENTS
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.messages import LOOK
-from raftviz.tui.state.moment import Picture
+from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import Travel
 from raftviz.tui.widgets.timeline import Timeline
@@ -248,7 +248,7 @@ def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path
         events = (await travel.lab.recall(1)).events
         for event in (900, 899, 901, 500, 101, 100, 7):
             await travel.go(event)
-            whole = Picture.after(events[:event])
+            whole = Moment.after(events[:event])
             assert travel.here == event
             assert state.view == whole.view
             assert state.traffic.looks.keys() == whole.traffic.looks.keys()
@@ -346,7 +346,7 @@ def test_the_caption_of_a_past_moment_tells_of_that_moment():
     stream = Stream()
     events = stream.events(*cluster(3), (1, RoleChanged(Role.LEADER, 1, RoleReason.WON_ELECTION)))
     events += stream.events(ClockChanged(0.0, 0.0, 1.0), ServerExited(1, 81, "killed", True))
-    assert Picture.after(events).caption.line.text.startswith("S1 is dead")
+    assert Moment.after(events).caption.line.text.startswith("S1 is dead")
 
 
 async def test_a_fork_waits_for_the_recording_to_load():

@@ -23,14 +23,14 @@ SOON = 10.0
 class Reception(Protocol):
     """Who lets visitors in."""
 
-    def enter(self, visitor: Visitor) -> bool:
+    def enter(self, visitor: GuestConnection) -> bool:
         """Tell whether there is room for one more connection."""
 
-    def leave(self, visitor: Visitor) -> None:
+    def leave(self, visitor: GuestConnection) -> None:
         """Take note that a connection has ended."""
 
 
-class Visitor(ServerConnection):
+class GuestConnection(ServerConnection):
     """A connection that may send little, and that ends unless it is given time."""
 
     guest = ""
@@ -119,7 +119,7 @@ class Audience:
     """
 
     def __init__(self) -> None:
-        self._guests: dict[Visitor, bool] = {}
+        self._guests: dict[GuestConnection, bool] = {}
         """With each whether it has the last change."""
         self._told = ""
 
@@ -127,11 +127,11 @@ class Audience:
         """Return how many watch."""
         return len(self._guests)
 
-    def add(self, guest: Visitor) -> None:
+    def add(self, guest: GuestConnection) -> None:
         """Let a guest watch from the next change on."""
         self._guests[guest] = False
 
-    def remove(self, guest: Visitor) -> None:
+    def remove(self, guest: GuestConnection) -> None:
         """Let a guest go."""
         del self._guests[guest]
 

@@ -12,10 +12,10 @@ from websockets.exceptions import InvalidStatus
 
 from raft.transport import parse_address
 from raftviz.share.arrivals import AT_ONCE, MAX_ADDRESSES, Arrivals
-from raftviz.share.place import Place, ShareError, listen
+from raftviz.share.endpoint import ShareEndpoint, ShareError, listen
+from raftviz.share.guests import MAX_HEARD
 from raftviz.share.poll import Poll
-from raftviz.share.room import Room
-from raftviz.share.visitor import MAX_HEARD
+from raftviz.share.server import ShareServer
 from tests.raftviz.share.guest import Guest, guest, line_to
 
 ENTER = (
@@ -41,7 +41,7 @@ async def until(holds: Callable[[], bool]) -> None:
             await asyncio.sleep(0)
 
 
-async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: Room) -> None:
+async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: ShareServer) -> None:
     room.ballot.ask(POLL)
     cookies = ["guest=" + digit * 16 for digit in "123"]
     async with AsyncExitStack() as stack:
@@ -72,7 +72,7 @@ async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: Room) -
 
 
 @pytest.mark.slow
-async def test_a_class_of_two_hundred_votes(room: Room) -> None:
+async def test_a_class_of_two_hundred_votes(room: ShareServer) -> None:
     room.ballot.ask(POLL)
     async with AsyncExitStack() as stack:
         guests = [await stack.enter_async_context(guest(room.place)) for _ in range(200)]
@@ -86,7 +86,7 @@ async def test_a_class_of_two_hundred_votes(room: Room) -> None:
 
 
 async def test_who_votes_under_ever_new_names_keeps_nobody_from_voting(
-    room: Room, monkeypatch: pytest.MonkeyPatch
+    room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("raftviz.share.poll.MAX_GUESTS", 3)
     room.ballot.ask(POLL)
@@ -101,7 +101,7 @@ async def test_who_votes_under_ever_new_names_keeps_nobody_from_voting(
     assert room.ballot.votes == (1, 1, 1), "the early vote of somebody who has left stays"
 
 
-async def test_strangers_are_refused(room: Room) -> None:
+async def test_strangers_are_refused(room: ShareServer) -> None:
     async def ask(path: str, host: str) -> bytes:
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
         writer.write(f"GET {path} HTTP/1.1\r\nHost: {host}\r\n\r\n".encode())
@@ -124,7 +124,7 @@ async def test_strangers_are_refused(room: Room) -> None:
     assert room.guests == 0
 
 
-async def test_who_does_not_read_misses_pictures_and_nobody_waits_for_it(room: Room) -> None:
+async def test_who_does_not_read_misses_pictures_and_nobody_waits_for_it(room: ShareServer) -> None:
     chance = random.Random(1)
     pictures = [chance.randbytes(30_000).hex() for _ in range(30)]
     async with guest(room.place, max_queue=1) as slow, guest(room.place) as quick:
@@ -145,9 +145,9 @@ async def test_who_does_not_read_misses_pictures_and_nobody_waits_for_it(room: R
 
 
 async def test_who_says_nothing_makes_room_for_a_guest(
-    room: Room, monkeypatch: pytest.MonkeyPatch
+    room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftviz.share.room.MAX_CONNECTIONS", 10)
+    monkeypatch.setattr("raftviz.share.server.MAX_CONNECTIONS", 10)
     async with guest(room.place):
         silent = [
             await asyncio.open_connection(*parse_address(room.place.address)) for _ in "x" * 30
@@ -195,7 +195,7 @@ async def hear_until(one: Guest, text: str) -> None:
         await one.hear()
 
 
-async def send(place: Place, garbage: bytes) -> None:
+async def send(place: ShareEndpoint, garbage: bytes) -> None:
     """Send something and wait for whatever comes of it, but not for long."""
     filled = garbage.replace(b"{secret}", place.secret.encode())
     with suppress(OSError):
@@ -208,7 +208,7 @@ async def send(place: Place, garbage: bytes) -> None:
 
 @pytest.mark.parametrize("count", [300, pytest.param(100_000, marks=pytest.mark.slow)])
 async def test_garbage_leaves_everything_running(
-    room: Room, count: int, capfd: pytest.CaptureFixture[str]
+    room: ShareServer, count: int, capfd: pytest.CaptureFixture[str]
 ) -> None:
     chance = random.Random(count)
     room.ballot.ask(POLL)

@@ -26,7 +26,7 @@ class ShareError(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Place:
+class ShareEndpoint:
     """Sockets that listen, and the link that leads to them."""
 
     sockets: tuple[socket.socket, ...]
@@ -52,7 +52,7 @@ class Place:
         return all(s.getsockname()[0] in (HERE, "::1") for s in self.sockets)
 
 
-def listen(address: str, tls: SSLContext | None = None) -> Place:
+def listen(address: str, tls: SSLContext | None = None) -> ShareEndpoint:
     """Listen at ``HOST`` or ``HOST:PORT``, without a port at one that is free.
 
     Raises ShareError.
@@ -70,7 +70,7 @@ def listen(address: str, tls: SSLContext | None = None) -> Place:
     shown = (own_address() or HERE) if is_unspecified(host) else host
     secret = "".join(secrets.choice(LETTERS) for _ in range(LENGTH))
     usual = ":80" if tls is None else ":443"  # browsers leave it out
-    return Place((listener,), format_address(shown, port).removesuffix(usual), secret, tls)
+    return ShareEndpoint((listener,), format_address(shown, port).removesuffix(usual), secret, tls)
 
 
 def host_and_port(address: str) -> tuple[str, int]:

@@ -33,10 +33,10 @@ from raft.printable import printable
 from raftviz.api.open_files import allow_files
 from raftviz.share.arrivals import Arrivals
 from raftviz.share.commands import MAX_COMMAND, GuestCommands
+from raftviz.share.endpoint import ShareEndpoint
 from raftviz.share.files import Files
-from raftviz.share.place import Place
+from raftviz.share.guests import Audience, GuestConnection
 from raftviz.share.poll import MAX_GUESTS, Ballot
-from raftviz.share.visitor import Audience, Visitor
 
 MAX_CONNECTIONS = 1000
 """Guests and others."""
@@ -54,14 +54,14 @@ _SILENT.addHandler(logging.NullHandler())
 _SILENT.propagate = False  # a terminal on which somebody draws is no place for a stranger's errors
 
 
-class Room:
+class ShareServer:
     """Shows a picture to guests, and counts their votes. ``open`` makes one."""
 
-    def __init__(self, place: Place, files: Files | None = None) -> None:
+    def __init__(self, place: ShareEndpoint, files: Files | None = None) -> None:
         self.place = place
         self.ballot = Ballot()
         self.commands = GuestCommands()
-        self._obeying: dict[Visitor, asyncio.Task[None]] = {}
+        self._obeying: dict[GuestConnection, asyncio.Task[None]] = {}
         self.pictures, self.events = Audience(), Audience()
         """Who sees the picture, and who hears of the events and looks around alone."""
         self._present = Counter[str]()
@@ -69,18 +69,18 @@ class Room:
         self._files = files
         self._server: Server
         self._arrivals = Arrivals()
-        self._strangers: dict[Visitor, None] = {}
+        self._strangers: dict[GuestConnection, None] = {}
         """Connections that have not shown the secret, the oldest first."""
-        self._known: set[Visitor] = set()
+        self._known: set[GuestConnection] = set()
         """Those that have: guests, and who only loads a page."""
 
     @classmethod
-    async def open(cls, place: Place, files: Files | None = None) -> Room:
+    async def open(cls, place: ShareEndpoint, files: Files | None = None) -> ShareServer:
         """Let guests in. With ``files`` they can look around alone."""
         allow_files()
         room = cls(place, files)
         # What the library calls a type is only ever called.
-        visitor = cast("type[ServerConnection]", partial(Visitor, room, place.tls))
+        visitor = cast("type[ServerConnection]", partial(GuestConnection, room, place.tls))
         (listener,) = place.sockets
         room._server = await serve(
             room._attend,
@@ -132,7 +132,7 @@ class Room:
 
     # --- Guests ------------------------------------------------------------------------------
 
-    def enter(self, visitor: Visitor) -> bool:
+    def enter(self, visitor: GuestConnection) -> bool:
         """Tell whether there is room for one more connection.
 
         If there is none, it is made: whoever has come first without saying what for has to go.
@@ -146,7 +146,7 @@ class Room:
             first.transport.abort()
         return True
 
-    def leave(self, visitor: Visitor) -> None:
+    def leave(self, visitor: GuestConnection) -> None:
         """Take note that a connection has ended."""
         self._strangers.pop(visitor, None)
         self._known.discard(visitor)
@@ -161,7 +161,7 @@ class Room:
         is_file = self._files is not None and name.startswith(ALONE)
         if not is_known or (name and not is_file):
             return connection.respond(404, "There is nothing here. Is the link complete?\n")
-        visitor = cast(Visitor, connection)
+        visitor = cast(GuestConnection, connection)
         if visitor in self._strangers:
             del self._strangers[visitor]
             self._known.add(visitor)
@@ -179,7 +179,7 @@ class Room:
         visitor.allow(None)
         return None
 
-    async def _file(self, name: str, visitor: Visitor) -> Response:
+    async def _file(self, name: str, visitor: GuestConnection) -> Response:
         assert self._files is not None
         if name in self._files:
             await self._files.send(name, visitor)
@@ -210,7 +210,7 @@ class Room:
         return response
 
     async def _attend(self, connection: ServerConnection) -> None:
-        visitor = cast(Visitor, connection)
+        visitor = cast(GuestConnection, connection)
         audience = self.events if visitor.alone else self.pictures
         audience.add(visitor)
         self._present[visitor.guest] += 1
@@ -223,7 +223,7 @@ class Room:
             audience.remove(visitor)
             self._present -= Counter([visitor.guest])
 
-    def _hear(self, visitor: Visitor, message: str) -> bool:
+    def _hear(self, visitor: GuestConnection, message: str) -> bool:
         """Take a vote, or a command behind a colon; False: it is neither."""
         if vote := _VOTE.fullmatch(message):
             self.ballot.vote(visitor.guest, int(vote[1]), int(vote[2]), self._present)
@@ -233,7 +233,7 @@ class Room:
             self._obeying[visitor] = asyncio.create_task(self._obey(visitor, message[1:]))
         return True
 
-    async def _obey(self, visitor: Visitor, command: str) -> None:
+    async def _obey(self, visitor: GuestConnection, command: str) -> None:
         try:
             answer = await self.commands.carry_out(command)
             text = printable(answer.text.replace("\n", "; "), MAX_ANSWER)

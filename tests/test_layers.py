@@ -1,0 +1,116 @@
+"""The layers of ``raftviz``: a folder imports only from the rows below its own, with no cycles.
+
+Imports inside functions and under ``TYPE_CHECKING`` count too.
+"""
+
+import ast
+from collections import Counter
+from functools import cache
+from graphlib import CycleError, TopologicalSorter
+
+import pytest
+
+from tests.test_borders import MODULES, imports, name, nodes
+
+LAYERS = {
+    "raftviz": [
+        "__main__",
+        "cli",
+        "web",
+        "tui",
+        "export experiments",
+        "lesson seeds",
+        "lab",
+        "recording script share",
+        "api scenarios",
+        "commands",
+        "model",
+    ],
+    "raftviz.lab": [
+        "__main__",
+        "launch",
+        "fork",
+        "laboratory",
+        "replayer",
+        "run",
+        "commands",
+        "cluster",
+        "backends network",
+        "clock",
+    ],
+    "raftviz.tui": [
+        "app",
+        "explorer",
+        "actions",
+        "file_actions sharing",
+        "panels",
+        "teaching",
+        "screens bars",
+        "widgets",
+        "scene",
+        "state output",
+        "draw",
+    ],
+}
+"""For each package, its parts from the top row down. Parts in one row do not import each other."""
+
+MAX_MODULES = 13
+PEERS = {"raftviz.commands", "raftviz.lab.commands", "raft.core", "raft.testing.sim"}
+"""Folders that may have more modules: the command families, and two lists of one kind."""
+
+PATHS = {name(path): path for path in MODULES}
+
+
+@cache
+def dependencies(module):
+    """Return the modules of this project that a module imports."""
+    found = {one if one in PATHS else one.rpartition(".")[0] for one in imports(PATHS[module])}
+    return (found & PATHS.keys()) - {module}
+
+
+def part_of(module, package):
+    """Return the child of ``package`` that contains a module, or None."""
+    if not module.startswith(f"{package}."):
+        return None
+    return module.removeprefix(f"{package}.").partition(".")[0]
+
+
+@pytest.mark.parametrize("package", LAYERS)
+def test_a_part_imports_only_from_lower_rows(package):
+    rows = {part: row for row, parts in enumerate(LAYERS[package]) for part in parts.split()}
+    assert {part_of(module, package) for module in PATHS} - {None} == rows.keys()
+    upwards = [
+        f"{module} imports {imported}"
+        for module in PATHS
+        for imported in dependencies(module)
+        if (own := part_of(module, package))
+        and (other := part_of(imported, package))
+        and other != own
+        and rows[other] <= rows[own]
+    ]
+    assert upwards == []
+
+
+def test_no_modules_import_each_other_in_a_cycle():
+    graph = {module: dependencies(module) for module in PATHS if module.startswith("raftviz")}
+    try:
+        TopologicalSorter(graph).prepare()
+    except CycleError as error:
+        pytest.fail(" <- ".join(error.args[1]))
+
+
+def test_a_folder_can_be_taken_in_at_a_glance():
+    sizes = Counter(name(path.parent / "__init__.py") for path in MODULES if path.stem[0] != "_")
+    crowded = {folder for folder, size in sizes.items() if size > MAX_MODULES}
+    assert crowded - PEERS == set()
+
+
+def test_a_public_class_name_is_used_once():
+    classes = Counter(
+        node.name
+        for module, path in PATHS.items()
+        if module.startswith("raftviz")
+        for node in nodes(path)[0].body
+        if isinstance(node, ast.ClassDef) and not node.name.startswith("_")
+    )
+    assert [one for one, count in classes.items() if count > 1] == []
