@@ -42,7 +42,7 @@ from raftviz.api.frames import (
 from raftviz.api.lab import LabError, Past, RecordingError
 from raftviz.api.options import LabOptions
 from raftviz.model.events import Event, LabStarted, Warned
-from raftviz.model.explain.timeline import Mark, MarkKind, mark_of
+from raftviz.model.explain.timeline import MAX_MARKS, Mark, MarkKind, mark_of
 from raftviz.model.text.events import clock_text
 from raftviz.model.validation import InvalidEventError, check_number
 from raftviz.model.view import ClusterView
@@ -57,8 +57,6 @@ HEAD = struct.Struct("<BIQd")
 CHECKSUMS = struct.Struct("<II")
 """The CRC-32 of that head, and of what follows."""
 BEGINS, GOES_ON, MARKS, LOGS = 1, 2, 3, 4
-MAX_MARKS = 5000
-"""The newest ones are told to viewers."""
 CHAPTER_EVENTS = 2000
 """A chapter has at least this many events after its beginning ..."""
 CHAPTER_SHARE = 4

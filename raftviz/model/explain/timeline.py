@@ -57,3 +57,7 @@ def mark_of(event: Event) -> Mark | None:
         case _:
             return None
     return Mark(event.sequence, event.virtual_time, kind)
+
+
+MAX_MARKS = 5000
+"""The newest ones are told to viewers."""

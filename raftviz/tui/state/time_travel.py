@@ -17,13 +17,12 @@ from raftviz.api.lab import Lab, LabError, Past
 from raftviz.commands.language import only_waits
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import CommandBegun, CommandGiven, Event
-from raftviz.model.explain.timeline import Mark, MarkKind, mark_of
+from raftviz.model.explain.timeline import MAX_MARKS, Mark, MarkKind, mark_of
 from raftviz.model.text.events import clock_text, noteworthy
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 
-MAX_MARKS = 5000
 NO_PAST = "nothing earlier is remembered"
 RUN_UP = 1000
 """At least so many events before a moment are put into words, and at most twice as many."""
