@@ -18,14 +18,14 @@ from typing import Protocol
 
 CLOCK_RESOLUTION = 0.5e-9
 """Seconds: timers that are due this close to each other are due together."""
-SHORTEST = 2e-9
+MIN_DELAY = 2e-9
 """The shortest wait in real seconds: a shorter one could be lost in rounding, again and again."""
 
 
-class SimulatedMachine(Protocol):
+class SimulatedHost(Protocol):
     """What an event loop provides that simulates a whole machine."""
 
-    chance: random.Random
+    rng: random.Random
     """The source of all random numbers."""
     process_id: int
     """The id of the simulated process."""
@@ -33,52 +33,54 @@ class SimulatedMachine(Protocol):
     def time(self) -> float:
         """Return the machine's monotonic clock, in seconds."""
 
-    def run_aside(self, work: Callable[[], object], done: Callable[[], None]) -> float:
+    def run_in_background(self, work: Callable[[], object], done: Callable[[], None]) -> float:
         """Do ``work``, as a thread would, and then call ``done`` in the loop.
 
         Returns when that will be, by the clock of which ``takes`` was told; 0: at once.
         """
 
-    def takes(self, clock: VirtualClock, seconds: float, then: Callable[[], None]) -> None:
+    def extend_background(
+        self, clock: VirtualClock, seconds: float, then: Callable[[], None]
+    ) -> None:
         """Let the work that runs aside take ``seconds`` longer, by this clock.
 
         ``then`` is called when it is over; never, if the machine stops before.
         """
 
-    def hurry(self, *, over: bool = False) -> None:
+    def reschedule_background(self, *, over: bool = False) -> None:
         """Compute again when the work that runs aside ends; ``over``: it ends now."""
 
 
-def simulated_machine() -> SimulatedMachine | None:
+def simulated_host() -> SimulatedHost | None:
     """Return the machine that this code runs on if it is a simulated one."""
-    found: SimulatedMachine | None = getattr(asyncio._get_running_loop(), "machine", None)
+    found: SimulatedHost | None = getattr(asyncio._get_running_loop(), "machine", None)
     return found
 
 
-def machine_clock() -> Callable[[], float]:
+def host_clock() -> Callable[[], float]:
     """Return a function that returns the machine's monotonic clock, in seconds. Faster to call."""
-    machine = simulated_machine()
+    machine = simulated_host()
     return time.monotonic if machine is None else machine.time
 
 
-def machine_time() -> float:
+def host_time() -> float:
     """Return the machine's monotonic clock, in seconds."""
-    return machine_clock()()
+    return host_clock()()
 
 
 def process_id() -> int:
     """Return the id of the process that this code is a part of."""
-    machine = simulated_machine()
+    machine = simulated_host()
     return os.getpid() if machine is None else machine.process_id
 
 
 _chance = random.SystemRandom()
 
 
-def machine_chance() -> random.Random:
+def host_rng() -> random.Random:
     """Return the source of random numbers for everything that has no seed of its own."""
-    machine = simulated_machine()
-    return _chance if machine is None else machine.chance
+    machine = simulated_host()
+    return _chance if machine is None else machine.rng
 
 
 class VirtualClock:
@@ -87,7 +89,7 @@ class VirtualClock:
     Rate 1 is real time, 1/20 slow motion, 0 frozen. Every clock starts at 0 with ``rate``.
     """
 
-    def __init__(self, rate: float = 1.0, monotonic: Callable[[], float] = machine_time) -> None:
+    def __init__(self, rate: float = 1.0, monotonic: Callable[[], float] = host_time) -> None:
         self._monotonic = monotonic
         self.virtual = 0.0
         self.monotonic = monotonic()
@@ -99,13 +101,13 @@ class VirtualClock:
             return self.virtual
         return self.virtual + self.rate * (self._monotonic() - self.monotonic)
 
-    def machine_time(self) -> float:
+    def host_time(self) -> float:
         """Return the monotonic clock by which this one runs."""
         return self._monotonic()
 
-    def settle(self) -> None:
+    def bind_to_host(self) -> None:
         """Read the clock of the machine that runs this; do not find out each time which that is."""
-        self._monotonic = machine_clock()
+        self._monotonic = host_clock()
 
     def set(self, virtual: float, monotonic: float, rate: float) -> None:
         """Run by these three numbers from here on."""

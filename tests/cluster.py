@@ -35,7 +35,7 @@ from tests import warm
 from tests.warm import WarmProcess
 
 NAME = "test"
-PATIENCE = 30.0
+TIMEOUT = 30.0
 """Seconds after which a test gives up: far more than anything takes on a busy machine."""
 
 T = TypeVar("T")
@@ -54,7 +54,7 @@ async def run(*arguments: str | bytes, **environment: str) -> Finished:
     """Run ``raft`` to its end."""
     with tempfile.TemporaryFile() as errors:
         process = await warm.start("raft", arguments, os.environ | environment, errors.fileno())
-        async with asyncio.timeout(PATIENCE):
+        async with asyncio.timeout(TIMEOUT):
             out = await process.stdout.read()
             status = await process.wait()
         errors.seek(0)
@@ -64,7 +64,7 @@ async def run(*arguments: str | bytes, **environment: str) -> Finished:
 async def eventually(probe: Callable[[], Awaitable[T | None]], what: str) -> T:
     """Ask until the answer is neither None nor False, and return it."""
     try:
-        async with asyncio.timeout(PATIENCE):
+        async with asyncio.timeout(TIMEOUT):
             while not (answer := await probe()):
                 await asyncio.sleep(0.02)
     except TimeoutError:
@@ -208,7 +208,7 @@ class RealCluster:
             environment = os.environ | self.environment
             process = await warm.start(self.program, words, environment, log.fileno())
         self.processes[server] = process
-        line = await asyncio.wait_for(process.stdout.readline(), PATIENCE)
+        line = await asyncio.wait_for(process.stdout.readline(), TIMEOUT)
         assert line, f"server {server} did not start:\n{self.log(server)}"
         assert json.loads(line) == {
             "server": server,
@@ -238,7 +238,7 @@ class RealCluster:
         """Send a signal that ends the server; return its exit status (negative: the signal)."""
         process = self.processes.pop(server)
         process.send_signal(how)
-        return await asyncio.wait_for(process.wait(), PATIENCE)
+        return await asyncio.wait_for(process.wait(), TIMEOUT)
 
     async def kill(self, server: ServerId) -> None:
         """Kill the server (SIGKILL), paused or not."""
@@ -282,11 +282,11 @@ class RealCluster:
 
     async def put(self, key: bytes, value: bytes) -> None:
         """Store a value through whoever leads."""
-        await self.raft.propose(encode_command(Put(key, value)), timeout=PATIENCE)
+        await self.raft.propose(encode_command(Put(key, value)), timeout=TIMEOUT)
 
     async def get(self, key: bytes) -> bytes | None:
         """Return what a key holds (None: nothing), linearizable."""
-        answer = decode_answer(await self.raft.read(encode_query(Get(key)), timeout=PATIENCE))
+        answer = decode_answer(await self.raft.read(encode_query(Get(key)), timeout=TIMEOUT))
         assert isinstance(answer, Value)
         return answer.value if answer.found else None
 

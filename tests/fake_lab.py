@@ -14,7 +14,7 @@ from collections import defaultdict, deque
 from collections.abc import Sequence
 from dataclasses import replace
 
-from raft.clock import machine_time
+from raft.clock import host_time
 from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.wire.frames import FollowerProgress, ServerState
@@ -24,15 +24,15 @@ from raftviz.model.events import (
     ClockChanged,
     CommandGiven,
     Event,
-    Happening,
     LabStarted,
     LinkChanged,
+    Payload,
     ServerSpawned,
     StepTaught,
 )
 from raftviz.model.explain.timeline import mark_of
 
-Told = Happening | tuple[int, Happening]
+Emitted = Payload | tuple[int, Payload]
 """What to feed: a happening of the lab's own, or with the number of the server that tells it."""
 
 
@@ -103,13 +103,13 @@ def cluster(
     log: Sequence[Entry] = (),
     commit: int | None = None,
     rate: float = 1.0,
-) -> list[Told]:
+) -> list[Emitted]:
     """The beginning of a stream: all servers run and have ``log``, ``leader`` leads ``term``.
 
     Without a leader they are followers that wait for their first election.
     """
     ids = range(1, servers + 1)
-    told: list[Told] = [started(servers), ClockChanged(0.0, machine_time(), rate)]
+    told: list[Emitted] = [started(servers), ClockChanged(0.0, host_time(), rate)]
     told += [
         LinkChanged(ServerId(a), ServerId(b), False, 0.010) for a in ids for b in ids if a != b
     ]
@@ -138,21 +138,21 @@ class Stream:
         self.sequence = 0
         self.time = 0.0
 
-    def event(self, told: Told, at: float | None = None) -> Event:
+    def event(self, told: Emitted, at: float | None = None) -> Event:
         """The next event; ``at`` is its virtual time, or that of the event before it."""
         source, what = told if isinstance(told, tuple) else (0, told)
         self.sequence += 1
         self.time = self.time if at is None else at
-        return Event(self.sequence, self.time, machine_time(), ServerId(source), what)
+        return Event(self.sequence, self.time, host_time(), ServerId(source), what)
 
-    def events(self, *told: Told, at: float | None = None) -> list[Event]:
+    def events(self, *told: Emitted, at: float | None = None) -> list[Event]:
         return [self.event(one, at) for one in told]
 
 
 class FakeLab:
     """The ``Lab`` protocol of ``raftviz.api.client``, played by a test."""
 
-    def __init__(self, *told: Told) -> None:
+    def __init__(self, *told: Emitted) -> None:
         self.commands: list[str] = []
         """Every command that was given, in order; of a script, those that were carried out."""
         self.closed = False
@@ -160,9 +160,9 @@ class FakeLab:
         self.watching = self.recorded = False
         self.forking = NOT_FORKING
         self._stream = Stream()
-        self._script: dict[str, deque[tuple[Answer, tuple[Told, ...]]]] = defaultdict(deque)
+        self._script: dict[str, deque[tuple[Answer, tuple[Emitted, ...]]]] = defaultdict(deque)
         self._unread: list[Event] = []
-        self.told: list[Event] = []
+        self.emitted: list[Event] = []
         self._arrived = asyncio.Event()
         self._wanted = asyncio.Event()
         self._ended = False
@@ -173,11 +173,11 @@ class FakeLab:
         """The number of the newest event that happened."""
         return self._stream.sequence
 
-    def feed(self, *told: Told, at: float | None = None) -> None:
+    def feed(self, *told: Emitted, at: float | None = None) -> None:
         """Let these happen now, at virtual time ``at``."""
         events = self._stream.events(*told, at=at)
         self._unread += events
-        self.told += events
+        self.emitted += events
         if told:
             self._arrived.set()
             self._wanted.clear()
@@ -186,7 +186,7 @@ class FakeLab:
         """Wait until the viewer has taken in all that happened and waits for more."""
         await self._wanted.wait()
 
-    def react(self, command: str, *told: Told, ok: bool = True, answer: str = "done") -> None:
+    def react(self, command: str, *told: Emitted, ok: bool = True, answer: str = "done") -> None:
         """Let the next ``command`` that is given cause ``told`` and be answered with ``answer``.
 
         A command without a reaction is answered "done" and causes nothing.
@@ -228,10 +228,10 @@ class FakeLab:
         return events
 
     async def recall(self, event: int) -> Past:
-        return Past(0, tuple(self.told), tuple(filter(None, map(mark_of, self.told))))
+        return Past(0, tuple(self.emitted), tuple(filter(None, map(mark_of, self.emitted))))
 
     def now(self) -> float:
-        return machine_time()
+        return host_time()
 
     async def close(self) -> None:
         self.closed = True

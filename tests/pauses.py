@@ -50,6 +50,6 @@ async def steady_clock() -> AsyncIterator[None]:
         patch.setattr(loop, "time", monotonic)
         patch.setattr("raft.clock.time", SimpleNamespace(monotonic=monotonic))
         # This one measures how long it has kept the loop from turning.
-        patch.setattr("raft.server.applier.machine_clock", lambda: real)
+        patch.setattr("raft.server.applier.host_clock", lambda: real)
         yield
     timer.cancel()

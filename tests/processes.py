@@ -25,7 +25,7 @@ def _belongs(process: psutil.Process, temporary: str) -> bool:
         return False  # it is gone, or somebody else's
 
 
-def all_end(temporary: Path) -> None:
+def assert_all_exit(temporary: Path) -> None:
     """Fail unless every process of a run is gone in time."""
     end = time.monotonic() + SECONDS
     while (left := of_run(temporary)) and time.monotonic() < end:

@@ -101,16 +101,16 @@ def serve(
 
 def _end_held() -> None:
     """End this process as SIGKILL does, once the laboratory has what was said before."""
-    from raft.deterministic.lockstep import HeldLoop
+    from raft.deterministic.lockstep import LockstepLoop
 
     loop = asyncio.get_running_loop()
-    assert isinstance(loop, HeldLoop)
+    assert isinstance(loop, LockstepLoop)
     loop.flush()
     os.kill(os.getpid(), signal.SIGKILL)
 
 
 def _run_held(server: Server, config: ServerConfig) -> int:
-    from raft.deterministic.lockstep import HeldLoop, LaboratoryGoneError
+    from raft.deterministic.lockstep import LabGoneError, LockstepLoop
 
     try:
         holder = socket.socket(fileno=os.dup(0))
@@ -118,13 +118,13 @@ def _run_held(server: Server, config: ServerConfig) -> int:
         _log.error("standard input does not lead to a laboratory, which would hold this server")
         return FAILED
     try:
-        loop = HeldLoop(holder, config.seed or 0)
+        loop = LockstepLoop(holder, config.seed or 0)
         asyncio.set_event_loop(loop)
         try:
             return loop.run_until_complete(_run(server, config))
         finally:
             loop.close()
-    except (LaboratoryGoneError, OSError):
+    except (LabGoneError, OSError):
         return STOPPED
 
 

@@ -26,7 +26,7 @@ from collections.abc import AsyncIterator, Iterator, Mapping
 from dataclasses import dataclass, field
 
 from raft.client.connection import Channel, LostError, ServerConnection
-from raft.clock import VirtualClock, machine_chance
+from raft.clock import VirtualClock, host_rng
 from raft.core.messages import Index, ServerId
 from raft.core.ready import Declined
 from raft.errors import (
@@ -450,5 +450,5 @@ def _rounds() -> Iterator[tuple[float, float]]:
     patience, pause = PATIENCE, PAUSE_MIN
     while True:
         # Random, so that clients which failed together do not all come back together.
-        yield patience, pause * machine_chance().uniform(0.5, 1.0)
+        yield patience, pause * host_rng().uniform(0.5, 1.0)
         patience, pause = patience * 2, min(pause * 2, PAUSE_MAX)

@@ -24,19 +24,19 @@ import socket
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
-from raft.deterministic.loop import End, MachineLoop
+from raft.deterministic.loop import ConnectionEnd, DeterministicLoop
 from raft.wire.encoding import MAX_FRAME, FrameSplitter, decode, encode
 from raft.wire.frames import Carried, Closed, Frame, Opened, Resting, Turn
 
-ROOM = 64 * 1024
+READ_SIZE = 64 * 1024
 """Bytes that are read at once. For much more, each read would ask the system for memory."""
 
 
-Said = Frame | tuple[int, bytes]
+WireItem = Frame | tuple[int, bytes]
 """What one side says to the other: a frame, or bytes of the connection with this number."""
 
 
-def encode_all(said: Iterable[Said]) -> bytes:
+def encode_all(said: Iterable[WireItem]) -> bytes:
     """Return what was said as it goes over the socket."""
     parts: list[bytes] = []
     for what in said:
@@ -47,25 +47,25 @@ def encode_all(said: Iterable[Said]) -> bytes:
     return b"".join(parts)
 
 
-class LaboratoryGoneError(Exception):
+class LabGoneError(Exception):
     """Nobody holds this server any more."""
 
 
-class Lines:
+class Multiplexer:
     """The connections that lead out of a machine, to one that is held or holds, over one socket.
 
     What is to be said waits in ``outbox``. ``first`` is the number of the first connection that
     this side opens, one of two neighbours.
     """
 
-    def __init__(self, machine: MachineLoop, first: int) -> None:
-        self.outbox: list[Said] = []
+    def __init__(self, machine: DeterministicLoop, first: int) -> None:
+        self.outbox: list[WireItem] = []
         self._machine = machine
         self._numbers = itertools.count(first, 2)
-        self._ends: dict[int, End] = {}
+        self._ends: dict[int, ConnectionEnd] = {}
         self._wanted: dict[int, asyncio.Future[bool]] = {}
 
-    async def reach(self, port: int, caller: End) -> End:
+    async def reach(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
         """Open a connection to a port of the other side. Raises OSError."""
         number = next(self._numbers)
         self._wanted[number] = there = self._machine.create_future()
@@ -75,7 +75,7 @@ class Lines:
             raise ConnectionRefusedError(errno.ECONNREFUSED, "nobody listens")
         return _FarEnd(self, number)
 
-    def take(self, what: Said) -> None:
+    def receive(self, what: WireItem) -> None:
         """Take in what the other side said."""
         match what:
             case (number, data):
@@ -101,7 +101,7 @@ class Lines:
         else:
             self.outbox.append(Opened(number, port))
 
-    def break_all(self) -> None:
+    def disconnect_all(self) -> None:
         """Tell everybody on this side that the other one is gone."""
         ends, self._ends = self._ends, {}
         for end in ends.values():
@@ -130,7 +130,7 @@ def _answer(wanted: asyncio.Future[bool], *, is_there: bool) -> bool:
 class _FarEnd:
     """The end of a connection that is on the other side."""
 
-    def __init__(self, lines: Lines, number: int) -> None:
+    def __init__(self, lines: Multiplexer, number: int) -> None:
         self._lines = lines
         self._number = number
         self.unread = 0
@@ -140,14 +140,14 @@ class _FarEnd:
         self._lines.send(self._number, data)
 
 
-class Hearing:
+class ItemDecoder:
     """Cuts what arrives into frames, and the bytes of connections between them."""
 
     def __init__(self) -> None:
         self._splitter = FrameSplitter(MAX_FRAME)
         self._carried: Carried | None = None
 
-    def feed(self, data: bytes) -> Iterator[Said]:
+    def feed(self, data: bytes) -> Iterator[WireItem]:
         """Yield what these bytes complete. Raises DecodeError."""
         self._splitter.push(data)
         while True:
@@ -167,23 +167,23 @@ class Hearing:
                 yield frame
 
 
-class ServerLoop(MachineLoop):
+class ServerLoop(DeterministicLoop):
     """The event loop of a held server: all its connections lead to the laboratory."""
 
     def __init__(self, seed: int, process_id: int) -> None:
         super().__init__(seed, process_id)
-        self.lines = Lines(self, first=1)
+        self.multiplexer = Multiplexer(self, first=1)
 
-    async def reach(self, port: int, caller: End) -> End:
+    async def reach(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
         """Return the other end of a new connection."""
-        return await self.lines.reach(port, caller)
+        return await self.multiplexer.reach(port, caller)
 
-    def resting(self) -> Resting:
+    def idle_frame(self) -> Resting:
         """Say that all is worked off."""
         return Resting(self.next_timer() or 0.0)
 
 
-class HeldLoop(ServerLoop):
+class LockstepLoop(ServerLoop):
     """That of one in a process of its own; ``holder`` is the socket that leads to the laboratory.
 
     Its time begins with the first turn that the laboratory gives it.
@@ -192,21 +192,21 @@ class HeldLoop(ServerLoop):
     def __init__(self, holder: socket.socket, seed: int = 0) -> None:
         super().__init__(seed, os.getpid())
         self._holder = holder
-        self._hearing = Hearing()
-        self._heard: list[Said] = []
+        self._hearing = ItemDecoder()
+        self._heard: list[WireItem] = []
         self._await_turn()
 
     def _rest(self, timeout: float | None) -> list[Any]:
         if timeout != 0:
-            self.lines.outbox.append(self.resting())
+            self.multiplexer.outbox.append(self.idle_frame())
             self.flush()
             self._await_turn()
         return []
 
     def flush(self) -> None:
         """Send what was said so far."""
-        data = encode_all(self.lines.outbox)
-        self.lines.outbox.clear()
+        data = encode_all(self.multiplexer.outbox)
+        self.multiplexer.outbox.clear()
         self._holder.sendall(data)
 
     def _await_turn(self) -> None:
@@ -214,13 +214,13 @@ class HeldLoop(ServerLoop):
         while True:
             for at, what in enumerate(self._heard):
                 if isinstance(what, Turn):
-                    self.move_to(what.now)
+                    self.advance_to(what.now)
                     del self._heard[: at + 1]
                     return
-                self.lines.take(what)
+                self.multiplexer.receive(what)
             self._heard.clear()
-            if not (data := self._holder.recv(ROOM)):
-                raise LaboratoryGoneError
+            if not (data := self._holder.recv(READ_SIZE)):
+                raise LabGoneError
             self._heard += self._hearing.feed(data)
 
     def add_signal_handler(  # type: ignore[override]

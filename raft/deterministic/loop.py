@@ -40,14 +40,14 @@ LAST_TURNS = 3
 FIRST_PORT = 7001
 
 
-async def at_rest(*, last: bool = False) -> None:
+async def until_idle(*, last: bool = False) -> None:
     """Wait until nothing more happens at this moment of the machine's time.
 
     Who is ``last`` also waits for all that the others do then, and goes on alone.
     """
     loop = asyncio.get_running_loop()
-    assert isinstance(loop, MachineLoop), "other machines never rest"
-    await loop.rest(last=last)
+    assert isinstance(loop, DeterministicLoop), "other machines never rest"
+    await loop.idle_future(last=last)
 
 
 class DeadlockError(RuntimeError):
@@ -56,11 +56,11 @@ class DeadlockError(RuntimeError):
 
 def simulate(main: Coroutine[Any, Any, _T], seed: int = 0) -> _T:
     """Run a coroutine on a simulated machine, to its end, and return what it returns."""
-    loop = MachineLoop(seed)
+    loop = DeterministicLoop(seed)
     try:
         return loop.run_until_complete(main)
     finally:
-        loop.end()
+        loop.shutdown()
 
 
 @dataclass(eq=False, slots=True)
@@ -86,14 +86,14 @@ class _Timer(asyncio.TimerHandle):
         return (self._when, self.number) < (other._when, other.number)
 
 
-class MachineLoop(asyncio.BaseEventLoop):
+class DeterministicLoop(asyncio.BaseEventLoop):
     """The event loop whose machine is simulated."""
 
     def __init__(self, seed: int = 0, process_id: int = 0) -> None:
         super().__init__()
         self.machine = self
         """By this ``raft.clock`` knows that the machine is a simulated one."""
-        self.chance = random.Random(seed)  # noqa: S311 - no secrecy
+        self.rng = random.Random(seed)  # noqa: S311 - no secrecy
         self._now = 0.0
         self._timers = itertools.count()
         self._tasks: WeakSet[asyncio.Task[Any]] = WeakSet()
@@ -103,7 +103,7 @@ class MachineLoop(asyncio.BaseEventLoop):
         """Work that is done, but whose time is not over."""
         self._resting: list[asyncio.Future[None]] = []
         self._last: list[asyncio.Future[None]] = []
-        self.listeners: dict[int, Meeting] = {}
+        self.listeners: dict[int, Acceptor] = {}
         """The listeners, by port."""
         self._ports = itertools.count(FIRST_PORT)
         self.process_id = process_id
@@ -111,15 +111,15 @@ class MachineLoop(asyncio.BaseEventLoop):
         self._selector = SimpleNamespace(select=self._rest, close=lambda: None)
         self._clock_resolution = CLOCK_RESOLUTION
 
-    def end(self) -> None:
+    def shutdown(self) -> None:
         """Cancel all that still runs, and close the loop."""
         for _ in range(LAST_TURNS):
             for task in list(self._tasks):
                 task.cancel()
-            self.work_off()
+            self.run_ready()
         self.close()
 
-    def begin_again(self, seed: int | None) -> None:
+    def reset(self, seed: int | None) -> None:
         """Be as a new machine with this seed, at time 0. Nothing may listen any more.
 
         Whoever waits for a timer still waits as long as before.
@@ -130,7 +130,7 @@ class MachineLoop(asyncio.BaseEventLoop):
             timer._when -= self._now  # type: ignore[attr-defined]
         heapq.heapify(timers)
         self._now = 0.0
-        self.chance.seed(seed)
+        self.rng.seed(seed)
         self._ports = itertools.count(FIRST_PORT)
 
     def create_task(self, coro: Any, **settings: Any) -> asyncio.Task[Any]:
@@ -158,13 +158,13 @@ class MachineLoop(asyncio.BaseEventLoop):
         heapq.heappush(self._scheduled, timer)  # type: ignore[attr-defined]
         return timer
 
-    def rest(self, *, last: bool = False) -> asyncio.Future[None]:
+    def idle_future(self, *, last: bool = False) -> asyncio.Future[None]:
         """Return what is done when there is nothing else to do at this moment."""
         resting = self.create_future()
         (self._last if last else self._resting).append(resting)
         return resting
 
-    def at_rest(self) -> bool:
+    def wake_idle_waiters(self) -> bool:
         """Let those go on who wait until nothing else is to do; tell whether there are any."""
         resting, self._resting = self._resting, []
         if not resting and self._last:
@@ -176,7 +176,7 @@ class MachineLoop(asyncio.BaseEventLoop):
 
     # --- Beside another event loop ------------------------------------------------------------
 
-    def work_off(self) -> None:
+    def run_ready(self) -> None:
         """Do all that there is to do at this moment, from within another event loop.
 
         That loop must not be in one of its tasks, but in a callback.
@@ -201,14 +201,14 @@ class MachineLoop(asyncio.BaseEventLoop):
             self._timer_cancelled_count -= 1  # type: ignore[attr-defined]
         return timers[0].when() if timers else None
 
-    def move_to(self, moment: float) -> None:
+    def advance_to(self, moment: float) -> None:
         """Move time on; what is due by then is done when the rest is worked off."""
         self._now = max(self._now, moment)
         self.call_soon(lambda: None)  # so that there is something to do: timers come with it
 
     def _rest(self, timeout: float | None) -> list[Any]:
         """Move time on to the next timer: there is nothing else to do."""
-        if timeout == 0 or self.at_rest():
+        if timeout == 0 or self.wake_idle_waiters():
             return []
         if timeout is None:
             raise DeadlockError("everything waits for something else, and no timer is set")
@@ -242,7 +242,7 @@ class MachineLoop(asyncio.BaseEventLoop):
         self.call_soon(work)
         return future
 
-    def run_aside(self, work: Callable[[], object], done: Callable[[], None]) -> float:
+    def run_in_background(self, work: Callable[[], object], done: Callable[[], None]) -> float:
         """Do what a thread would do, and call ``done`` once the time is over that it ``took``.
 
         Returns when that is, by the clock by which it takes time; 0: at once.
@@ -254,7 +254,9 @@ class MachineLoop(asyncio.BaseEventLoop):
         self._end_later(aside)
         return 0.0 if aside.until is None else aside.until[1]
 
-    def takes(self, clock: VirtualClock, seconds: float, then: Callable[[], None]) -> None:
+    def extend_background(
+        self, clock: VirtualClock, seconds: float, then: Callable[[], None]
+    ) -> None:
         """Let what runs aside take so long by a clock, beside what it took already."""
         if (aside := self._working) is None:
             then()
@@ -263,7 +265,7 @@ class MachineLoop(asyncio.BaseEventLoop):
         aside.until = clock, begun + seconds
         aside.then.append(then)
 
-    def hurry(self, *, over: bool = False) -> None:
+    def reschedule_background(self, *, over: bool = False) -> None:
         """Look again how long what runs aside takes: its clock runs otherwise, or it is over."""
         for aside in self._asides:
             if over:
@@ -320,11 +322,11 @@ class MachineLoop(asyncio.BaseEventLoop):
         assert here.protocol is not None
         return here, here.protocol
 
-    async def reach(self, port: int, caller: End) -> End:
+    async def reach(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
         """Return the other end of a new connection. Raises OSError when nobody listens."""
         return await self.reach_here(port, caller)
 
-    async def reach_here(self, port: int, caller: End) -> End:
+    async def reach_here(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
         """Like ``reach``, but only on this machine; other machines may call this."""
         listener = self.listeners.get(port)
         if listener is None:
@@ -336,7 +338,7 @@ class MachineLoop(asyncio.BaseEventLoop):
         return next(self._ports)
 
 
-class End(Protocol):
+class ConnectionEnd(Protocol):
     """One end of a connection, as the other end knows it."""
 
     def arrive(self, data: bytes | None) -> None:
@@ -347,10 +349,10 @@ class End(Protocol):
         """How many bytes it has left unread, if it does not read."""
 
 
-class Meeting(Protocol):
+class Acceptor(Protocol):
     """Accepts connections to one port."""
 
-    async def meet(self, machine: MachineLoop, caller: End) -> End:
+    async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
         """Return this side's end of a new connection. Raises OSError."""
 
 
@@ -359,7 +361,7 @@ class Listener:
 
     def __init__(
         self,
-        all_listeners: dict[int, Meeting],
+        all_listeners: dict[int, Acceptor],
         factory: Callable[[], asyncio.BaseProtocol],
         port: int,
     ) -> None:
@@ -374,7 +376,7 @@ class Listener:
         """Take in connections from now on."""
         self._all[self.port] = self
 
-    async def meet(self, machine: MachineLoop, caller: End) -> End:
+    async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
         """Return this side's end of a new connection."""
         there = Transport(machine, self.port, 0, self.context)
         there.peer = caller
@@ -390,10 +392,12 @@ class Listener:
 class Transport(asyncio.Transport):
     """One end of a connection: what is written here is read at the other end."""
 
-    peer: End
+    peer: ConnectionEnd
     protocol: asyncio.BaseProtocol | None = None
 
-    def __init__(self, loop: MachineLoop, port: int, peer_port: int, context: Context) -> None:
+    def __init__(
+        self, loop: DeterministicLoop, port: int, peer_port: int, context: Context
+    ) -> None:
         super().__init__({"peername": (HOST, peer_port), "sockname": (HOST, port)})
         self._loop = loop
         self._context = context

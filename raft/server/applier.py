@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from raft.clock import machine_clock
+from raft.clock import host_clock
 from raft.core.core import Core
 from raft.core.log import Snapshot
 from raft.core.messages import Entry, EntryKind, Index
@@ -126,7 +126,7 @@ class Applier:
         first = self._next
         entries: list[Entry] = []
         answers: list[Answers] = []
-        now = machine_clock()
+        now = host_clock()
         until = now() + SLICE
         waiting, apply, index = self._entries, self._machine.apply, first
         while waiting:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import weakref
 from collections.abc import Callable, Iterable, Sequence
 
-from raft.clock import machine_time, process_id
+from raft.clock import host_time, process_id
 from raft.core.core import Core
 from raft.core.events import ConfigurationChanged, CoreEvent
 from raft.core.messages import Index, Term
@@ -98,14 +98,14 @@ class Observers:
 
     def answer(self, connection: Connection, event: ObservedEvent, virtual_time: float) -> bool:
         """Send something to one observer; False if it is lost."""
-        observation = Observation(virtual_time, machine_time(), event)
+        observation = Observation(virtual_time, host_time(), event)
         return self._send(connection, encode(observation))
 
     def publish(self, events: Iterable[CoreEvent | DiskBusy], virtual_time: float) -> None:
         """Send events to all observers."""
         if not events or not self._lost:
             return
-        now = machine_time()
+        now = host_time()
         frames = [encode(Observation(virtual_time, now, event)) for event in events]
         for connection, lost in list(self._lost.items()):
             if lost and not self._catch_up(connection, lost, virtual_time):

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
-from raft.clock import machine_chance
+from raft.clock import host_rng
 from raft.core.core import Core
 from raft.core.events import Role
 from raft.core.messages import Index, ServerId, Term
@@ -111,7 +111,7 @@ class Reads:
 
         The first is drawn when the server runs, by the chance of its machine.
         """
-        last = machine_chance().getrandbits(64) if self._context is None else self._context
+        last = host_rng().getrandbits(64) if self._context is None else self._context
         self._context = (last + 1) % 2**64
         return self._context
 

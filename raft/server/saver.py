@@ -16,7 +16,7 @@ from collections.abc import Callable
 from queue import SimpleQueue
 from threading import Thread
 
-from raft.clock import SimulatedMachine, simulated_machine
+from raft.clock import SimulatedHost, simulated_host
 from raft.core.log import HardState, Snapshot
 from raft.core.messages import Entry, Index
 from raft.core.ready import Ready
@@ -112,7 +112,7 @@ class Saver:
         if save.is_empty:
             self._done()
             return
-        if (machine := simulated_machine()) is not None:
+        if (machine := simulated_host()) is not None:
             self._store_simulated(machine, save)
             return
         if self._thread is None:
@@ -122,9 +122,9 @@ class Saver:
             self._thread.start()
         self._queue.put(save)
 
-    def _store_simulated(self, machine: SimulatedMachine, save: Save) -> None:
+    def _store_simulated(self, machine: SimulatedHost, save: Save) -> None:
         errors: list[BaseException | None] = []
-        self.slow_until = machine.run_aside(
+        self.slow_until = machine.run_in_background(
             lambda: errors.append(self._store_now(save)), lambda: self._ended(errors[0])
         )
 

@@ -18,7 +18,7 @@ import random
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
-from raft.clock import VirtualClock, machine_chance, simulated_machine
+from raft.clock import VirtualClock, host_rng, simulated_host
 from raft.core.compat import old_arguments, old_attributes
 from raft.core.config import Config
 from raft.core.core import Core
@@ -219,7 +219,7 @@ class Server:
         if recovered.snapshot is not None:
             machine.restore(recovered.snapshot.data)
         if config.seed is None:
-            seed = machine_chance().getrandbits(64)
+            seed = host_rng().getrandbits(64)
         else:
             seed = config.seed * 1_000_003 + config.core.server
         return Core(
@@ -243,7 +243,7 @@ class Server:
         if (warning := self._config.core.heartbeat_warning) is not None:
             _log.warning("%s", warning)
         self._loop = asyncio.get_running_loop()
-        self.clock.settle()
+        self.clock.bind_to_host()
         self._ended: asyncio.Future[None] = self._loop.create_future()
         self._address = await self._listener.start(self._config.listen)
         # A name stays one: it finds this server also when its numeric address has changed.
@@ -514,8 +514,8 @@ class Server:
                 self._guarded(lambda: self.core.tick(max(self.clock.now(), self.core.deadline)))
                 self._schedule_turn()
             case EndSync():
-                if (machine := simulated_machine()) is not None:
-                    machine.hurry(over=True)
+                if (machine := simulated_host()) is not None:
+                    machine.reschedule_background(over=True)
             case Campaign():
                 self._guarded(self._campaign)
                 self._schedule_turn()

@@ -23,7 +23,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Protocol
 
-from raft.clock import VirtualClock, simulated_machine
+from raft.clock import VirtualClock, simulated_host
 from raft.storage.disk import RealDisk, write_all
 
 
@@ -118,14 +118,14 @@ class FaultyDisk(RealDisk):
         in order.
         """
         self._delay, self._full, self._fails, self._tears = delay, full, fail_sync, tear
-        if (machine := simulated_machine()) is not None:
-            machine.hurry(over=not delay)
+        if (machine := simulated_host()) is not None:
+            machine.reschedule_background(over=not delay)
 
     def follow(self, clock: VirtualClock) -> None:
         """Go by this clock; called again whenever it runs otherwise."""
         self._clock = clock
-        if (machine := simulated_machine()) is not None:
-            machine.hurry()
+        if (machine := simulated_host()) is not None:
+            machine.reschedule_background()
 
     def cut_power(self) -> None:
         """Lose everything that is not synced, and end this process."""
@@ -196,14 +196,14 @@ class FaultyDisk(RealDisk):
 
     def _sync(self, settle: Callable[[], None]) -> None:
         """Fail, or forget how to undo what is durable: when a slow disk is done, not before."""
-        machine = simulated_machine() if self._delay else None
+        machine = simulated_host() if self._delay else None
         if self._fails:
             self._fails = False
             raise OSError(errno.EIO, os.strerror(errno.EIO))
         if machine is None:
             settle()
         else:
-            machine.takes(self._clock, self._delay, settle)
+            machine.extend_background(self._clock, self._delay, settle)
 
     def _known(self, file: int, size: int) -> _File:
         identity = _identity(file)

@@ -9,7 +9,7 @@ from collections import Counter
 from functools import partial
 from typing import Protocol, get_args
 
-from raft.clock import machine_time
+from raft.clock import host_time
 from raft.core.compat import old_arguments, old_attributes
 from raft.core.log import ImpossibleMessage
 from raft.core.messages import Message, ServerId
@@ -320,7 +320,7 @@ class UnprovenLog:
 
     def closed(self, who: str, reason: str) -> None:
         """Log the end of a connection, if there is room for it."""
-        now = machine_time()
+        now = host_time()
         if now >= self._window_began + WINDOW_SECONDS:
             if self._untold:
                 _log.info("%d more connections of unproven callers were closed", self._untold)

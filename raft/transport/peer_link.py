@@ -8,7 +8,7 @@ import logging
 from collections import deque
 from collections.abc import Callable, Sequence
 
-from raft.clock import machine_chance
+from raft.clock import host_rng
 from raft.core.compat import old_arguments, old_attributes
 from raft.core.messages import Message, ServerId
 from raft.security.handshake import HandshakeError, Identity
@@ -135,7 +135,7 @@ class PeerLink:
             if reason != complaint:
                 _log.info("link to server %s: %s", self._dst, reason)
                 complaint = reason
-            await self._rest(backoff * machine_chance().uniform(0.5, 1.0))
+            await self._rest(backoff * host_rng().uniform(0.5, 1.0))
 
     async def _be_connected(self) -> str:
         """Open the connection, and return why it was lost. Raises as ``connect`` does."""

@@ -53,7 +53,7 @@ class _LabProcess:
     """The laboratory's process, and what it said last."""
 
     process: asyncio.subprocess.Process
-    last_words: StderrTail
+    stderr_tail: StderrTail
 
     async def address(self, progress: Callable[[float], object]) -> Path:
         """Wait for the line that names the socket; those before are progress. Raises LabError."""
@@ -68,17 +68,17 @@ class _LabProcess:
         except TimeoutError:
             reason = f"it said nothing for {START_SECONDS:g} s"
         except (ValueError, KeyError, TypeError):
-            reason = await self.last_words.reason() or await self.last_words.ended()
+            reason = await self.stderr_tail.reason() or await self.stderr_tail.ended()
         raise LabError(f"{NOT_STARTED}{reason}")
 
-    async def epitaph(self) -> str:
+    async def exit_reason(self) -> str:
         """Say why it ended without being asked to, once it has."""
         try:
             async with asyncio.timeout(STOP_SECONDS):
                 await self.process.wait()
         except TimeoutError:
             return "the laboratory does not answer"
-        reason = await self.last_words.reason() if self.process.returncode else ""
+        reason = await self.stderr_tail.reason() if self.process.returncode else ""
         return f"the laboratory ended: {reason}" if reason else "the laboratory ended"
 
     async def stop(self) -> None:
@@ -190,7 +190,7 @@ class LabClient:
         options: LabOptions,
         *,
         forked: Callable[[bytes], NoReturn] | None = None,
-        sequel: bytes = b"",
+        fork_request: bytes = b"",
         progress: Callable[[float], object] = lambda share: None,
     ) -> LabClient:
         """Start a laboratory and attach to it as its owner. Raises LabError.
@@ -203,7 +203,7 @@ class LabClient:
         try:
             process = await asyncio.create_subprocess_exec(
                 *cls.COMMAND,
-                *([str(len(sequel))] if sequel else []),
+                *([str(len(fork_request))] if fork_request else []),
                 stdin=asyncio.subprocess.PIPE,
                 stdout=asyncio.subprocess.PIPE,
                 stderr=asyncio.subprocess.PIPE,
@@ -218,7 +218,7 @@ class LabClient:
         lab = _LabProcess(process, StderrTail(process))
         assert process.stdin is not None
         if forked is None:
-            process.stdin.write(line + sequel)
+            process.stdin.write(line + fork_request)
         try:
             return await cls._connect(await lab.address(progress), Attach(owner=True), lab)
         except BaseException:
@@ -300,7 +300,7 @@ class LabClient:
 
     async def _no_answer(self) -> Answer:
         process = self._process
-        return Answer(False, await process.epitaph() if process else "the laboratory ended")
+        return Answer(False, await process.exit_reason() if process else "the laboratory ended")
 
     async def next_events(self) -> list[Event]:
         """Return all events since the last call, at least one; none: the laboratory ended."""

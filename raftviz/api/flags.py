@@ -34,7 +34,7 @@ _Command = TypeVar("_Command", bound=Callable[..., Any])
 _Callback = Callable[[click.Context, click.Parameter, str | None], Any]
 
 
-def in_words(expected: str, read: Callable[[str], object]) -> _Callback:
+def parsed_with(expected: str, read: Callable[[str], object]) -> _Callback:
     """Return a callback that reads an option in the words of the command language."""
 
     def convert(context: click.Context, parameter: click.Parameter, value: str | None) -> object:
@@ -159,13 +159,13 @@ _SETTINGS = (
     ),
     click.option(
         "--heartbeat",
-        callback=in_words(DURATION, read_duration),
+        callback=parsed_with(DURATION, read_duration),
         metavar="DURATION",
         help="How often a leader sends heartbeats (50ms).",
     ),
     click.option(
         "--election-timeout",
-        callback=in_words(TIMEOUTS, read_timeouts),
+        callback=parsed_with(TIMEOUTS, read_timeouts),
         metavar="FROM..TO",
         help="How long a server waits for a leader (150ms..300ms).",
     ),
@@ -183,13 +183,13 @@ _SETTINGS = (
     ),
     click.option(
         "--delay",
-        callback=in_words(DURATION, read_duration),
+        callback=parsed_with(DURATION, read_duration),
         metavar="DURATION",
         help="How long every message takes (10ms).",
     ),
     click.option(
         "--rate",
-        callback=in_words(RATE, read_rate),
+        callback=parsed_with(RATE, read_rate),
         metavar="RATE",
         help="How fast time runs: 1 is real time, 0 is frozen (1; on a screen 1/10).",
     ),
@@ -264,7 +264,7 @@ def on_command_line(context: click.Context, given: Mapping[str, Any]) -> dict[st
     return _set_in(context.parent.params if context.parent else {}) | _set_in(given)
 
 
-def chosen(settings: Mapping[str, Any], *, on_screen: bool = False) -> LabOptions:
+def resolve_options(settings: Mapping[str, Any], *, on_screen: bool = False) -> LabOptions:
     """Return the options of a lab with these settings. Raises UsageError if they conflict."""
     defaults = {"rate": SLOW_MOTION} if on_screen and not settings.get("real_time") else {}
     try:

@@ -20,9 +20,9 @@ from raftviz.api.lab import Past, RecordingError
 from raftviz.model.events import Event
 from raftviz.model.explain.timeline import Mark
 
-CATCH_UP = 0.1
+MAX_LAG = 0.1
 """Real seconds that a laboratory may be late and still make up for; what is more, is lost."""
-PICTURE_SECONDS = 0.030
+FRAME_SECONDS = 0.030
 """How often viewers hear how late it is while time runs as fast as it can."""
 MAX_CHAPTER = 256 * 1024 * 1024
 """Bytes of frames that one chapter of the past may have."""
@@ -76,17 +76,17 @@ class MachineClock:
             return self.machine
         return self.machine + self.speed * (time.monotonic() - self.monotonic)
 
-    def wait(self, machine: float) -> float:
+    def seconds_until(self, machine: float) -> float:
         """Return in how many real seconds the machine's time is this; 0 if it should be already."""
         if self.speed == math.inf:
             return 0.0
         return max(0.0, self.monotonic + (machine - self.machine) / self.speed - time.monotonic())
 
-    def is_old(self, machine: float) -> bool:
+    def is_lagging(self, machine: float) -> bool:
         """Tell whether the machine is too late, at this moment of it, to make up for it."""
         if self.speed == math.inf:
-            return time.monotonic() - self.monotonic > PICTURE_SECONDS
-        return self.now() - machine > CATCH_UP * self.speed
+            return time.monotonic() - self.monotonic > FRAME_SECONDS
+        return self.now() - machine > MAX_LAG * self.speed
 
 
 @value

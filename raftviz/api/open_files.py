@@ -9,7 +9,7 @@ MAX_FILES = 8192
 """Enough for the connections of the largest laboratory, three times over."""
 
 
-def allow_files() -> None:
+def raise_open_file_limit() -> None:
     """Allow as many open files as the system does: it begins with few, on some with 256."""
     most, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
     wanted = limit if limit != resource.RLIM_INFINITY else max(most, MAX_FILES)

@@ -26,7 +26,7 @@ SLOW_MOTION = 1 / 10
 MIN_HEARTBEAT = 0.001
 
 
-def most_servers(*, in_process: bool) -> int:
+def max_servers(*, in_process: bool) -> int:
     """Return how many servers a laboratory may have."""
     return MAX_SERVERS_IN_PROCESS if in_process else MAX_SERVERS
 
@@ -78,7 +78,7 @@ class LabOptions:
             if not isinstance(getattr(self, name), Trusted | None):
                 raise TypeError(f"{name} must be Trusted: only the command line can set it")
         low, high = self.election_timeout
-        most = most_servers(in_process=self.in_process)
+        most = max_servers(in_process=self.in_process)
         if not 1 <= self.servers <= most:
             raise ValueError(f"a lab has 1 to {most} servers, not {self.servers}")
         if not (0 <= self.rate <= MAX_RATE or self.rate == math.inf):
@@ -150,7 +150,7 @@ CLUSTER = "raftviz"
 """The name of every lab's cluster: data that was kept can be used by a later lab."""
 
 
-def beginning(options: LabOptions) -> LabStarted:
+def started_event(options: LabOptions) -> LabStarted:
     """Return the first event of a laboratory: it has all settings."""
     assert options.seed is not None, "chance is decided before anything begins"
     low, high = options.election_timeout

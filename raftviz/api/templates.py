@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from raft.wire import forms
 from raft.wire.templates import NUMBER, TIME
-from raftviz.model.events import Event, Happening, MessageDelivered, MessageSent
+from raftviz.model.events import Event, MessageDelivered, MessageSent, Payload
 
-_HAPPENINGS: tuple[Happening, ...] = (
+_HAPPENINGS: tuple[Payload, ...] = (
     MessageDelivered(NUMBER),
     *(MessageSent(NUMBER, message, TIME) for message in forms.MESSAGES),
     *forms.EVENTS,

@@ -13,14 +13,14 @@ from raft.process.signals import interruptible
 from raftviz.api.client import LabClient
 from raftviz.api.exit_status import FAILED, UNUSABLE
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
-from raftviz.cli.console import can_draw, complain, printable_lines, progress_bar
-from raftviz.model.explain.narrator import WORDS_A_SECOND, Narrator
+from raftviz.cli.console import has_terminal, print_error, printable_lines, progress_bar
+from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
 
 
 def _complete_lab(context: click.Context, parameter: click.Parameter, begun: str) -> list[str]:
-    from raftviz.lab.backends.run_directory import running
+    from raftviz.lab.backends.run_directory import running_labs
 
-    return [name for name in running() if name.startswith(begun)]
+    return [name for name in running_labs() if name.startswith(begun)]
 
 
 _lab_option = click.option(
@@ -61,7 +61,7 @@ async def _tell(socket: Path) -> int:
     try:
         client = await LabClient.attach(socket, watching=True)
     except LabError as error:
-        complain(str(error))
+        print_error(str(error))
         return UNUSABLE
     try:
         await narrate(client, click.echo)
@@ -98,8 +98,10 @@ def do(context: click.Context, command: tuple[str, ...], lab: str | None) -> Non
 
 
 def _open(lab: str | None, *, watching: bool) -> int:
-    if not can_draw():
-        complain("raftviz draws on a terminal, and there is none; without it: raftviz do COMMAND")
+    if not has_terminal():
+        print_error(
+            "raftviz draws on a terminal, and there is none; without it: raftviz do COMMAND"
+        )
         return UNUSABLE
     socket = _find(lab)
     if socket is None:
@@ -111,17 +113,17 @@ def _open(lab: str | None, *, watching: bool) -> int:
 
 def _find(name: str | None) -> Path | None:
     """Return the socket of the laboratory that is meant; if that is not clear, say why: None."""
-    from raftviz.lab.backends.run_directory import running
+    from raftviz.lab.backends.run_directory import running_labs
 
-    labs = running()
+    labs = running_labs()
     if name is not None:
         socket = labs.get(name)
         if socket is None:
-            complain(f"there is no laboratory {name!r}; {_listed(labs)}")
+            print_error(f"there is no laboratory {name!r}; {_listed(labs)}")
         return socket
     if len(labs) != 1:
         advice = "; say which with --lab NAME" if labs else "; start one with raftviz"
-        complain(f"{_listed(labs)}{advice}")
+        print_error(f"{_listed(labs)}{advice}")
         return None
     return next(iter(labs.values()))
 
@@ -180,7 +182,7 @@ async def narrate(lab: Lab, say: Callable[[str], object]) -> None:
     async def listen() -> None:
         while events := await lab.next_events():
             for event in events:
-                narrator.hear(event)
+                narrator.on_event(event)
             news.set()
 
     listening = asyncio.create_task(listen())
@@ -192,7 +194,7 @@ async def narrate(lab: Lab, say: Callable[[str], object]) -> None:
                 await news.wait()
             else:
                 say(sentence)
-                await asyncio.wait({listening}, timeout=len(sentence.split()) / WORDS_A_SECOND)
+                await asyncio.wait({listening}, timeout=len(sentence.split()) / WORDS_PER_SECOND)
         listening.result()
     finally:
         listening.cancel()

@@ -15,12 +15,12 @@ def printable_lines(text: str) -> str:
     return "\n".join(map(printable, text.split("\n")))
 
 
-def can_draw() -> bool:
+def has_terminal() -> bool:
     """Tell whether there is a terminal for the explorer."""
     return os.isatty(0) and os.isatty(1) and os.environ.get("TERM") != "dumb"
 
 
-def complain(text: str) -> None:
+def print_error(text: str) -> None:
     """Say in one line what is wrong."""
     click.echo(printable(text), err=True)
 

@@ -15,7 +15,7 @@ from raft.printable import printable
 from raft.testing.sim.campaign import CHUNK, Ending, campaign
 from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
 from raftviz.api.lab import LabError
-from raftviz.experiments.chart import Chart, in_text, svg
+from raftviz.experiments.chart import Chart, svg, text_chart
 from raftviz.experiments.experiment import Experiment, load, names
 from raftviz.experiments.report import chart, table
 from raftviz.experiments.results_file import ResultsFile
@@ -109,7 +109,7 @@ def _resume(file: Path, order: TrialJob) -> ResultsFile:
 
 
 def _show(found: Experiment, results: Results, drawn: Chart) -> None:
-    for row in (found.title, *table(found, results), "", *in_text(drawn)):
+    for row in (found.title, *table(found, results), "", *text_chart(drawn)):
         click.echo(row)
     if given_up := sum(trial.value == math.inf for trial in results.trials):
         click.echo(f"{given_up} trials were given up")

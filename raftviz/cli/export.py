@@ -16,7 +16,7 @@ import click
 from raft.printable import printable
 from raft.process.signals import interruptible
 from raftviz.api.exit_status import FAILED, UNUSABLE
-from raftviz.api.flags import in_words, program_option
+from raftviz.api.flags import parsed_with, program_option
 from raftviz.api.lab import LabError, RecordingError
 from raftviz.api.trust import Trusted
 from raftviz.cli.console import progress_bar
@@ -30,18 +30,18 @@ _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 def _json(file: Path) -> Iterator[str]:
     from raftviz.model.text.json import event_json
     from raftviz.model.view import ClusterView
-    from raftviz.recording.chapters import happened, open_recording
+    from raftviz.recording.chapters import open_recording, recorded_events
 
     view = ClusterView()
-    for event in happened(open_recording(file)):
+    for event in recorded_events(open_recording(file)):
         view.apply(event)
         yield event_json(event, view.broken)
 
 
 def _last(file: Path) -> Iterator[Event]:
-    from raftviz.recording.chapters import happened, last_cluster, open_recording
+    from raftviz.recording.chapters import last_cluster, open_recording, recorded_events
 
-    return happened(last_cluster(open_recording(file)))
+    return recorded_events(last_cluster(open_recording(file)))
 
 
 def _shiviz(file: Path) -> Iterator[str]:
@@ -107,7 +107,7 @@ PAGE = "page"
 )
 @click.option(
     "--at",
-    callback=in_words(DURATION, read_duration),
+    callback=parsed_with(DURATION, read_duration),
     metavar="TIME",
     help="The moment of the picture or the lesson, in the cluster's time (the end).",
 )
@@ -134,7 +134,7 @@ def export(
         context.exit(_page(file, output))
     if output is not None and output.is_dir():
         raise click.UsageError(f"--output {printable(str(output))} is a folder")
-    from raftviz.tui.output.screenshot import PictureError, png_of
+    from raftviz.tui.output.screenshot import ScreenshotError, png_of
 
     if output is not None and output.exists() and output.samefile(file):
         raise click.UsageError("--output is the recording itself")
@@ -145,7 +145,7 @@ def export(
             _write([_picture(file, at)], output)
         else:
             _write(_lesson(file, at) if form == "lesson" else FORMS[form](file), output)
-    except (LabError, RecordingError, PictureError) as error:
+    except (LabError, RecordingError, ScreenshotError) as error:
         click.echo(printable(str(error)), err=True)
         context.exit(UNUSABLE)
 
@@ -181,10 +181,10 @@ def _lesson(file: Path, at: float | None) -> Iterator[str]:
 def _picture(file: Path, at: float | None) -> str:
     import asyncio
 
-    from raftviz.recording.chapters import moment, open_recording
+    from raftviz.recording.chapters import open_recording, past_at
     from raftviz.tui.app import draw
 
-    return asyncio.run(draw(*moment(open_recording(file), at)))
+    return asyncio.run(draw(*past_at(open_recording(file), at)))
 
 
 @click.command()
@@ -258,7 +258,7 @@ def _change(
     import asyncio
 
     from raftviz.commands.language import CommandError, Fork, parse
-    from raftviz.lab.launch.batch import run_here, verify
+    from raftviz.lab.launch.batch import run_batch, verify
     from raftviz.recording.replay_plan import ReplayPlan
 
     try:
@@ -279,7 +279,7 @@ def _change(
     with progress_bar("the unchanged run") as show:
         asyncio.run(verify(past.baseline or past, show, unchanged))
     with progress_bar("the changed run") as show:
-        asyncio.run(run_here(options, _nothing, past=past, progress=show))
+        asyncio.run(run_batch(options, _nothing, past=past, progress=show))
 
 
 async def _nothing(lab: object) -> None:

@@ -12,7 +12,7 @@ from raft.printable import printable
 from raftviz.api.exit_status import FAILED, UNUSABLE
 from raftviz.lesson.lesson import LessonError, Step
 from raftviz.lesson.library import SUFFIX, folder, load, outlines
-from raftviz.lesson.progress import Progress
+from raftviz.lesson.progress import ProgressStore
 from raftviz.model.simulation import version_notice
 
 
@@ -21,12 +21,12 @@ def print_path() -> None:
 
     On a terminal each has one row, and the last one says how to open one.
     """
-    progress, on_terminal = Progress(), sys.stdout.isatty()
+    progress, on_terminal = ProgressStore(), sys.stdout.isatty()
     width = shutil.get_terminal_size().columns if on_terminal else None
     for one in outlines():
         minutes = f"{one.minutes} min" if one.minutes else ""
         place = f"{one.place or '':>2}  {one.name:<16} {one.topic:<10} {minutes:>6}"
-        row = f"{place}  {progress.of(one.name).mark(one.steps):<5} {one.title}"
+        row = f"{place}  {progress.load(one.name).mark(one.steps):<5} {one.title}"
         click.echo(row if width is None or len(row) <= width else f"{row[: width - 1]}…")
     if on_terminal:
         click.echo("\nraftviz lesson NAME opens one, where you left it.")

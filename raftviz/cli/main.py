@@ -24,12 +24,12 @@ from raft.process.signals import ended_by
 from raftviz import __version__
 from raftviz.api.client import LabClient
 from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
-from raftviz.api.flags import chosen, lab_options, on_command_line, page_option
+from raftviz.api.flags import lab_options, on_command_line, page_option, resolve_options
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.attach import attach, do, watch
-from raftviz.cli.console import can_draw, complain, printable_lines
+from raftviz.cli.console import has_terminal, print_error, printable_lines
 from raftviz.cli.export import compare, export
 from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
@@ -90,7 +90,7 @@ def main(context: click.Context, /, **given: Any) -> None:
     All durations are in the cluster's time, which --rate can slow down.
     """
     if context.invoked_subcommand is None:
-        context.exit(_explore(chosen(on_command_line(context, given), on_screen=True)))
+        context.exit(_explore(resolve_options(on_command_line(context, given), on_screen=True)))
 
 
 def _complete_lesson(
@@ -144,7 +144,7 @@ def lesson(
         raise click.UsageError("one lesson at a time; or new, or check, and a file")
     for name in words:
         settings = on_command_line(context, given)
-        options = chosen(settings)
+        options = resolve_options(settings)
         _protect(name, options)
         if options.real_time:
             raise click.UsageError("a lesson lets time stand still, and --real-time does not")
@@ -152,7 +152,7 @@ def lesson(
         try:
             options, found = with_lesson(options, name, settings.get("rate"))
         except LessonError as error:
-            complain(str(error))
+            print_error(str(error))
             context.exit(UNUSABLE)
         context.exit(_explore(options, found, in_class=in_class, first=first))
     if address is not None:
@@ -276,9 +276,9 @@ def play(context: click.Context, /, file: str | None, **given: Any) -> None:
         _list_scenarios()
         return
     script = _load_script(context, given, file, on_screen=True)
-    from raftviz.script.walkthrough import tell
+    from raftviz.script.walkthrough import parse_walkthrough
 
-    context.exit(_explore(script.options, tell(script.text, script.lines)))
+    context.exit(_explore(script.options, parse_walkthrough(script.text, script.lines)))
 
 
 @main.command()
@@ -296,7 +296,7 @@ def page(context: click.Context, /, folder: Path) -> None:
     try:
         build(folder)
     except OSError as error:
-        complain(f"{printable(str(error.filename or folder), MAX_ECHO)}: {error.strerror}")
+        print_error(f"{printable(str(error.filename or folder), MAX_ECHO)}: {error.strerror}")
         context.exit(FAILED)
     except BuildError as error:
         click.echo(printable_lines(str(error)), err=True)
@@ -399,7 +399,7 @@ def share(context: click.Context, /, address: str, page: str | None, **given: An
     lesson asks something. ADDRESS is where others find this machine, for example 192.168.1.20, and
     a port if you like: 192.168.1.20:8000. Without it, only this machine can open the link.
     """
-    options = chosen(on_command_line(context, given), on_screen=True)
+    options = resolve_options(on_command_line(context, given), on_screen=True)
     context.exit(_explore(options, first=_share(address, page)))
 
 
@@ -420,8 +420,8 @@ def _share(address: str, page: str | None) -> Trusted[str]:
 @click.pass_context
 def replay(context: click.Context, /, file: Path, in_process: bool) -> None:
     """Look at what `--record FILE` has written: any moment of it, forwards and backwards."""
-    if not can_draw():
-        complain("raftviz draws on a terminal, and there is none")
+    if not has_terminal():
+        print_error("raftviz draws on a terminal, and there is none")
         context.exit(UNUSABLE)
     from raftviz.lab.launch.playback import RecordedLab
     from raftviz.tui import app
@@ -447,19 +447,19 @@ def _explore(
     in_class: bool = False,
     first: Trusted[str] | None = None,
 ) -> int:
-    if not can_draw():
-        complain("raftviz draws on a terminal, and there is none; without it: raftviz run FILE")
+    if not has_terminal():
+        print_error("raftviz draws on a terminal, and there is none; without it: raftviz run FILE")
         return UNUSABLE
     from raftviz.tui import app
 
     if options.in_process:
-        from raftviz.lab.launch.embedded import PacedLab
+        from raftviz.lab.launch.embedded import EmbeddedLab
 
-        return app.run(options, lesson, PacedLab().start, in_class=in_class, first=first)
+        return app.run(options, lesson, EmbeddedLab().start, in_class=in_class, first=first)
     try:
-        from raftviz.lab.__main__ import live_forked
+        from raftviz.lab.__main__ import run_forked
 
-        start = partial(LabClient.spawn, forked=live_forked)
+        start = partial(LabClient.spawn, forked=run_forked)
         return app.run(options, lesson, start, in_class=in_class, first=first)
     finally:
         _remove_what_is_left()
@@ -475,11 +475,11 @@ def _remove_what_is_left() -> None:
 def _run(context: click.Context, given: dict[str, Any], file: str, transcript: Transcript) -> int:
     script = _load_script(context, given, file)
     if notice := version_notice(script.options.simulation, "this script"):
-        complain(notice)
+        print_error(notice)
     try:
         return _play(script.options, script.lines, transcript)
     except LabError as error:
-        complain(str(error))
+        print_error(str(error))
         return FAILED
     finally:
         _remove_what_is_left()
@@ -495,10 +495,10 @@ def _load_script(
     try:
         script = load_script(file, on_command_line(context, given), on_screen=on_screen)
     except OSError as error:
-        complain(f"{printable(file, MAX_ECHO)}: {error.strerror}")
+        print_error(f"{printable(file, MAX_ECHO)}: {error.strerror}")
         context.exit(UNUSABLE)
     except ScriptError as error:
-        click.echo(error.shown("standard input" if file == "-" else file), err=True)
+        click.echo(error.format("standard input" if file == "-" else file), err=True)
         context.exit(UNUSABLE)
     _protect(file, script.options)
     return script
@@ -527,11 +527,11 @@ async def _play_here(
     forks: Zygote | None = None,
 ) -> int:
     """Play a script and return the exit status; after a signal everything is in order, too."""
-    from raftviz.lab.launch.batch import run_here
-    from raftviz.script.runner import Headless
+    from raftviz.lab.launch.batch import run_batch
+    from raftviz.script.runner import ScriptRunner
 
     play = asyncio.create_task(
-        run_here(options, lambda lab: Headless(lab, lines, transcript).play(), forks)
+        run_batch(options, lambda lab: ScriptRunner(lab, lines, transcript).play(), forks)
     )
     heard: list[signal.Signals] = []
 

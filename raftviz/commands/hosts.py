@@ -84,7 +84,7 @@ class Clock:
         return f"clock {format_servers(self.servers)} {factor}"
 
 
-MachineCommand = Power | Disk | Clock
+HostCommand = Power | Disk | Clock
 
 _FAULTS = {fault.value: fault for fault in DiskFault}
 _OFFSET = re.compile(r"#([0-9]{1,9})")
@@ -132,7 +132,7 @@ def _clock(reader: Reader) -> Clock:
     return Clock(servers, reader.quantity(_CLOCK, _read_factor, ("ok",)))
 
 
-SPECS: tuple[CommandSpec[MachineCommand], ...] = (
+SPECS: tuple[CommandSpec[HostCommand], ...] = (
     CommandSpec(
         "power",
         "power SERVERS",

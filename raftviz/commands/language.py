@@ -43,7 +43,7 @@ from raftviz.commands.hosts import Clock as Clock
 from raftviz.commands.hosts import Disk as Disk
 from raftviz.commands.hosts import DiskFault as DiskFault
 from raftviz.commands.hosts import Flip as Flip
-from raftviz.commands.hosts import MachineCommand as MachineCommand
+from raftviz.commands.hosts import HostCommand as HostCommand
 from raftviz.commands.hosts import Power as Power
 from raftviz.commands.hosts import Slow as Slow
 from raftviz.commands.load import Load as Load
@@ -99,8 +99,8 @@ from raftviz.commands.servers import Timeout as Timeout
 from raftviz.commands.syntax.reader import MAX_LENGTH as MAX_LENGTH
 from raftviz.commands.syntax.reader import ROLES, Reader, ReadingError
 from raftviz.commands.syntax.reader import CommandError as CommandError
+from raftviz.commands.syntax.reader import Selector as Selector
 from raftviz.commands.syntax.reader import Servers as Servers
-from raftviz.commands.syntax.reader import Who as Who
 from raftviz.commands.syntax.spec import CommandSpec as CommandSpec
 from raftviz.commands.syntax.spec import Links as Links
 from raftviz.commands.syntax.spec import Scope as Scope
@@ -136,7 +136,7 @@ from raftviz.model.text.typography import normalize
 
 LabCommand = (
     ServerCommand
-    | MachineCommand
+    | HostCommand
     | RuleCommand
     | MemberCommand
     | NetworkCommand
@@ -187,7 +187,7 @@ def parse(text: str) -> Command:
         raise CommandError(text, error.column, error.expected, nearest) from None
 
 
-def only_waits(text: str) -> bool:
+def is_script_command(text: str) -> bool:
     """Tell whether a line is one of those that only scripts have: it does nothing to a cluster."""
     try:
         return isinstance(parse(text), ScriptCommand)

@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raftviz.commands.syntax.reader import Reader, ReadingError, Servers, Who, format_servers
+from raftviz.commands.syntax.reader import Reader, ReadingError, Selector, Servers, format_servers
 from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 Made = TypeVar("Made", bound="Change")
@@ -94,7 +94,7 @@ def added(command: object) -> ServerId | None:
 def _new_server(reader: Reader) -> ServerId:
     column = reader.column
     found = reader.one_server()
-    if isinstance(found, Who):
+    if isinstance(found, Selector):
         raise ReadingError(column, _NEW)
     return found[0]
 

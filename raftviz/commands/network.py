@@ -9,8 +9,8 @@ from raft.core.value import value
 from raftviz.commands.syntax.reader import (
     Reader,
     ReadingError,
+    Selector,
     Servers,
-    Who,
     format_bandwidth,
     format_duration,
     format_servers,
@@ -84,7 +84,7 @@ class Ring:
     servers: Servers
 
     def __str__(self) -> str:
-        return "ring" if self.servers is Who.ALL else f"ring {format_servers(self.servers)}"
+        return "ring" if self.servers is Selector.ALL else f"ring {format_servers(self.servers)}"
 
 
 @value
@@ -198,11 +198,11 @@ def _groups(reader: Reader) -> tuple[Servers, ...]:
 
 
 def _numbers(servers: Servers) -> tuple[ServerId, ...]:
-    return () if isinstance(servers, Who) else servers
+    return () if isinstance(servers, Selector) else servers
 
 
 def _ring(reader: Reader) -> Ring:
-    return Ring(Who.ALL if reader.at_end else reader.servers())
+    return Ring(Selector.ALL if reader.at_end else reader.servers())
 
 
 def _bridge(reader: Reader) -> Bridge:

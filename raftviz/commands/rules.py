@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft.core.value import value
-from raftviz.commands.syntax.reader import Reader, ReadingError, Servers, Who, format_servers
+from raftviz.commands.syntax.reader import Reader, ReadingError, Selector, Servers, format_servers
 from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 
@@ -41,7 +41,7 @@ def rule_names() -> tuple[str, ...]:
 
 
 def _where(servers: Servers) -> str:
-    return "" if servers is Who.ALL else f" in {format_servers(servers)}"
+    return "" if servers is Selector.ALL else f" in {format_servers(servers)}"
 
 
 def read_rule(reader: Reader) -> str:
@@ -55,12 +55,12 @@ def read_rule(reader: Reader) -> str:
 
 
 def _in(reader: Reader) -> Servers:
-    return reader.servers() if reader.take("in") else Who.ALL
+    return reader.servers() if reader.take("in") else Selector.ALL
 
 
 def _mend(reader: Reader) -> Mend:
     if reader.at_end:
-        return Mend(None, Who.ALL)
+        return Mend(None, Selector.ALL)
     if reader.take("in"):
         return Mend(None, reader.servers())
     return Mend(read_rule(reader), _in(reader))

@@ -7,14 +7,14 @@ from collections.abc import Callable, Iterable, Iterator
 
 from raft.core.events import Role
 from raft.core.messages import ServerId
-from raftviz.commands.language import Command, Links, Servers, Who
+from raftviz.commands.language import Command, Links, Selector, Servers
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.text.links import end_text
 from raftviz.model.view import ClusterView
 
 _ROLES = {
-    Who.FOLLOWERS: {Role.FOLLOWER},
-    Who.CANDIDATE: {Role.CANDIDATE, Role.PRE_CANDIDATE},
+    Selector.FOLLOWERS: {Role.FOLLOWER},
+    Selector.CANDIDATE: {Role.CANDIDATE, Role.PRE_CANDIDATE},
 }
 
 
@@ -25,15 +25,15 @@ class CommandRefused(Exception):  # noqa: N818 (an answer, not a mistake of the 
 def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
     """Return the servers that are meant. Raises CommandRefused if one is not there."""
     match servers:
-        case Who.ALL:
+        case Selector.ALL:
             return tuple(view.servers)
-        case Who.LEADER:
+        case Selector.LEADER:
             if view.leader is None:
                 raise CommandRefused("nobody leads at the moment")
             return (view.leader,)
-        case Who.FOLLOWERS:
+        case Selector.FOLLOWERS:
             return _in_role(_ROLES[servers], "there is no live follower at the moment", view)
-        case Who.CANDIDATE:
+        case Selector.CANDIDATE:
             return _in_role(_ROLES[servers], "there is no candidate at the moment", view)
     for server in servers:
         if server not in view.servers and server != CLIENT:
@@ -43,16 +43,16 @@ def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
 
 def select(servers: Servers, view: ClusterView) -> ServerId | None:
     """Return the first of the servers that are meant, None if there is none."""
-    if not isinstance(servers, Who):
+    if not isinstance(servers, Selector):
         return next((server for server in servers if server in view.servers), None)
-    if servers is Who.LEADER:
+    if servers is Selector.LEADER:
         return view.leader
     roles = _ROLES.get(servers)
     meant = (s.id for s in view.servers.values() if roles is None or (s.alive and s.role in roles))
     return next(meant, None)
 
 
-def fit(
+def eligible(
     servers: Servers, view: ClusterView, why_not: Callable[[ServerId], str | None]
 ) -> tuple[ServerId, ...]:
     """Return the servers that are meant and to which the command can be done.
@@ -64,7 +64,7 @@ def fit(
     chosen = resolve(servers, view)
     objections = {server: why_not(server) for server in chosen}
     unfit = [text for text in objections.values() if text is not None]
-    if unfit and (not isinstance(servers, Who) or len(unfit) == len(chosen)):
+    if unfit and (not isinstance(servers, Selector) or len(unfit) == len(chosen)):
         raise CommandRefused("; ".join(unfit))
     return tuple(server for server in chosen if objections[server] is None)
 

@@ -72,7 +72,7 @@ class Chart:
     curves: tuple[Curve, ...]
 
 
-def in_text(chart: Chart) -> Iterator[str]:
+def text_chart(chart: Chart) -> Iterator[str]:
     """Yield rows of text with the curves: each has a digit, its reference is dotted."""
     rows = [[" "] * WIDTH for _ in range(HEIGHT)]
 

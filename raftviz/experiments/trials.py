@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from raftviz.api.lab import Lab, LabError
 from raftviz.api.options import LabOptions
 from raftviz.experiments.experiment import Experiment, Series
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
 
 Key = tuple[str, int]
@@ -43,7 +43,7 @@ class TrialJob:
         if (value := self.known.get((series.name, number))) is not None:
             return Trial(series.name, number, value)
         options = LabOptions(seed=number, in_process=self.in_process)
-        value = asyncio.run(run_here(options, lambda lab: _measure(lab, series, number)))
+        value = asyncio.run(run_batch(options, lambda lab: _measure(lab, series, number)))
         return Trial(series.name, number, value)
 
     def summary(self) -> Results:

@@ -15,7 +15,7 @@ from raftviz.commands.syntax.reader import format_duration
 from raftviz.model import events as ev
 from raftviz.model.explain.summary import RunSummary
 from raftviz.model.text.events import clock_text, describe
-from raftviz.model.text.json import OF_THE_MACHINE, event_json
+from raftviz.model.text.json import HOST_FIELDS, event_json
 from raftviz.model.trace import change_of
 
 SAME = 5e-9
@@ -27,7 +27,7 @@ _ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured | ev.Ver
 """Events that describe or explain a run, but are not actions of the cluster."""
 _WORDING = {ev.ServerExited: "how", ev.OperationReturned: "detail", MessageIgnored: "reason"}
 """The field of an event that holds prose."""
-_NOT_CHOSEN = {"cluster", "rate", "in_process", "version", "simulation", *OF_THE_MACHINE}
+_NOT_CHOSEN = {"cluster", "rate", "in_process", "version", "simulation", *HOST_FIELDS}
 """Settings that change nothing of what happens."""
 
 

@@ -7,7 +7,7 @@ from collections import Counter
 
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError
-from raftviz.commands.language import only_waits
+from raftviz.commands.language import is_script_command
 from raftviz.export.comparison import ComparedRun, compare
 from raftviz.model.events import CommandBegun, Event, LabStarted
 
@@ -62,5 +62,5 @@ def _left_out(before: list[Event], after: list[Event]) -> str:
         for cluster in (before, after)
     )
     # What only waits is not given again where the run is known from its recording.
-    missing = [text for text in (given - again).elements() if not only_waits(text)]
+    missing = [text for text in (given - again).elements() if not is_script_command(text)]
     return f"without {printable(missing[0], LONG)}, " if len(missing) == 1 else ""

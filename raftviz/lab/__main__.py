@@ -29,8 +29,8 @@ def main(options: bytes | None) -> int:
     from raftviz.lab.backends.zygote import Zygote
 
     forks = Zygote.start()  # before there is a thread: those do not go well with a fork
-    sequel = sys.stdin.buffer.read(size) if size else b""
-    if len(sequel) < size:  # whoever started us has gone
+    fork_request = sys.stdin.buffer.read(size) if size else b""
+    if len(fork_request) < size:  # whoever started us has gone
         forks.close()
         return 1
     # Before the rest is loaded: whoever started us may be gone before it is there.
@@ -39,7 +39,7 @@ def main(options: bytes | None) -> int:
 
     gc.freeze()
     gc.enable()
-    return run(options, forks, sequel)
+    return run(options, forks, fork_request)
 
 
 def _end_with_owner() -> None:
@@ -63,7 +63,7 @@ def live(options: bytes | None = None) -> NoReturn:
         os._exit(status)
 
 
-def live_forked(options: bytes) -> NoReturn:
+def run_forked(options: bytes) -> NoReturn:
     """Be the laboratory in a process that was just forked to run another program.
 
     For ``preexec_fn``: so a viewer's laboratory has at once what the viewer has loaded, and asyncio

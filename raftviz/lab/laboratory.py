@@ -10,13 +10,13 @@ from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
-from raft.clock import VirtualClock, machine_time
-from raft.deterministic.loop import at_rest
+from raft.clock import VirtualClock, host_time
+from raft.deterministic.loop import until_idle
 from raftviz.api.lab import Answer, RecordingError
 from raftviz.api.options import LabOptions
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
-from raftviz.lab.backends.base import Backend, ServerStartError, first_of
+from raftviz.lab.backends.base import Backend, ServerStartError, first_error
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.run import ClusterRun
@@ -46,11 +46,11 @@ NOT_FORKING = "no servers of a past moment are being made"
 class LabHandle:
     """What a laboratory offers to whoever lets viewers in."""
 
-    carry_out: Callable[[str], Coroutine[Any, Any, Answer]]
+    execute: Callable[[str], Coroutine[Any, Any, Answer]]
     """Carries out one command, or a script."""
     stream: Stream
     tasks: asyncio.TaskGroup
-    late: Callable[[], None]
+    slow_down: Callable[[], None]
     """To be called when a viewer is seconds behind."""
 
 
@@ -114,7 +114,7 @@ class Laboratory:
         """The machine's time after each ``MILESTONE_EVENTS`` of that cluster."""
         self.passed: Callable[[], object] = lambda: None
         """Called at each of them, and when another cluster has begun."""
-        self._stream.watchers.add(self._count)
+        self._stream.after_event.add(self._count)
         self._beginning = asyncio.Lock()
         self._forking = False
         """The successor is at work."""
@@ -138,9 +138,7 @@ class Laboratory:
         async with asyncio.TaskGroup() as tasks:
             try:
                 await self._start(self._options if past is None else past.options)
-                async with reception(
-                    LabHandle(self.carry_out, self._stream, tasks, self.slow_down)
-                ):
+                async with reception(LabHandle(self.execute, self._stream, tasks, self.slow_down)):
                     self._warn()
                     await self._broken
             finally:
@@ -160,14 +158,14 @@ class Laboratory:
 
     def warn(self, text: str) -> None:
         """Tell of something that befell the laboratory, and not its cluster."""
-        self._outside_the_story(lambda: self._stream.tell(Warned(text)))
+        self._outside_the_story(lambda: self._stream.emit(Warned(text)))
 
     def _outside_the_story(self, do: Callable[[], None]) -> None:
         """Do something whose events will not come again in a fork, and so do not count."""
         first = self._stream.sequence + 1
-        self._stream.watchers.discard(self._count)
+        self._stream.after_event.discard(self._count)
         do()
-        self._stream.watchers.add(self._count)
+        self._stream.after_event.add(self._count)
         self._uncounted += range(first, self._stream.sequence + 1)
 
     @property
@@ -181,9 +179,9 @@ class Laboratory:
         """Start a cluster. Raises ServerStartError."""
         self._orders, self._lines, self._before = [], [], self._stream.sequence
         self.milestones, self._uncounted = [], []
-        self._stream.witnesses.clear()
+        self._stream.before_event.clear()
         self._verifier = Verifier()
-        self._stream.witnesses.add(self._verifier.on_event)
+        self._stream.before_event.add(self._verifier.on_event)
         run = ClusterRun(
             options, self._secret, self._processes, self._stream, self._pace, self._note
         )
@@ -191,20 +189,20 @@ class Laboratory:
         started: set[asyncio.Future[Any]] = {life, run.dispatcher}
         await asyncio.wait(started, return_when=asyncio.FIRST_COMPLETED)
         if life.done() and (error := life.exception()) is not None:
-            raise first_of(error)
+            raise first_error(error)
         life.add_done_callback(self._note_end)
         self._run = run
         self.passed()
 
     def _count(self) -> None:
         if self._events >= (len(self.milestones) + 1) * MILESTONE_EVENTS:
-            self.milestones.append(machine_time())
+            self.milestones.append(host_time())
             self.passed()
 
     def _warn(self) -> None:
         """Say what viewers should know of this laboratory."""
         if self._options.real_time:
-            self._stream.tell(Warned(UNREPEATABLE))
+            self._stream.emit(Warned(UNREPEATABLE))
         for text in unused_programs(self._stream.view):
             self.warn(text)
 
@@ -215,7 +213,7 @@ class Laboratory:
     async def _end(self) -> None:
         """End the cluster that is there, and all that is being done on it."""
         if self._run is not None:
-            self._run.time.stir()
+            self._run.time.resume_simulation()
         ending: set[asyncio.Task[Any]] = self._give_up()
         if self._life is not None:
             self._life.cancel()
@@ -234,7 +232,7 @@ class Laboratory:
         """Let another cluster take the place of the one that is there."""
         if self._options.directory is not None:
             return Answer(False, f"it would lose the data in {self._options.directory.value}")
-        with self._stream.silent():
+        with self._stream.discarding():
             await self._end()
         try:
             self._processes.renew(options)
@@ -266,7 +264,7 @@ class Laboratory:
                 return await self._successor.succeed(past, rest)
             finally:
                 self._forking = False
-        with self._stream.unheard():
+        with self._stream.listener_muted():
             answer = await self._replace(past.options)
             return await self.repeat(past) if answer.ok else answer
 
@@ -317,13 +315,13 @@ class Laboratory:
         if past.options.record is not None and recorder is not None and recorder.has_forgotten:
             return False  # the file must get all of it
         mine, wanted = (
-            [(order.machine, order.text) for order in orders[:given]]
-            for orders in (self._orders, past.orders)
+            [(order.simulated_time, order.text) for order in orders[:given]]
+            for orders in (self._orders, past.submissions)
         )
         clock, events = run.time.clock, self._events
         return (
             mine == wanted
-            and all(order.machine >= clock.machine_time() for order in past.orders[given:])
+            and all(order.simulated_time >= clock.host_time() for order in past.submissions[given:])
             and (clock.now() <= past.time if past.event is None else events < past.event)
             and (past.added is None or clock.now() < past.added[0])
             and (past.trace is None or self._verifier.is_prefix_of(past.trace))
@@ -338,17 +336,17 @@ class Laboratory:
     async def approach(self, past: ReplayPlan, moment: float) -> None:
         """Let a past happen up to a moment of the machine's time, but not the commands of it."""
         assert self._run is not None
-        with self._run.time.hurried():
+        with self._run.time.full_speed():
             await self._give_again(past, moment)
             await _machine_reaches(moment)
-            await at_rest(last=True)
+            await until_idle(last=True)
 
     async def _give_again(self, past: ReplayPlan, before: float = math.inf) -> None:
         """Give the commands of a past that were not given yet, each at its moment."""
-        for order in past.orders[len(self._orders) :]:
-            if order.machine < before:
-                await _machine_reaches(order.machine)
-                await at_rest(last=True)
+        for order in past.submissions[len(self._orders) :]:
+            if order.simulated_time < before:
+                await _machine_reaches(order.simulated_time)
+                await until_idle(last=True)
                 self._give(order.text)
 
     async def repeat(self, past: ReplayPlan) -> Answer:
@@ -383,15 +381,15 @@ class Laboratory:
             if events % PROGRESS_EVENTS == 0:
                 self.progress(past.share(events, time.clock.now()))
 
-        self._stream.watchers.add(look)
+        self._stream.after_event.add(look)
         look()  # no moment is earlier than when all servers have started
         added = loop.create_task(self._add(run, past))
         try:
-            with time.hurried():
+            with time.full_speed():
                 await self._give_again(past)
                 await self._go_on_until(reached, time)
         finally:
-            self._stream.watchers.discard(look)
+            self._stream.after_event.discard(look)
             reached.cancel()
             added.cancel()
         if past.added is not None and not time.clock.has_reached(past.added[0]):
@@ -403,7 +401,7 @@ class Laboratory:
     async def _go_on_until(self, reached: asyncio.Future[None], time: ClusterTime) -> None:
         """Let time, and the commands that are under way, go on; then let time stand still."""
         while True:
-            await at_rest(last=True)  # what else there is at a moment belongs to it
+            await until_idle(last=True)  # what else there is at a moment belongs to it
             under_way = self._commands - {asyncio.current_task()}
             if time.frozen and not under_way:
                 return
@@ -418,7 +416,7 @@ class Laboratory:
                 await _answer(self._give("freeze\n" if under_way else "freeze"))
                 return
             else:
-                await time.runs_until(reached)
+                await time.wait_while_running(reached)
 
     async def _add(self, run: ClusterRun, past: ReplayPlan) -> str:
         """Give the command that was not given then; return why it was refused, if it was."""
@@ -431,7 +429,7 @@ class Laboratory:
 
     # --- Commands ----------------------------------------------------------------------------
 
-    async def carry_out(self, text: str) -> Answer:
+    async def execute(self, text: str) -> Answer:
         """Carry out a command, or a script; either may begin with another cluster."""
         opening, rest = _opening(text)
         if isinstance(opening, ForkOff):
@@ -465,13 +463,13 @@ class Laboratory:
         return await _answer(self._do(self._give_at_rest(text)))
 
     async def _give_at_rest(self, text: str) -> Answer:
-        await at_rest(last=True)  # at no other point of a moment could it be given again
+        await until_idle(last=True)  # at no other point of a moment could it be given again
         return await _answer(self._give(text))
 
     def _give(self, text: str) -> asyncio.Task[Answer]:
         assert self._run is not None
         self._orders.append(self._order(0, text))
-        return self._do(self._run.dispatcher.result().carry_out(text))
+        return self._do(self._run.dispatcher.result().execute(text))
 
     def _note(self, number: int, text: str) -> None:
         """Take note of a command that is about to be carried out."""
@@ -480,7 +478,7 @@ class Laboratory:
     def _order(self, number: int, text: str) -> LoggedCommand:
         after = self._events
         leader = self._stream.view.leader or 0
-        return LoggedCommand(machine_time(), self._stream.now, after, number, text, leader)
+        return LoggedCommand(host_time(), self._stream.now, after, number, text, leader)
 
     def _do(self, work: Coroutine[Any, Any, Answer]) -> asyncio.Task[Answer]:
         """Do something for as long as the cluster is there."""

@@ -10,7 +10,7 @@ from raft.clock import VirtualClock
 from raft.core.messages import ServerId
 from raft.transport import Identity
 from raft.wire.frames import SetClock
-from raftviz.api.options import CLUSTER, LabOptions, beginning
+from raftviz.api.options import CLUSTER, LabOptions, started_event
 from raftviz.lab.backends.base import Backend
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.context import Context
@@ -49,11 +49,11 @@ class ClusterRun:
         self._servers = tuple(map(ServerId, range(1, options.servers + 1)))
         self._seed = options.seed
         clock = VirtualClock(rate=0.0)
-        clock.settle()
+        clock.bind_to_host()
         self.time = ClusterTime(clock, pace)
         self._stream = stream
         stream.clock = clock
-        self._fabric = Fabric(self._servers, options.delay, clock, self._stream.tell, self._seed)
+        self._fabric = Fabric(self._servers, options.delay, clock, self._stream.emit, self._seed)
 
     async def live(self) -> None:
         """Run until cancelled, and stop every server before returning.
@@ -91,13 +91,13 @@ class ClusterRun:
         Time begins for all of them at 0 together: what follows from a seed is the same
         however fast the processes came up.
         """
-        self.time.when_set = lambda setting: self._clock_set(setting, cluster)
+        self.time.on_set = lambda setting: self._clock_set(setting, cluster)
         self._tell_beginning()
         await self._fabric.open()
         for server in self._servers if self.options.broken else ():
-            cluster.machine(server).broken = self.options.broken
+            cluster.host(server).broken = self.options.broken
             for rule in self.options.broken:
-                self._stream.tell(RuleBroken(server, rule))
+                self._stream.emit(RuleBroken(server, rule))
         foreign = list(filter(self.options.program_of, self._servers))
         await cluster.start_all(self._servers, may_fail=foreign)
         self.time.run(self.options.rate)
@@ -119,20 +119,20 @@ class ClusterRun:
 
     def _tell_beginning(self) -> None:
         options, setting = self.options, self.time.setting
-        self._stream.tell(beginning(options))
-        self._stream.tell(ClockChanged(setting.virtual, setting.monotonic, self.time.rate))
+        self._stream.emit(started_event(options))
+        self._stream.emit(ClockChanged(setting.virtual, setting.monotonic, self.time.rate))
         for link in self._fabric.server_links:
-            self._stream.tell(LinkChanged(*link, cut=False, delay=options.delay))
+            self._stream.emit(LinkChanged(*link, cut=False, delay=options.delay))
 
     def slow_down(self) -> None:
         """Let a viewer that is behind catch up, for the answers to its commands are late, too."""
         text = "a viewer is seconds behind what happens"
         if self.time.slow_down():
             text += "; time runs no faster than ×1 from now on"
-        self._stream.tell(Warned(text))
+        self._stream.emit(Warned(text))
 
     def _clock_set(self, setting: SetClock, cluster: Cluster) -> None:
         cluster.set_clocks(setting)
         self._fabric.traffic.clock_changed()
         clock = self.time.clock
-        self._stream.tell(ClockChanged(clock.now(), clock.machine_time(), self.time.rate))
+        self._stream.emit(ClockChanged(clock.now(), clock.host_time(), self.time.rate))

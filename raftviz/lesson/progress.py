@@ -22,7 +22,7 @@ MAX_BYTES = 1024 * 1024
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class LessonProgress:
     """The user's progress in one lesson."""
 
     at: str = ""
@@ -65,7 +65,7 @@ class _Document:
         self.lossy |= len(members) < len(pairs)  # a duplicate key
         return members
 
-    def update(self, lesson: str, reading: Reading) -> None:
+    def update(self, lesson: str, reading: LessonProgress) -> None:
         """Store a reading. The entry keeps its unknown fields and its completed steps."""
         entry = self.entries.pop(lesson, {})
         before = _from_json(entry)
@@ -90,7 +90,7 @@ class _Document:
         return json.dumps(self.entries)
 
 
-class Progress:
+class ProgressStore:
     """The progress file: the user's, unless ``file`` names another.
 
     No method raises for the state of the file: a lesson continues even if it cannot be saved.
@@ -108,14 +108,14 @@ class Progress:
             file = platformdirs.user_data_path("raftviz", appauthor=False) / "lessons.json"
         return Path(os.path.realpath(file))  # a save must not replace a symbolic link
 
-    def of(self, lesson: str) -> Reading:
+    def load(self, lesson: str) -> LessonProgress:
         """Return the progress in the lesson of this name."""
         try:
             return _from_json(self._read().entries.get(lesson))
         except OSError:
-            return Reading()
+            return LessonProgress()
 
-    def keep(self, lesson: str, reading: Reading) -> None:
+    def save(self, lesson: str, reading: LessonProgress) -> None:
         """Save the progress in a lesson. A file that cannot be opened is left alone."""
         with suppress(OSError, RecursionError):
             document = self._read()
@@ -166,14 +166,14 @@ class Progress:
                 return sibling
 
 
-def _from_json(entry: Any) -> Reading:
+def _from_json(entry: Any) -> LessonProgress:
     """Return the parts of a lesson's entry that have the expected types."""
     if not isinstance(entry, dict):
-        return Reading()
+        return LessonProgress()
     at, done, answers = entry.get("at"), entry.get("done"), entry.get("answers")
     steps = done if isinstance(done, list) else []
     choices = answers if isinstance(answers, dict) else {}
-    return Reading(
+    return LessonProgress(
         at if isinstance(at, str) else "",
         frozenset(step for step in steps if isinstance(step, str)),
         {step: choice for step, choice in choices.items() if isinstance(choice, int)},

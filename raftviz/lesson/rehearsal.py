@@ -13,10 +13,10 @@ from contextlib import asynccontextmanager
 
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.run import LessonRun, SceneError
-from raftviz.model.checkers.safety import Property
+from raftviz.model.checkers.safety import SafetyProperty
 from raftviz.model.view import ClusterView
 
 IN_VAIN = 2.0
@@ -86,7 +86,7 @@ class _Rehearsal:
             return problem if problem.startswith(f"`break {step.rule}`") else None
         finally:
             self.run = LessonRun(self.lesson, self.lab, self.view)
-        if any(one.value in self.view.verdicts for one in Property):
+        if any(one.value in self.view.verdicts for one in SafetyProperty):
             return None
         return f"it ends the same without the rule that it shows, `break {step.rule}`"
 
@@ -118,4 +118,4 @@ def rehearse(
         return not wrong
 
     options = LabOptions(servers=lesson.servers, seed=lesson.seed, in_process=in_process)
-    return asyncio.run(run_here(options, main))
+    return asyncio.run(run_batch(options, main))

@@ -19,7 +19,7 @@ from raftviz.api.lab import Lab
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, format_rate
 from raftviz.lesson.lesson import Advice, Lesson, Step
-from raftviz.lesson.progress import Reading
+from raftviz.lesson.progress import LessonProgress
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import LabStarted
 from raftviz.model.text.quoting import on_one_line
@@ -97,13 +97,13 @@ class LessonRun:
         return self._start is not None
 
     @property
-    def reading(self) -> Reading:
+    def reading(self) -> LessonProgress:
         """How far the reader is."""
         titles = [step.title for step in self.lesson.steps]
         answers = {titles[place]: choice for place, choice in self.answers.items()}
-        return Reading(titles[self.index], frozenset(titles[n] for n in self.done), answers)
+        return LessonProgress(titles[self.index], frozenset(titles[n] for n in self.done), answers)
 
-    def resume(self, reading: Reading) -> int:
+    def resume(self, reading: LessonProgress) -> int:
         """Take up what was done before; return the step to go on with."""
         titles = [step.title for step in self.lesson.steps]
         self.done |= {place for place, title in enumerate(titles) if title in reading.done}
@@ -244,7 +244,7 @@ class LessonRun:
     def _opening(self) -> Iterator[str]:
         """Yield commands after which one leads, all logs are equal, and nothing is in flight."""
         step = self.step
-        self._usual = usual = self._usual or self._view.began
+        self._usual = usual = self._usual or self._view.settings
         if step.leader == 0:
             return
         begin = language.parse(f"begin {step.settings}")

@@ -72,7 +72,7 @@ class LabStarted:
     simulation: int = 0
     """The simulation version that produced the run; 0 in recordings of raftviz 0.1."""
 
-    def holds(self, server: ServerId) -> bool:
+    def in_lockstep(self, server: ServerId) -> bool:
         """Tell whether the laboratory controls a server's time, network and disk."""
         return not (self.real_time and any(one.server in (0, server) for one in self.programs))
 
@@ -360,7 +360,7 @@ class OperationReturned:
     detail: str
 
 
-Happening = (
+Payload = (
     LabStarted
     | ClockChanged
     | CommandBegun
@@ -414,4 +414,4 @@ class Event:
     virtual_time: float
     monotonic_time: float
     source: ServerId
-    what: Happening
+    what: Payload

@@ -27,7 +27,7 @@ class DiskChanged:
     tears: bool = False
 
     @property
-    def is_sound(self) -> bool:
+    def is_healthy(self) -> bool:
         """Nothing is wrong with it."""
         return not (self.delay or self.full or self.fails_sync or self.tears)
 
@@ -123,5 +123,5 @@ class ChaosChanged:
     text: str
 
 
-OfServer = DiskChanged | DiskDamaged | PowerCut | ServerClockChanged | RuleBroken | RuleMended
-OfLab = ServerAdded | ServerRemoved | LoadChanged | LoadMeasured | ChaosChanged
+ServerFault = DiskChanged | DiskDamaged | PowerCut | ServerClockChanged | RuleBroken | RuleMended
+LabActivity = ServerAdded | ServerRemoved | LoadChanged | LoadMeasured | ChaosChanged

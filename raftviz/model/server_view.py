@@ -87,7 +87,7 @@ class ServerView:
     paused: bool = False
     exit: str | None = None
     """How its last process ended, in words; None while it runs or before it first did."""
-    ended_by_itself: bool = False
+    exited_unexpectedly: bool = False
     """Nobody had asked its last process to end."""
 
     term: Term = Term(0)
@@ -95,7 +95,7 @@ class ServerView:
     log: list[Entry] = field(default_factory=list)
     """``log[0]`` has index ``first_index``."""
     first_index: Index = Index(1)
-    past: CompactedPrefix = field(default_factory=CompactedPrefix)
+    compacted: CompactedPrefix = field(default_factory=CompactedPrefix)
     """The entries before its log, which a snapshot stands for."""
     snapshot: tuple[Index, Term] | None = None
     """The last entry that its snapshot stands for."""
@@ -121,7 +121,7 @@ class ServerView:
     timer_interval: float = 0.0
     machine: KnownMachine = field(default_factory=KnownMachine)
     """Its state machine, to which the same commands were applied."""
-    hidden: Index = Index(0)
+    unknown_through: Index = Index(0)
     """Up to this index it is not known what was applied: a snapshot had replaced those entries."""
     transferee: ServerId | None = None
     """To whom a leader hands its leadership."""
@@ -139,7 +139,7 @@ class ServerView:
     """The rules that it breaks on purpose."""
 
     @property
-    def runs(self) -> bool:
+    def is_running(self) -> bool:
         """Whether its process is there, and is not paused."""
         return self.alive and not self.paused
 
@@ -156,8 +156,8 @@ class ServerView:
     @property
     def last_term(self) -> Term:
         """The term of its log's last entry; 0 if that is not known."""
-        known = self.log or self.past.entries
-        return known[-1].term if known else self.past.term_before
+        known = self.log or self.compacted.entries
+        return known[-1].term if known else self.compacted.term_before
 
     @property
     def kv(self) -> Mapping[bytes, bytes]:
@@ -182,24 +182,24 @@ class ServerView:
         if index >= self.first_index:
             return self.entry(index)
         back = self.first_index - index
-        return self.past.entries[-back] if 1 <= back <= len(self.past.entries) else None
+        return self.compacted.entries[-back] if 1 <= back <= len(self.compacted.entries) else None
 
     @property
     def known_from(self) -> Index:
         """The index of the oldest entry that is known, or would be."""
-        return Index(self.first_index - len(self.past.entries))
+        return Index(self.first_index - len(self.compacted.entries))
 
     @property
     def known(self) -> list[Entry]:
         """All entries that are known, from ``known_from`` on."""
-        return [*self.past.entries, *self.log]
+        return [*self.compacted.entries, *self.log]
 
-    def leading_to(self, index: Index, term: Term) -> CompactedPrefix | None:
+    def prefix_through(self, index: Index, term: Term) -> CompactedPrefix | None:
         """Return what is known of the entries up to ``index``, if that one is of ``term``.
 
         Equal terms there make all entries before equal, too (Log Matching, §5.3).
         """
-        forgotten, past = self.known_from - 1, self.past
+        forgotten, past = self.known_from - 1, self.compacted
         last = self.known_entry(index)
         if (past.term_before if index == forgotten else last and last.term) != term:
             return None
@@ -208,7 +208,7 @@ class ServerView:
 
     # --- Folding -----------------------------------------------------------------------------
 
-    def tell(self, what: object, elsewhere: Elsewhere = unknown) -> None:
+    def apply(self, what: object, elsewhere: Elsewhere = unknown) -> None:
         """Take in an event about this server; any other object is ignored.
 
         ``elsewhere`` finds the entries that a snapshot replaced, in the logs of other servers.
@@ -227,12 +227,12 @@ class ServerView:
         ):
             _OF_SERVER[kind](self, what)
 
-    def told(self) -> Iterator[tuple[ServerId, ev.Happening]]:
+    def as_events(self) -> Iterator[tuple[ServerId, ev.Payload]]:
         """Yield (source, event) pairs. A new view that takes them in is equal to this one."""
         yield from self._told_of_machine()
         if not self.alive and self.exit is None:
             return
-        exited = ev.ServerExited(self.id, self.pid, self.exit or "", not self.ended_by_itself)
+        exited = ev.ServerExited(self.id, self.pid, self.exit or "", not self.exited_unexpectedly)
         if not self.pid:  # its program could not be run
             yield LAB, exited
             return
@@ -265,14 +265,14 @@ class ServerView:
 
     def _machines(self) -> Iterator[ev.MachineKnown]:
         """Yield its state machine before the entries that are known, and as it is now."""
-        forgotten, past = Index(self.known_from - 1), self.past
+        forgotten, past = Index(self.known_from - 1), self.compacted
         if forgotten and past.machine is not None:
             yield ev.MachineKnown(self.id, forgotten, past.term_before, past.machine.snapshot())
         index, last = self.last_applied, self.known_entry(self.last_applied)
-        if index - forgotten > MAX_APPLIED_AGAIN and last is not None and not self.hidden:
+        if index - forgotten > MAX_APPLIED_AGAIN and last is not None and not self.unknown_through:
             yield ev.MachineKnown(self.id, index, last.term, self.machine.snapshot(), current=True)
 
-    def _told_of_machine(self) -> Iterator[tuple[ServerId, ev.Happening]]:
+    def _told_of_machine(self) -> Iterator[tuple[ServerId, ev.Payload]]:
         if self.disk is not None:
             yield LAB, self.disk
         if self.clock != 1:
@@ -298,7 +298,7 @@ class ServerView:
             timer_kind=self.timer_kind or core.TimerKind.ELECTION,
             timer_deadline=self.timer_deadline,
             timer_interval=self.timer_interval,
-            snapshot_term=self.past.term_before,
+            snapshot_term=self.compacted.term_before,
             configuration=self.configuration,
             forgotten=self.forgotten,
             disk_busy_until=self.disk_busy_until,
@@ -322,7 +322,7 @@ class ServerView:
         self.leader = None
         self.commit_index = self.last_applied = Index(0)
         self.votes, self.late_votes, self.progress = {}, set(), {}
-        self.machine, self.hidden = KnownMachine(), Index(0)
+        self.machine, self.unknown_through = KnownMachine(), Index(0)
         self.timer_kind, self.timer_deadline, self.timer_interval = None, 0.0, 0.0
         self.disk_busy_until = 0.0
         self.refused = self.transferee = None
@@ -331,12 +331,12 @@ class ServerView:
 
     def _spawned(self, what: ev.ServerSpawned) -> None:
         self._forget()
-        self.alive, self.exit, self.ended_by_itself = True, None, False
+        self.alive, self.exit, self.exited_unexpectedly = True, None, False
         self.pid, self.address = what.pid, what.address
 
     def _exited(self, what: ev.ServerExited) -> None:
         self._forget()
-        self.alive, self.exit, self.ended_by_itself = False, what.how, not what.expected
+        self.alive, self.exit, self.exited_unexpectedly = False, what.how, not what.expected
         self.pid = what.pid
 
     def _paused(self, what: ev.ServerPaused) -> None:
@@ -348,9 +348,9 @@ class ServerView:
     # --- Its machine -------------------------------------------------------------------------
 
     def _disk_changed(self, what: ev.DiskChanged) -> None:
-        self.disk = None if what.is_sound else what
+        self.disk = None if what.is_healthy else what
 
-    def run_clock(self, factor: float, now: float) -> None:
+    def set_clock_factor(self, factor: float, now: float) -> None:
         """Take in how fast its clock runs from ``now`` (virtual seconds) on.
 
         Its timer fires by its own clock, so what is left of that lasts longer or shorter. So does
@@ -377,7 +377,7 @@ class ServerView:
         has_machine = self.timer_kind is None and self.last_applied == what.last_applied
         self.term, self.voted_for = what.term, what.voted_for
         before = Index(what.first_index - 1)
-        self._begin_log(before, what.snapshot_term, self.leading_to(before, what.snapshot_term))
+        self._begin_log(before, what.snapshot_term, self.prefix_through(before, what.snapshot_term))
         self.log = [*what.entries[:-SHARED], *map(shared, what.entries[-SHARED:])]
         self.configuration, self.forgotten = what.configuration, what.forgotten
         if not self.alive:
@@ -464,7 +464,7 @@ class ServerView:
 
     def _compact(self, first_index: Index) -> None:
         count = min(max(first_index - self.first_index, 0), len(self.log))
-        self.past.add(self.first_index, self.log[:count])
+        self.compacted.add(self.first_index, self.log[:count])
         del self.log[:count]
         self.first_index = Index(self.first_index + count)
 
@@ -481,9 +481,9 @@ class ServerView:
 
     def _begin_log(self, before: Index, term: Term, past: CompactedPrefix | None) -> None:
         """Let a log without entries follow on ``before``, which has ``term``."""
-        self.past = past or CompactedPrefix([], term, None if before else KnownMachine())
+        self.compacted = past or CompactedPrefix([], term, None if before else KnownMachine())
         self.first_index, self.log = Index(before + 1), []
-        self.past.add(self.first_index, ())
+        self.compacted.add(self.first_index, ())
         self.snapshot = (before, term) if before else None
 
     def _configuration_changed(self, what: core.ConfigurationChanged) -> None:
@@ -507,15 +507,15 @@ class ServerView:
         self._apply_to(what.index)
 
     def _apply_anew(self, index: Index) -> None:
-        self.machine, self.hidden, self.last_applied = KnownMachine(), Index(0), Index(0)
+        self.machine, self.unknown_through, self.last_applied = KnownMachine(), Index(0), Index(0)
         self._apply_to(index)
 
     def _apply_to(self, index: Index) -> None:
         forgotten = Index(self.known_from - 1)
         if self.last_applied < forgotten:  # a snapshot was restored
-            known = self.past.machine if index >= forgotten else None
+            known = self.compacted.machine if index >= forgotten else None
             self.machine = KnownMachine(known.snapshot() if known else b"")
-            self.hidden = Index(0) if known else min(index, forgotten)
+            self.unknown_through = Index(0) if known else min(index, forgotten)
         for applied in range(
             max(self.last_applied, forgotten) + 1, min(index, self.last_index) + 1
         ):

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from raft.core import events as core
 from raft.core.messages import Entry
 from raft.wire.frames import ServerState
-from raftviz.model.events import Event, Happening
+from raftviz.model.events import Event, Payload
 
 RESOLUTION = 1e-6
 """Times that differ by no more than this many seconds are equal."""
@@ -68,7 +68,7 @@ _TRACED = frozenset(
 """Most events are of other kinds, and a set rejects those faster than ``_format`` does."""
 
 
-def _format(what: Happening) -> str:
+def _format(what: Payload) -> str:
     match what:
         case core.RoleChanged(role=role, term=term):
             return f"{role.name.lower().replace('_', '-')} term {term}"

@@ -19,7 +19,7 @@ MAX_CLUSTER_SIZE = 128
 """Servers at one time, above what a lab allows. A view has a link for every pair."""
 _REAL_FIELDS = {
     kind: [field.name for field in fields(kind) if field.type in ("float", float)]
-    for kind in get_args(ev.Happening)
+    for kind in get_args(ev.Payload)
 }
 
 

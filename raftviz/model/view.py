@@ -126,7 +126,7 @@ _NOTHING = ev.LabStarted("", (), 0.0, 0.0, 0.0, 0)
 class ClusterView:
     """Everything that can be known of a laboratory, up to the event ``sequence``."""
 
-    began: ev.LabStarted = _NOTHING
+    settings: ev.LabStarted = _NOTHING
     """What the laboratory started with, without its servers."""
     servers: dict[ServerId, ServerView] = field(default_factory=dict)
     links: dict[tuple[ServerId, ServerId], LinkView] = field(default_factory=dict)
@@ -146,7 +146,7 @@ class ClusterView:
     """How that went last."""
     chaos: str = ""
     """The command by which faults come at random; empty: none do."""
-    taught: ev.StepTaught | None = None
+    lesson_step: ev.StepTaught | None = None
     """The step of a lesson that somebody leads through."""
     verdicts: dict[str, tuple[float, ev.Verdict]] = field(default_factory=dict)
     """What the judge has said of each promise, and when (virtual seconds); oldest first."""
@@ -180,13 +180,13 @@ class ClusterView:
         return max((server.term for server in self.servers.values()), default=Term(0))
 
     @property
-    def remembered_from(self) -> Index:
+    def known_from(self) -> Index:
         """The index from which on the entries of every server are known.
 
         They may have left its log, for a snapshot. From here on logs can be compared, even if
         only some of them have been compacted.
         """
-        pasts = (server for server in self.servers.values() if server.past.machine is not None)
+        pasts = (server for server in self.servers.values() if server.compacted.machine is not None)
         return max((server.known_from for server in pasts), default=Index(1))
 
     @property
@@ -238,16 +238,16 @@ class ClusterView:
             for source, what, at in self._told()
         ]
 
-    def _told(self) -> Iterator[tuple[ServerId, ev.Happening, float | None]]:
+    def _told(self) -> Iterator[tuple[ServerId, ev.Payload, float | None]]:
         """Yield (source, happening, its virtual time unless that is now)."""
-        yield LAB, replace(self.began, servers=tuple(self.servers)), None
+        yield LAB, replace(self.settings, servers=tuple(self.servers)), None
         clock = self.clock
         yield LAB, ev.ClockChanged(clock.virtual, clock.monotonic, clock.rate), None
         for (src, dst), link in (*self.links.items(), *self.client_links.items()):
             for kind, rules in (("", link), *link.kinds):
                 yield LAB, ev.link_changed(src, dst, rules, kind), None
         for server in self.servers.values():
-            for source, what in server.told():
+            for source, what in server.as_events():
                 yield source, what, None
         for flight in self.flights.values():
             yield LAB, ev.MessageSent(flight.message_id, flight.message, flight.due), flight.sent
@@ -271,15 +271,15 @@ class ClusterView:
         yield from ((LAB, verdict, at) for at, verdict in self.verdicts.values())
         yield from ((LAB, what, None) for what in self._told_of_goings_on())
 
-    def _told_of_goings_on(self) -> Iterator[ev.Happening]:
+    def _told_of_goings_on(self) -> Iterator[ev.Payload]:
         if self.load:
             yield ev.LoadChanged(self.load)
         if self.measured is not None:
             yield self.measured
         if self.chaos:
             yield ev.ChaosChanged(self.chaos)
-        if self.taught is not None:
-            yield self.taught
+        if self.lesson_step is not None:
+            yield self.lesson_step
 
     # --- Folding -----------------------------------------------------------------------------
 
@@ -289,23 +289,23 @@ class ClusterView:
         if handler is not None:
             handler(self, event, event.what)
         elif (server := self.servers.get(event.source)) is not None:
-            server.tell(event.what, self._leading_to)
+            server.apply(event.what, self._leading_to)
         self.sequence = event.sequence
         self.time = max(self.time, event.virtual_time)
         self.monotonic = max(self.monotonic, event.monotonic_time)
 
     def _leading_to(self, index: Index, term: Term) -> CompactedPrefix | None:
         """Return all that led up to an entry of this term, if any server is known to have it."""
-        known = (server.leading_to(index, term) for server in self.servers.values())
+        known = (server.prefix_through(index, term) for server in self.servers.values())
         return next((past for past in known if past is not None and past.machine is not None), None)
 
     def _lab_started(self, event: ev.Event, what: ev.LabStarted) -> None:
-        self.began = replace(what, servers=())
+        self.settings = replace(what, servers=())
         self.servers = {server: ServerView(server) for server in what.servers}
         self.links = {(a, b): LinkView() for a in what.servers for b in what.servers if a != b}
         self.client_links, self.verdicts = {}, {}
         self.flights, self.requests, self.operations = {}, {}, []
-        self.load, self.measured, self.chaos, self.taught = "", None, "", None
+        self.load, self.measured, self.chaos, self.lesson_step = "", None, "", None
         self.clock = ClockView()
         self.time = self.monotonic = 0.0
         self.recent.clear()
@@ -315,11 +315,11 @@ class ClusterView:
 
     def _process_changed(self, event: ev.Event, what: _OfProcess) -> None:
         if (server := self.servers.get(what.server)) is not None:
-            server.tell(what)
+            server.apply(what)
 
     def _server_clock_changed(self, event: ev.Event, what: ev.ServerClockChanged) -> None:
         if (server := self.servers.get(what.server)) is not None:
-            server.run_clock(what.factor, event.virtual_time)
+            server.set_clock_factor(what.factor, event.virtual_time)
 
     def _server_added(self, event: ev.Event, what: ev.ServerAdded) -> None:
         others = [server for server in self.servers if server != what.server]
@@ -346,7 +346,7 @@ class ClusterView:
         self.verdicts[what.promise] = event.virtual_time, what
 
     def _step_taught(self, event: ev.Event, what: ev.StepTaught) -> None:
-        self.taught = what if what.lesson else None
+        self.lesson_step = what if what.lesson else None
 
     def _link_changed(self, event: ev.Event, what: ev.LinkChanged) -> None:
         link = (what.src, what.dst)
@@ -394,7 +394,7 @@ class ClusterView:
                 server.id,
                 server.term,
             ):
-                server.tell(VoteReceived(reply.term, reply.src, reply.outcome))
+                server.apply(VoteReceived(reply.term, reply.src, reply.outcome))
                 return
 
     def _request_sent(self, event: ev.Event, what: ev.RequestSent) -> None:

@@ -141,7 +141,7 @@ class Recorder:
             file.write(MAGIC)
             file.flush()
 
-    def take(self, event: Event, view: ClusterView) -> None:
+    def add(self, event: Event, view: ClusterView) -> None:
         """Take in the next event. ``view`` has seen it already."""
         mark = mark_of(event)
         if isinstance(event.what, LabStarted):
@@ -162,7 +162,7 @@ class Recorder:
     ) -> None:
         self._write_piece()
         self._write_marks()
-        state, logs, encoded = self._log_packer.take_out(state)
+        state, logs, encoded = self._log_packer.extract(state)
         self._open(Chapter(first, at, marks=[] if mark is None else [mark], logs=logs))
         self._packer = zlib.compressobj(1)
         self._opening = encoded + sum(map(self._add, state))
@@ -328,7 +328,7 @@ def last_cluster(chapters: list[Chapter]) -> list[Chapter]:
     return chapters[max(begun, default=0) :]
 
 
-def happened(chapters: Iterable[Chapter]) -> Iterator[Event]:
+def recorded_events(chapters: Iterable[Chapter]) -> Iterator[Event]:
     """Yield all that happened, once, without how things stood then. Raises RecordingError."""
     for chapter in chapters:
         for event in chapter.events_without_logs():
@@ -336,7 +336,7 @@ def happened(chapters: Iterable[Chapter]) -> Iterator[Event]:
                 yield event
 
 
-def moment(chapters: list[Chapter], at: float | None = None) -> tuple[Past, float]:
+def past_at(chapters: list[Chapter], at: float | None = None) -> tuple[Past, float]:
     """Return what led to a time of the last cluster (None: its end), and that time.
 
     Raises RecordingError.
@@ -390,7 +390,7 @@ def read(file: BinaryIO) -> list[Chapter]:
         chapters.pop()
     if not chapters:
         raise RecordingError("nothing is recorded in it")
-    chapters[-1].marks = list(filter(None, map(mark_of, happened(chapters[-1:]))))
+    chapters[-1].marks = list(filter(None, map(mark_of, recorded_events(chapters[-1:]))))
     beginning = last_cluster(chapters)[0]
     first_event = next(beginning.events_without_logs(), None)
     if first_event is None or first_event.sequence <= beginning.first:

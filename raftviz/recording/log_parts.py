@@ -38,7 +38,7 @@ class LogPacker:
     def __init__(self) -> None:
         self._before: _Parts = {}
 
-    def take_out(self, state: Iterable[Event]) -> tuple[list[Event], tuple[LogPart, ...], int]:
+    def extract(self, state: Iterable[Event]) -> tuple[list[Event], tuple[LogPart, ...], int]:
         """Return these events without long logs, the logs, and how many bytes were encoded."""
         events, encoded = [], 0
         parts: _Parts = {}

@@ -29,7 +29,7 @@ from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model import events as ev
 from raftviz.model.text.events import clock_text
 from raftviz.model.trace import TraceEntry, change_of
-from raftviz.recording.chapters import Chapter, happened, last_cluster
+from raftviz.recording.chapters import Chapter, last_cluster, recorded_events
 from raftviz.recording.legacy_commands import with_current_commands
 from raftviz.recording.verification import RecordedTrace
 
@@ -41,7 +41,7 @@ OTHER_PROGRAMS = "it ran with --program, and no recording starts programs: expor
 class LoggedCommand(NamedTuple):
     """A command as it was given."""
 
-    machine: float
+    simulated_time: float
     """When, by the machine's clock ..."""
     time: float
     """... and by the cluster's, in seconds."""
@@ -66,7 +66,7 @@ class ReplayPlan:
     """What led to a moment of a cluster."""
 
     options: LabOptions
-    orders: tuple[LoggedCommand, ...]
+    submissions: tuple[LoggedCommand, ...]
     """All that was given. If it is given again just like this, each event is the same."""
     lines: tuple[LoggedCommand, ...]
     """Each command of it by itself."""
@@ -120,7 +120,7 @@ class ReplayPlan:
         if not cluster or not cluster[0].is_beginning:
             raise ValueError("the beginning of that cluster is no longer remembered")
         # By its time, not by counting events: what scripts waited for is not given again.
-        known = cls.of(takewhile(lambda event: event.sequence <= end, happened(cluster)))
+        known = cls.of(takewhile(lambda event: event.sequence <= end, recorded_events(cluster)))
         return known.up_to(fork.time)
 
     def share(self, events: int, now: float) -> float:
@@ -140,21 +140,21 @@ class ReplayPlan:
         return replace(earlier, time=time, trace=self.trace and self.trace.before(time))
 
     def _given(self, is_early: Callable[[LoggedCommand], bool]) -> ReplayPlan:
-        orders, lines = [*filter(is_early, self.orders)], tuple(filter(is_early, self.lines))
+        orders, lines = [*filter(is_early, self.submissions)], tuple(filter(is_early, self.lines))
         last, late = lines[-1:], self.lines[len(lines) :]
         # The lines of a script follow each other at once: no freezing could come between two.
-        if orders and last and late and last[0].machine == late[0].machine:
+        if orders and last and late and last[0].simulated_time == late[0].simulated_time:
             orders[-1] = _cut(orders[-1], lines, late[0])
-        return replace(self, orders=tuple(orders), lines=lines)
+        return replace(self, submissions=tuple(orders), lines=lines)
 
     def changed(self, fork: Fork) -> ReplayPlan:
         """Return it with what is otherwise in a fork. Raises ValueError."""
-        options, orders = replace(self.options, **fork.changed.settings), self.orders
+        options, orders = replace(self.options, **fork.changed.settings), self.submissions
         if fork.without:
             orders = _without(self._line(fork.without), self.lines, orders)
         if fork.added is not None:
             _check(*fork.added, self.time)
-        changed = replace(self, options=options, orders=orders, added=fork.added)
+        changed = replace(self, options=options, submissions=orders, added=fork.added)
         if self.trace is None or changed == self:
             return changed
         return replace(changed, trace=None, baseline=self)
@@ -172,7 +172,7 @@ class ReplayPlan:
 class ForkRequest:
     """What a laboratory needs to go on from a moment of a recording."""
 
-    past: ReplayPlan
+    plan: ReplayPlan
     chapters: list[Chapter]
     """All that is recorded: the new laboratory remembers it."""
     after: int

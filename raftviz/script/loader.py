@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from raftviz import scenarios
-from raftviz.api.flags import SettingsError, chosen, read_settings
+from raftviz.api.flags import SettingsError, read_settings, resolve_options
 from raftviz.api.options import LabOptions
 from raftviz.script.parser import MAX_BYTES, Line, Problem, ScriptError, read_script
 from raftviz.script.parser import options as option_words
@@ -36,7 +36,7 @@ def load_script(name: str, overrides: Mapping[str, Any], *, on_screen: bool = Fa
         settings = read_settings(option_words(raw))
     except SettingsError as error:
         raise ScriptError([Problem(1, 1, str(error))]) from None
-    options = chosen({**settings, **overrides}, on_screen=on_screen)
+    options = resolve_options({**settings, **overrides}, on_screen=on_screen)
     return Script(options, read_script(raw, options.servers), text_of(raw))
 
 

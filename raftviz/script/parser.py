@@ -59,7 +59,7 @@ class Problem:
     text: str = ""
     """The line itself."""
 
-    def shown(self, name: str) -> str:
+    def format(self, name: str) -> str:
         """Return it for a person, safe to print, with a mark under the place."""
         before = self._before()
         rows = [f"{printable(name)}:{self.line}:{self.column}: {printable(self.reason)}"]
@@ -85,9 +85,9 @@ class ScriptError(Exception):
         super().__init__(problems)
         self.problems = problems
 
-    def shown(self, name: str) -> str:
+    def format(self, name: str) -> str:
         """Return all that is wrong for a person, safe to print."""
-        rows = [problem.shown(name) for problem in self.problems[:MAX_PROBLEMS]]
+        rows = [problem.format(name) for problem in self.problems[:MAX_PROBLEMS]]
         if left := self.problems[MAX_PROBLEMS:]:
             at_least = "at least " if len(self.problems) >= MAX_CHECKED else ""
             rows.append(f"and {at_least}{len(left)} more")

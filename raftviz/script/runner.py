@@ -10,15 +10,15 @@ from itertools import zip_longest
 from typing import TextIO
 
 from raft.cli.serve import FAILED as SERVER_FAILED
-from raft.clock import SHORTEST
+from raft.clock import MIN_DELAY
 from raft.printable import printable
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import Lab
 from raftviz.commands.language import Expect, Until, Wait
 from raftviz.commands.syntax.reader import MAX_ECHO, format_duration
-from raftviz.model.checkers.checker import unexplained
+from raftviz.model.checkers.checker import linearizability_verdict
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
-from raftviz.model.checkers.safety import Property
+from raftviz.model.checkers.safety import SafetyProperty
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import (
     DiskDamaged,
@@ -48,7 +48,7 @@ class Transcript:
     ``comparable`` events are the same in every run of a seed.
     """
 
-    words: TextIO
+    text: TextIO
     events: TextIO | None = None
     comparable: bool = False
 
@@ -58,9 +58,9 @@ class Transcript:
             line = event_json(event, view.broken, comparable=self.comparable)
             print(line, file=self.events, flush=True)
 
-    def say(self, text: str) -> None:
+    def write_line(self, text: str) -> None:
         """Write a line for a person."""
-        print(printable(text), file=self.words, flush=True)
+        print(printable(text), file=self.text, flush=True)
 
 
 @dataclass(slots=True)
@@ -94,7 +94,7 @@ class Failure:
     """Seconds of the cluster's time."""
 
 
-class Headless:
+class ScriptRunner:
     """One play of one script. ``view`` is the cluster as far as its events have arrived.
 
     One that is ``searching`` for failures goes on after a command that was refused, and ends
@@ -147,7 +147,7 @@ class Headless:
     def _verdict(self, passed: bool) -> int:
         self._judge_answers()
         properties = " ".join(
-            f"{'✗' if p.value in self.view.verdicts else '✓'} {p.word}" for p in Property
+            f"{'✗' if p.value in self.view.verdicts else '✓'} {p.word}" for p in SafetyProperty
         )
         properties += " ? linearizability" * bool(self.histories.undecided)
         safe = self.failure is None
@@ -171,7 +171,7 @@ class Headless:
 
     def _say(self, text: str) -> None:
         broken = "!broken! " if self.view.broken else ""
-        self._transcript.say(f"{clock_text(self._now())}  {broken}{text}")
+        self._transcript.write_line(f"{clock_text(self._now())}  {broken}{text}")
 
     def _now(self) -> float:
         return self.view.clock.now(self._lab.now())
@@ -188,7 +188,7 @@ class Headless:
         """Report answers to clients that cannot be explained, unless the laboratory has."""
         _, known = self.view.verdicts.get(LINEARIZABILITY, (0.0, None))
         if (text := self.histories.violation()) is not None and not (known and known.violated):
-            self._report(unexplained(text, self.histories))
+            self._report(linearizability_verdict(text, self.histories))
 
     def _hear(self, event: Event) -> None:
         if isinstance(event.what, _NEWS) or (
@@ -285,7 +285,7 @@ class Headless:
 
         While time is frozen, real seconds count, so that no script hangs for ever.
         """
-        while seconds > SHORTEST and not (watch and watch.over):
+        while seconds > MIN_DELAY and not (watch and watch.over):
             begun = self._lab.now()
             with suppress(TimeoutError):
                 async with asyncio.timeout(seconds):

@@ -45,7 +45,7 @@ class Walkthrough:
         return self.scenes[-1], first - len(self.scenes[-1].lines)
 
 
-def tell(text: str, lines: Sequence[Line]) -> Walkthrough:
+def parse_walkthrough(text: str, lines: Sequence[Line]) -> Walkthrough:
     """Return the story of a script, of which ``lines`` are those with commands.
 
     A caption is a paragraph of comments. It holds up to the next one.
@@ -79,8 +79,8 @@ class WalkthroughRun:
     """A story on a laboratory. ``place`` is how many of its lines have been played."""
 
     def __init__(self, story: Walkthrough, lab: Lab) -> None:
-        self.story = story
-        self.place = 0
+        self.walkthrough = story
+        self.position = 0
         self.answer: Answer | None = None
         """How the last line went."""
         self.failed = False
@@ -89,32 +89,34 @@ class WalkthroughRun:
         self._playing: asyncio.Task[Answer] | None = None
 
     @property
-    def plays(self) -> bool:
+    def is_playing(self) -> bool:
         """Whether a line is being played."""
         return self._playing is not None
 
     @property
     def over(self) -> bool:
         """Whether all lines have been played."""
-        return self.place == len(self.story.lines) and not self.plays
+        return self.position == len(self.walkthrough.lines) and not self.is_playing
 
     async def next(self) -> None:
         """Play the next line. If one is being played, end it at once instead."""
-        if self.plays:
-            await self.go(self.place)
-        elif self.place < len(self.story.lines):
-            line = self.story.lines[self.place]
-            self.place += 1
+        if self.is_playing:
+            await self.seek(self.position)
+        elif self.position < len(self.walkthrough.lines):
+            line = self.walkthrough.lines[self.position]
+            self.position += 1
             await self._play(line.text)
 
     async def back(self) -> None:
         """Be where the line before the last one had been played."""
-        await self.go(max(self.place - 1, 0))
+        await self.seek(max(self.position - 1, 0))
 
-    async def go(self, place: int) -> None:
+    async def seek(self, place: int) -> None:
         """Begin again, and play this many lines as fast as the laboratory can."""
-        self.place = place
-        await self._play("\n".join(["begin", *(line.text for line in self.story.lines[:place])]))
+        self.position = place
+        await self._play(
+            "\n".join(["begin", *(line.text for line in self.walkthrough.lines[:place])])
+        )
 
     async def _play(self, script: str) -> None:
         self.answer = None

@@ -8,9 +8,9 @@ from collections import Counter
 from dataclasses import dataclass, field
 
 from raftviz.api.lab import Lab
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.script.parser import read_script
-from raftviz.script.runner import Failure, Headless, Transcript
+from raftviz.script.runner import Failure, ScriptRunner, Transcript
 from raftviz.seeds.plan import Plan, planned
 
 
@@ -43,13 +43,13 @@ class SeedResult:
 
 def run(plan: Plan) -> SeedResult:
     """Let a plan happen, and tell what came of it."""
-    return asyncio.run(run_here(plan.options, lambda lab: _play(plan, lab)))
+    return asyncio.run(run_batch(plan.options, lambda lab: _play(plan, lab)))
 
 
 async def _play(plan: Plan, lab: Lab) -> SeedResult:
     script = "\n".join(plan.commands()).encode()
     lines = read_script(script, plan.options.servers)
-    play = Headless(lab, lines, Transcript(io.StringIO()), searching=True)
+    play = ScriptRunner(lab, lines, Transcript(io.StringIO()), searching=True)
     await play.play()
     histories = play.histories
     refused = {line.number for line in play.refused}

@@ -5,13 +5,13 @@ from __future__ import annotations
 import time
 from collections import OrderedDict
 
-AT_ONCE, EACH_SECOND = 1000, 100
+BURST, PER_SECOND = 1000, 100
 """Connections that may come in a moment, and that many more with each second."""
 MAX_ADDRESSES = 4096
 """Addresses that are remembered; those that came last."""
 
 
-class Arrivals:
+class ConnectionLimiter:
     """Counts connections by where they come from."""
 
     def __init__(self) -> None:
@@ -21,8 +21,8 @@ class Arrivals:
     def allow(self, address: str) -> bool:
         """Tell whether one more may come from there."""
         now = time.monotonic()
-        left, since = self._left.pop(address, (float(AT_ONCE), now))
-        left = min(left + (now - since) * EACH_SECOND, AT_ONCE)
+        left, since = self._left.pop(address, (float(BURST), now))
+        left = min(left + (now - since) * PER_SECOND, BURST)
         is_allowed = left >= 1
         self._left[address] = left - is_allowed, now
         if len(self._left) > MAX_ADDRESSES:

@@ -12,7 +12,7 @@ MAX_COMMAND = 200
 """Bytes of a guest's command."""
 PAUSE = 0.5
 """Real seconds between two commands of the whole room: all should see what each one does."""
-MAX_UNDER_WAY = 8
+MAX_IN_FLIGHT = 8
 NOT_HANDED_OVER = "the teacher has not handed the cluster over"
 
 ALLOWED = cmd.ServerCommand | cmd.NetworkCommand | cmd.MessageCommand | cmd.ClientCommand
@@ -23,15 +23,15 @@ class GuestCommands:
     """Carries out the commands of a room, as long as there is an ``obey``."""
 
     def __init__(self) -> None:
-        self.obey: Callable[[str], Awaitable[Answer]] | None = None
+        self.handler: Callable[[str], Awaitable[Answer]] | None = None
         self._next = 0.0
         self._under_way = 0
 
-    async def carry_out(self, text: str) -> Answer:
+    async def execute(self, text: str) -> Answer:
         """Carry out what a guest has typed, or say why not."""
-        if self.obey is None:
+        if self.handler is None:
             return Answer(False, NOT_HANDED_OVER)
-        if time.monotonic() < self._next or self._under_way >= MAX_UNDER_WAY:
+        if time.monotonic() < self._next or self._under_way >= MAX_IN_FLIGHT:
             return Answer(False, "somebody else was faster; try again in a moment")
         self._next = time.monotonic() + PAUSE
         if not text.isprintable():  # with a line break it would be a script
@@ -46,6 +46,6 @@ class GuestCommands:
             )
         self._under_way += 1
         try:
-            return await self.obey(text)
+            return await self.handler(text)
         finally:
             self._under_way -= 1

@@ -11,7 +11,7 @@ from ssl import SSLContext
 from raft.printable import printable
 from raft.transport.addresses import format_address, is_unspecified, parse_address
 
-HERE = "127.0.0.1"
+LOOPBACK = "127.0.0.1"
 """Where nobody listens but this machine."""
 LETTERS = "23456789abcdefghjkmnpqrstuvwxyz"
 """Those that nobody mistakes for another when a link is typed."""
@@ -47,9 +47,9 @@ class ShareEndpoint:
         return f"{self.scheme}://{self.address}/{self.secret}"
 
     @property
-    def only_here(self) -> bool:
+    def is_loopback(self) -> bool:
         """Whether no other machine reaches it."""
-        return all(s.getsockname()[0] in (HERE, "::1") for s in self.sockets)
+        return all(s.getsockname()[0] in (LOOPBACK, "::1") for s in self.sockets)
 
 
 def listen(address: str, tls: SSLContext | None = None) -> ShareEndpoint:
@@ -67,7 +67,7 @@ def listen(address: str, tls: SSLContext | None = None) -> ShareEndpoint:
         where = format_address(host, port) if port else host
         raise ShareError(f"cannot listen at {printable(where)}: {reason}; {_advice()}") from None
     port = listener.getsockname()[1]
-    shown = (own_address() or HERE) if is_unspecified(host) else host
+    shown = (own_address() or LOOPBACK) if is_unspecified(host) else host
     secret = "".join(secrets.choice(LETTERS) for _ in range(LENGTH))
     usual = ":80" if tls is None else ":443"  # browsers leave it out
     return ShareEndpoint((listener,), format_address(shown, port).removesuffix(usual), secret, tls)

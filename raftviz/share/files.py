@@ -19,7 +19,7 @@ KINDS = {
     ".wasm": "application/wasm",
     ".zip": "application/zip",
 }
-NEEDED = {"index.html", "page.mjs", "worker.mjs", "python.zip"}
+REQUIRED = {"index.html", "page.mjs", "worker.mjs", "python.zip"}
 """By which the folder is known."""
 AT_ONCE = 8
 """Files that are on their way at the same time; the others wait. The pictures need the network."""
@@ -33,7 +33,7 @@ PATIENCE, WHOLE = 20.0, 300.0
 """Seconds that a guest has to take a piece, and to wait for a file and get it."""
 
 
-class Files:
+class PageFiles:
     """What ``raftviz page`` has written into a folder, compressed when somebody first wants it."""
 
     def __init__(self, folder: Path) -> None:
@@ -43,7 +43,7 @@ class Files:
             self._paths = {path.name: path for path in folder.iterdir() if path.suffix in KINDS}
         except OSError as error:
             raise ShareError(f"cannot read {shown}: {error.strerror}") from None
-        if not self._paths.keys() >= NEEDED:
+        if not self._paths.keys() >= REQUIRED:
             raise ShareError(
                 f"the explorer's page is not in {shown}; raftviz page {shown} makes it"
             )

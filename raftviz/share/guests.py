@@ -12,7 +12,7 @@ from typing import Any, Protocol, cast
 
 from websockets.asyncio.server import ServerConnection, broadcast
 
-MAX_HEARD = 32 * 1024
+MAX_RECEIVED = 32 * 1024
 """Bytes that are taken from a connection: hours of a page's signs of life."""
 UNREAD = 64 * 1024
 """Bytes that the system keeps for a guest that does not read: a few pictures."""
@@ -20,7 +20,7 @@ SOON = 10.0
 """Seconds within which whoever connects must have asked for something, and read the answer."""
 
 
-class Reception(Protocol):
+class ConnectionRegistry(Protocol):
     """Who lets visitors in."""
 
     def enter(self, visitor: GuestConnection) -> bool:
@@ -39,7 +39,7 @@ class GuestConnection(ServerConnection):
     """It wants the events of the cluster, and not the picture."""
 
     def __init__(
-        self, reception: Reception, tls: SSLContext | None, *arguments: Any, **options: Any
+        self, reception: ConnectionRegistry, tls: SSLContext | None, *arguments: Any, **options: Any
     ) -> None:
         super().__init__(*arguments, **options)
         self._reception = reception
@@ -103,7 +103,7 @@ class GuestConnection(ServerConnection):
     def data_received(self, data: bytes) -> None:
         """Hear a guest, but not for ever."""
         self._heard += len(data)
-        if self._heard > MAX_HEARD:
+        if self._heard > MAX_RECEIVED:
             self.transport.abort()
         elif self._early is not None:
             self._early.append(data)

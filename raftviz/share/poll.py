@@ -61,7 +61,7 @@ class Ballot:
         chosen = list(self._votes.values())
         return tuple(map(chosen.count, range(len(self.poll.choices)))) if self.poll else ()
 
-    def told(self) -> dict[str, object] | None:
+    def public_state(self) -> dict[str, object] | None:
         """Return what guests are told of it. They learn the votes with the answer."""
         poll = self.poll
         if poll is None:

@@ -30,11 +30,11 @@ from websockets.exceptions import ConnectionClosed
 from websockets.http11 import Request, Response
 
 from raft.printable import printable
-from raftviz.api.open_files import allow_files
-from raftviz.share.arrivals import Arrivals
+from raftviz.api.open_files import raise_open_file_limit
+from raftviz.share.arrivals import ConnectionLimiter
 from raftviz.share.commands import MAX_COMMAND, GuestCommands
 from raftviz.share.endpoint import ShareEndpoint
-from raftviz.share.files import Files
+from raftviz.share.files import PageFiles
 from raftviz.share.guests import Audience, GuestConnection
 from raftviz.share.poll import MAX_GUESTS, Ballot
 
@@ -42,7 +42,7 @@ MAX_CONNECTIONS = 1000
 """Guests and others."""
 MAX_ANSWER = 500
 """Characters of the answer to a guest's command."""
-ALONE = "explorer/"
+EXPLORER_PATH = "explorer/"
 """Where the whole explorer is, behind the secret."""
 NO_LINK = 'id="alone" hidden'
 """What the page has in place of the link to it."""
@@ -57,27 +57,27 @@ _SILENT.propagate = False  # a terminal on which somebody draws is no place for 
 class ShareServer:
     """Shows a picture to guests, and counts their votes. ``open`` makes one."""
 
-    def __init__(self, place: ShareEndpoint, files: Files | None = None) -> None:
-        self.place = place
+    def __init__(self, place: ShareEndpoint, files: PageFiles | None = None) -> None:
+        self.endpoint = place
         self.ballot = Ballot()
         self.commands = GuestCommands()
         self._obeying: dict[GuestConnection, asyncio.Task[None]] = {}
-        self.pictures, self.events = Audience(), Audience()
+        self.screen_audience, self.event_audience = Audience(), Audience()
         """Who sees the picture, and who hears of the events and looks around alone."""
         self._present = Counter[str]()
         """How many connections each guest has."""
         self._files = files
         self._server: Server
-        self._arrivals = Arrivals()
+        self._arrivals = ConnectionLimiter()
         self._strangers: dict[GuestConnection, None] = {}
         """Connections that have not shown the secret, the oldest first."""
         self._known: set[GuestConnection] = set()
         """Those that have: guests, and who only loads a page."""
 
     @classmethod
-    async def open(cls, place: ShareEndpoint, files: Files | None = None) -> ShareServer:
+    async def open(cls, place: ShareEndpoint, files: PageFiles | None = None) -> ShareServer:
         """Let guests in. With ``files`` they can look around alone."""
-        allow_files()
+        raise_open_file_limit()
         room = cls(place, files)
         # What the library calls a type is only ever called.
         visitor = cast("type[ServerConnection]", partial(GuestConnection, room, place.tls))
@@ -108,26 +108,26 @@ class ShareServer:
     @property
     def guests(self) -> int:
         """How many watch."""
-        return len(self.pictures) + len(self.events)
+        return len(self.screen_audience) + len(self.event_audience)
 
-    def show(self, whole: Callable[[], str], change: str | None) -> None:
+    def send_screen(self, whole: Callable[[], str], change: str | None) -> None:
         """Show the next picture: what has changed since the last one. None: everything has.
 
         Both are JSON as the page reads it.
         """
         packed = None if change is None else change.encode()
-        self.pictures.show(lambda: whole().encode(), packed, self._told())
+        self.screen_audience.show(lambda: whole().encode(), packed, self._told())
 
-    def tell(self, whole: Callable[[], bytes], events: bytes) -> None:
+    def send_events(self, whole: Callable[[], bytes], events: bytes) -> None:
         """Tell those who look around alone what has happened; ``whole`` says how all stands.
 
         Both are frames as viewers of a laboratory get them.
         """
-        self.events.show(whole, events, self._told())
+        self.event_audience.show(whole, events, self._told())
 
     def _told(self) -> str:
         """Return what guests can do now, as JSON."""
-        told = {"ask": self.ballot.told(), "commands": self.commands.obey is not None}
+        told = {"ask": self.ballot.public_state(), "commands": self.commands.handler is not None}
         return json.dumps(told, ensure_ascii=False)
 
     # --- Guests ------------------------------------------------------------------------------
@@ -154,11 +154,11 @@ class ShareServer:
     async def _receive(self, connection: ServerConnection, request: Request) -> Response | None:
         """Answer a request; None lets a guest in."""
         host = _only(request, "Host")
-        if host is None or host not in (self.place.address, _address_of(connection)):
+        if host is None or host not in (self.endpoint.address, _address_of(connection)):
             return connection.respond(421, "This is not the address in the link.\n")
         secret, _, name = request.path.partition("?")[0].removeprefix("/").partition("/")
-        is_known = compare_digest(secret.encode(errors="replace"), self.place.secret.encode())
-        is_file = self._files is not None and name.startswith(ALONE)
+        is_known = compare_digest(secret.encode(errors="replace"), self.endpoint.secret.encode())
+        is_file = self._files is not None and name.startswith(EXPLORER_PATH)
         if not is_known or (name and not is_file):
             return connection.respond(404, "There is nothing here. Is the link complete?\n")
         visitor = cast(GuestConnection, connection)
@@ -169,9 +169,9 @@ class ShareServer:
         guest = known[1] if known else secrets.token_hex(8)
         if "Upgrade" not in request.headers:
             if is_file:
-                return await self._file(name.removeprefix(ALONE) or "index.html", visitor)
+                return await self._file(name.removeprefix(EXPLORER_PATH) or "index.html", visitor)
             return self._page(connection, host, guest)
-        if _only(request, "Origin") != f"{self.place.scheme}://{host}":
+        if _only(request, "Origin") != f"{self.endpoint.scheme}://{host}":
             return connection.respond(403, "Only this machine's own page may watch.\n")
         if self.guests >= MAX_GUESTS:
             return connection.respond(503, "The room is full.\n")
@@ -188,14 +188,16 @@ class ShareServer:
     def _page(self, connection: ServerConnection, host: str, guest: str) -> Response:
         text, script = _read_page()
         if self._files is not None:
-            text = text.replace(NO_LINK, f'id="alone" href="/{self.place.secret}/{ALONE}?watch"')
-        line = f"{self.place.scheme.replace('http', 'ws')}://{host}"
+            text = text.replace(
+                NO_LINK, f'id="alone" href="/{self.endpoint.secret}/{EXPLORER_PATH}?watch"'
+            )
+        line = f"{self.endpoint.scheme.replace('http', 'ws')}://{host}"
         policy = (
             f"default-src 'none'; script-src '{script}'; style-src 'unsafe-inline'; img-src data:; "
             f"connect-src {line}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
         )
         response = connection.respond(200, text)
-        cookie = f"guest={guest}; Path=/{self.place.secret}; HttpOnly; SameSite=Strict"
+        cookie = f"guest={guest}; Path=/{self.endpoint.secret}; HttpOnly; SameSite=Strict"
         del response.headers["Content-Type"]
         response.headers.update(
             {
@@ -211,7 +213,7 @@ class ShareServer:
 
     async def _attend(self, connection: ServerConnection) -> None:
         visitor = cast(GuestConnection, connection)
-        audience = self.events if visitor.alone else self.pictures
+        audience = self.event_audience if visitor.alone else self.screen_audience
         audience.add(visitor)
         self._present[visitor.guest] += 1
         try:
@@ -227,7 +229,7 @@ class ShareServer:
         """Take a vote, or a command behind a colon; False: it is neither."""
         if vote := _VOTE.fullmatch(message):
             self.ballot.vote(visitor.guest, int(vote[1]), int(vote[2]), self._present)
-        elif not message.startswith(":") or self.place.tls is None:
+        elif not message.startswith(":") or self.endpoint.tls is None:
             return False
         elif visitor not in self._obeying:  # one at a time; its votes need not wait for it
             self._obeying[visitor] = asyncio.create_task(self._obey(visitor, message[1:]))
@@ -235,7 +237,7 @@ class ShareServer:
 
     async def _obey(self, visitor: GuestConnection, command: str) -> None:
         try:
-            answer = await self.commands.carry_out(command)
+            answer = await self.commands.execute(command)
             text = printable(answer.text.replace("\n", "; "), MAX_ANSWER)
             with suppress(ConnectionClosed):
                 await visitor.send(json.dumps({"ok": answer.ok, "answer": text}))

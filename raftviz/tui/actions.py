@@ -76,7 +76,7 @@ class Actions:
 
     # --- Commands ----------------------------------------------------------------------------
 
-    def give_typed(self, line: Trusted[str], *more: Trusted[str]) -> None:
+    def run_typed(self, line: Trusted[str], *more: Trusted[str]) -> None:
         """Run commands that the user typed, one by one. Raises CommandError.
 
         Only these can open a port or write to a path.
@@ -90,12 +90,12 @@ class Actions:
             case Save(file):
                 self._app.run_worker(self._save(file, text), group="save", exclusive=True)
             case _:
-                self.give(text, then=partial(self.give_typed, *more) if more else _nothing)
+                self.run(text, then=partial(self.run_typed, *more) if more else _nothing)
                 return
         if more:
-            self.give_typed(*more)
+            self.run_typed(*more)
 
-    def give(self, text: str, then: Callable[[], object] = _nothing) -> None:
+    def run(self, text: str, then: Callable[[], object] = _nothing) -> None:
         """Run a command, and call ``then`` unless the lab refuses it. Raises CommandError."""
         match language.parse(text):
             case Quit():
@@ -120,7 +120,7 @@ class Actions:
             case Back(condition):
                 self._go(self._app.travel.until(Condition(condition)))
             case _ if self._state.past is not None:
-                self._state.remark = PAST if self._state.can_fork else WATCHED_PAST
+                self._state.notice = PAST if self._state.can_fork else WATCHED_PAST
             case Wait() | Until() | Expect():
                 self._say(text, Answer(False, "that is for scripts and lessons: raftviz run FILE"))
             case _:
@@ -135,7 +135,7 @@ class Actions:
         if isinstance(command := language.parse(text), Fork):
             self._fork = command.event, answer.sequence
             if command.change:
-                self.give("compare")  # that is the question behind it
+                self.run("compare")  # that is the question behind it
         then()
 
     async def perform(self, text: str) -> Answer:
@@ -145,15 +145,15 @@ class Actions:
             answer = Answer(False, "the laboratory is not there")
         else:
             answer = await self.lab.command(text)
-        if self._state.said is said:
+        if self._state.last_command is said:
             self._say(text, answer)
             if "\n" in answer.text:  # a list, which no line has room for
                 self._read()
         return answer
 
     def _say(self, text: str, answer: Answer | None) -> Said:
-        self._state.said = said = Said(text, answer)
-        self._state.remark = ""
+        self._state.last_command = said = Said(text, answer)
+        self._state.notice = ""
         return said
 
     def _read(self) -> None:
@@ -176,7 +176,7 @@ class Actions:
 
     def _chosen(self, name: str | None) -> None:
         if name is not None:
-            self.give(f"lesson {name}")
+            self.run(f"lesson {name}")
 
     def _learn(self, name: str, text: str) -> None:
         from raftviz.lesson import LessonError, load
@@ -185,7 +185,7 @@ class Actions:
             self._app.lead(None)
         elif self._state.watching:
             self._say(text, Answer(False, self._state.refusal))
-        elif self._state.view.began.real_time:
+        elif self._state.view.settings.real_time:
             self._say(text, Answer(False, "time is real here, and a lesson lets it stand still"))
         else:
             try:
@@ -198,7 +198,7 @@ class Actions:
         if sys.platform == "emscripten":  # where nobody can listen
             self._say(text, Answer(False, "this is a page already: send its address"))
             return
-        from raftviz.share.endpoint import HERE, ShareError
+        from raftviz.share.endpoint import LOOPBACK, ShareError
         from raftviz.tui.screens.share import ShareScreen
 
         sharing = self._app.sharing
@@ -208,7 +208,7 @@ class Actions:
                 self._say(text, Answer(True, "nobody else sees this screen"))
             elif wanted.address or wanted.page or wanted.tls is not None or sharing.room is None:
                 tls = None if wanted.tls is None else os.fsdecode(wanted.tls)
-                await sharing.begin(wanted.address or HERE, os.fsdecode(wanted.page), tls)
+                await sharing.start(wanted.address or LOOPBACK, os.fsdecode(wanted.page), tls)
         except ShareError as error:
             self._say(text, Answer(False, str(error)))
             return
@@ -227,7 +227,7 @@ class Actions:
         elif server == aim.server or server not in state.view.servers:
             self._say(aim.command(server), Answer(False, "there is no such link"))
         else:
-            self.give(aim.command(server))
+            self.run(aim.command(server))
 
     def _select(self, server: ServerId | None, text: str) -> None:
         if server is None:
@@ -239,7 +239,7 @@ class Actions:
         """Cut a link both ways; heal it if anything is wrong with it in any."""
         view = self._state.view
         is_ruled = mark_of(view, one, two) or mark_of(view, two, one)
-        self.give(f"{'heal' if is_ruled else 'cut'} {one} {two}")
+        self.run(f"{'heal' if is_ruled else 'cut'} {one} {two}")
 
     # --- Keys --------------------------------------------------------------------------------
 
@@ -254,7 +254,7 @@ class Actions:
         elif key.command is None:
             getattr(self, f"_press_{name}")()
         elif (text := key.command(self._state)) is not None:
-            self.give(text)
+            self.run(text)
 
     def help(self, topic: str = "") -> None:
         """Show help on everything, or on one topic."""
@@ -262,7 +262,7 @@ class Actions:
         keys = offered(lesson=self._panels.lesson is not None, watching=state.watching)
         about = [f"{state.lab} (raftviz do --lab {state.lab} COMMAND)"] if state.lab else []
         if not state.starting:
-            about.append(settings_text(state.view.began))
+            about.append(settings_text(state.view.settings))
         self._app.push_screen(HelpScreen(keys, state.palette, topic, ", ".join(about)))
 
     def _press_help(self) -> None:
@@ -310,13 +310,13 @@ class Actions:
     # --- The past ----------------------------------------------------------------------------
 
     def _go(self, way: Coroutine[Any, Any, None]) -> None:
-        self._state.remark = ""
+        self._state.notice = ""
         self._app.run_worker(way, group="travel", exclusive=True)
 
     def _come_back(self) -> None:
         """Show the present, also if a moment of the past is just being recalled."""
         if self._app.workers.cancel_group(self._app, "travel"):
-            self._state.remark = ""
+            self._state.notice = ""
         self._app.travel.leave()
 
     def _press_before(self) -> None:
@@ -333,12 +333,12 @@ class Actions:
     def _press_fork(self) -> None:
         """Begin again from the moment that is shown."""
         if self._state.past is None and not self._state.recorded:
-            self._state.remark = "go to a moment of the past first, with , or <"
+            self._state.notice = "go to a moment of the past first, with , or <"
             return
-        if not (event := self._app.travel.here):  # the recording is still loading
+        if not (event := self._app.travel.position):  # the recording is still loading
             return
         self._come_back()
-        self.give(f"fork event {event}")
+        self.run(f"fork event {event}")
 
     def _press_without(self) -> None:
         """Let all happen once more but for the command that was given last up to that moment."""
@@ -349,9 +349,9 @@ class Actions:
         if number := await travel.command():
             moment = f"event {travel.end}" if travel.end else "now"
             travel.leave()
-            self.give(f"fork {moment} without {number}")
+            self.run(f"fork {moment} without {number}")
         else:
-            self._state.remark = "go to a moment behind a command first: click on its mark"
+            self._state.notice = "go to a moment behind a command first: click on its mark"
 
     def _press_command(self) -> None:
         self._app.open_line("")
@@ -359,11 +359,11 @@ class Actions:
     def _press_messages(self) -> None:
         state = self._state
         if state.watching:
-            state.remark = state.refusal
+            state.notice = state.refusal
         elif not state.frozen:
-            state.remark = "press ␣ first: messages can be picked only while time is frozen"
+            state.notice = "press ␣ first: messages can be picked only while time is frozen"
         elif not state.view.flights:
-            state.remark = "no message is in flight"
+            state.notice = "no message is in flight"
         else:
             self._pick_message(None)
 
@@ -372,11 +372,11 @@ class Actions:
         if self._state.frozen and flight.message_id in self._state.view.flights:
             self._pick_message(flight.message_id)
         else:
-            self._state.remark = message_line(flight.message)
+            self._state.notice = message_line(flight.message)
 
     def _pick_message(self, marked: int | None) -> None:
         state = self._state
-        self._app.push_screen(MessagesScreen(state, self.give, marked))
+        self._app.push_screen(MessagesScreen(state, self.run, marked))
 
     def _press_copy(self) -> None:
         """Copy what is marked on the screen that lies on top, or in the command line."""
@@ -409,8 +409,8 @@ class Actions:
 
     def explain(self, event: int) -> None:
         """Show what led to an event."""
-        if self._state.causes.deed(event) is None:
-            self._state.remark = "that is no longer remembered: go back to it with , or <"
+        if self._state.causes.find(event) is None:
+            self._state.notice = "that is no longer remembered: go back to it with , or <"
         else:
             self._panels.explain(event, self._app.size)
 
@@ -475,7 +475,7 @@ class Actions:
                 lines = list(lesson(event for event in events if event.sequence <= seen))
             else:
                 lines = list(scenario(events))
-            path = self._app.hand_over(_write_new(file, "\n".join([*lines, ""])))
+            path = self._app.deliver_file(_write_new(file, "\n".join([*lines, ""])))
         except OSError as error:
             self._say(text, Answer(False, f"{file}: {error.strerror}"))
         except (LabError, RecordingError) as error:
@@ -488,25 +488,25 @@ class Actions:
 
     def _press_picture(self) -> None:
         """Save the screen in the current directory."""
-        from raftviz.tui.output.screenshot import save, still_of
+        from raftviz.tui.output.screenshot import save, svg_of
 
-        svg = still_of(self._app)
+        svg = svg_of(self._app)
         try:
-            path = self._app.hand_over(save(self._app.state.virtual, svg))
-            self._state.remark = f"saved as {path.name}, in {path.parent}"
+            path = self._app.deliver_file(save(self._app.state.virtual, svg))
+            self._state.notice = f"saved as {path.name}, in {path.parent}"
             self._app.run_worker(self._save_pixels(path, svg), group="save")
         except OSError as error:
-            self._state.remark = f"the picture cannot be saved: {error.strerror}"
+            self._state.notice = f"the picture cannot be saved: {error.strerror}"
 
     async def _save_pixels(self, path: Path, svg: str) -> None:
         """Save the picture as PNG, too, if that can be drawn here: it takes a while."""
-        from raftviz.tui.output.screenshot import PictureError, png_of
+        from raftviz.tui.output.screenshot import ScreenshotError, png_of
 
-        with suppress(PictureError, OSError):  # the other one is there
+        with suppress(ScreenshotError, OSError):  # the other one is there
             data = await asyncio.to_thread(png_of, svg)
             with path.with_suffix(".png").open("xb") as stream:
                 stream.write(data)
-            self._state.remark = f"saved as {path.name} and .png, in {path.parent}"
+            self._state.notice = f"saved as {path.name} and .png, in {path.parent}"
 
     def _press_back(self) -> None:
         if self._panels.lesson is not None:

@@ -17,10 +17,10 @@ from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab, Past
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lesson.progress import Progress
+from raftviz.lesson.progress import ProgressStore
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.output.screenshot import still_of
+from raftviz.tui.output.screenshot import svg_of
 from raftviz.tui.state.moment import Moment
 
 if TYPE_CHECKING:
@@ -77,7 +77,7 @@ async def _explore(
     await asyncio.sleep(0)
     gc.disable()  # as in raftviz.__main__
     from raftviz.tui.explorer import Explorer
-    from raftviz.tui.output.frame_rate import Pace
+    from raftviz.tui.output.frame_rate import FrameRate
     from raftviz.tui.output.terminal import Terminal
 
     gc.freeze()
@@ -85,11 +85,11 @@ async def _explore(
     explorer = Explorer(
         lab,
         lesson,
-        progress=Progress(),
+        progress=ProgressStore(),
         in_class=in_class,
         first=first,
         simulation=simulation,
-        pace=Pace(),
+        pace=FrameRate(),
         leaving=end_within,
         driver=Terminal,
     )
@@ -132,4 +132,4 @@ async def draw(past: Past, at: float) -> str:
         app.panels.arrange(app.size)
         app.frame()
         await pilot.pause()
-        return still_of(app)
+        return svg_of(app)

@@ -29,7 +29,7 @@ from raftviz.model.events import CommandGiven, Event
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 from raftviz.tui.actions import Actions
 from raftviz.tui.draw.theme import DARK, THEMES, Palette
-from raftviz.tui.output.frame_rate import AWAKE, DOZE, TICK, Pace, ReachedRate, sweep
+from raftviz.tui.output.frame_rate import AWAKE, DOZE, TICK, FrameRate, ReachedRate, sweep
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.main import MainScreen
 from raftviz.tui.screens.messages import MessagesScreen
@@ -38,14 +38,14 @@ from raftviz.tui.sharing import Sharing
 from raftviz.tui.state.keyboard import is_foreign, shortcut_of
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import Travel
+from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.timeline import Timeline
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.lesson.progress import Progress
+    from raftviz.lesson.progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
     from raftviz.tui.teaching.lesson import LessonPanel
 
@@ -111,19 +111,19 @@ class Explorer(App[None]):
         lab: Awaitable[Lab],
         lesson: Lesson | Walkthrough | None = None,
         *,
-        progress: Progress | None = None,
+        progress: ProgressStore | None = None,
         in_class: bool = False,
         first: Trusted[str] | None = None,
         simulation: int = SIMULATION_VERSION,
         now: Callable[[], float] | None = None,
-        pace: Pace | None = None,
+        pace: FrameRate | None = None,
         leaving: Callable[[], None] = lambda: None,
         driver: type[Driver] | None = None,
     ) -> None:
         super().__init__(driver)
         self.state = ScreenState(moving=self.animation_level != "none")
         self.state.in_class = in_class
-        self.travel = Travel(self.state)
+        self.travel = TimeTravel(self.state)
         self.panels = Panels(self.state, self.travel, progress)
         self.panels.lead(lesson)
         self.progress = progress
@@ -172,7 +172,7 @@ class Explorer(App[None]):
         self.run_worker(self._attend())
         self._check_simulation(self._simulation, "run")
         if self._first:
-            self.actions.give_typed(self._first)
+            self.actions.run_typed(self._first)
         if self._pace is not None:
             self._ticks = self.set_interval(TICK, partial(self._tick, self._pace))
             self.set_interval(DOZE, self._ticks.resume)
@@ -247,7 +247,7 @@ class Explorer(App[None]):
         # A crash has set the status already, and leaving must not turn it into success.
         self.exit(return_code=self.return_code or (0 if self.state.ended is None else 1))
 
-    async def _tick(self, pace: Pace) -> None:
+    async def _tick(self, pace: FrameRate) -> None:
         """Take in what has arrived; draw if it is time to, or if a command has been answered."""
         self._take_in()
         for _ in range(1, PORTIONS):
@@ -316,8 +316,8 @@ class Explorer(App[None]):
         has_news, self._has_news = self._has_news, False
         if has_news or drawn != self._drawn:
             self._stir()
-        if self.travel.away != self._away:
-            self._away = self.travel.away
+        if self.travel.in_past != self._away:
+            self._away = self.travel.in_past
             self.panels.arrange(self.size)
         if has_news and isinstance(self.screen, MessagesScreen):
             self.screen.follow()
@@ -334,7 +334,7 @@ class Explorer(App[None]):
             self.sharing.take(renderable)
         super()._display(screen, renderable)
 
-    def hand_over(self, path: Path) -> Path:
+    def deliver_file(self, path: Path) -> Path:
         """Return where the user finds a file that was just saved."""
         return path.absolute()
 
@@ -392,15 +392,15 @@ class Explorer(App[None]):
 
     def on_lesson_panel_followed(self, event: LessonPanel.Followed) -> None:
         """Open the lesson that comes next."""
-        self.actions.give(f"lesson {event.name}")
+        self.actions.run(f"lesson {event.name}")
 
     def on_timeline_chosen(self, event: Timeline.Chosen) -> None:
         """Show the moment that was clicked."""
-        self.run_worker(self.travel.go(event.event), group="travel", exclusive=True)
+        self.run_worker(self.travel.seek(event.event), group="travel", exclusive=True)
 
     def on_lesson_panel_failed(self, event: LessonPanel.Failed) -> None:
         """Say that a scene could not be set."""
-        self.state.remark = event.text
+        self.state.notice = event.text
 
     # --- The command line --------------------------------------------------------------------
 
@@ -436,7 +436,7 @@ class Explorer(App[None]):
         elif not self.panels.line.value:
             self._close_line()
         if given:
-            self.actions.give_typed(*map(Trusted, given))
+            self.actions.run_typed(*map(Trusted, given))
 
     async def on_event(self, event: events.Event) -> None:
         """Take what is pasted before any later key is looked at, as with keys that are typed.
@@ -461,9 +461,9 @@ class Explorer(App[None]):
             return event
         shortcut = shortcut_of(event)
         if is_foreign(shortcut):
-            self.state.remark = f"{shortcut.character} is not a shortcut: {SWITCH_LAYOUT}"
-        elif self.state.remark.endswith(SWITCH_LAYOUT):
-            self.state.remark = ""
+            self.state.notice = f"{shortcut.character} is not a shortcut: {SWITCH_LAYOUT}"
+        elif self.state.notice.endswith(SWITCH_LAYOUT):
+            self.state.notice = ""
         return shortcut
 
     async def _paste(self, text: str) -> None:

@@ -17,7 +17,7 @@ from raftviz.tui.draw.layout import DIAGRAM, TABS, WHY, arrange, arrange_class, 
 from raftviz.tui.output.cells import write
 from raftviz.tui.output.mirror import Part
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import Travel
+from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.teaching.notes import NotesPanel
 from raftviz.tui.widgets.caption import CaptionLine
 from raftviz.tui.widgets.cluster import ClusterPanel
@@ -32,7 +32,7 @@ from raftviz.tui.widgets.why import WhyPanel
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
-    from raftviz.lesson.progress import Progress
+    from raftviz.lesson.progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
     from raftviz.tui.teaching.lesson import LessonPanel
     from raftviz.tui.teaching.walkthrough import WalkthroughPanel
@@ -50,7 +50,9 @@ class Panels:
 
     lesson: LessonPanel | WalkthroughPanel | None = None
 
-    def __init__(self, state: ScreenState, travel: Travel, progress: Progress | None) -> None:
+    def __init__(
+        self, state: ScreenState, travel: TimeTravel, progress: ProgressStore | None
+    ) -> None:
         self.state = state
         self._progress = progress
         self.tab = TABS[0]
@@ -157,7 +159,7 @@ class Panels:
         """Whether there is a lesson, or a story, or notes on one that others see."""
         state = self.state
         for_me = not state.watching and state.guests is None  # a room must not read the answers
-        return self.lesson is not None or (for_me and state.live.view.taught is not None)
+        return self.lesson is not None or (for_me and state.live.view.lesson_step is not None)
 
     @property
     def _for_class(self) -> bool:

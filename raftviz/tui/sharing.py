@@ -20,7 +20,7 @@ from raftviz.tui.output.mirror import Mirror
 if TYPE_CHECKING:
     from ssl import SSLContext
 
-    from raftviz.share.files import Files
+    from raftviz.share.files import PageFiles
     from raftviz.share.server import ShareServer
     from raftviz.tui.explorer import Explorer
 
@@ -43,14 +43,14 @@ class Sharing:
         self._app = app
         self._pictures: Timer | None = None
         self._mirror: Mirror | None = None
-        self._files: Files | None = None
+        self._files: PageFiles | None = None
         self._events: list[Event] = []
         """What those who look around alone have not been told yet."""
         self._past: deque[_Chapter] = deque(maxlen=2)
         """What they are told first: to load the explorer takes a while, and they may go back."""
         self.room: ShareServer | None = None
 
-    async def begin(self, address: str, page: str = "", tls: str | None = None) -> ShareServer:
+    async def start(self, address: str, page: str = "", tls: str | None = None) -> ShareServer:
         """Open a room at an address, in place of the one before. Raises ShareError.
 
         ``page`` is the folder with the explorer's page, in which guests can look around alone;
@@ -58,13 +58,13 @@ class Sharing:
         """
         # What talks to browsers takes long to load, and few need it.
         from raftviz.share.endpoint import listen
-        from raftviz.share.files import Files
+        from raftviz.share.files import PageFiles
         from raftviz.share.server import ShareServer
 
         context = None if tls is None else _tls(address, tls)
         if page:
-            self._files = Files(Path(page))
-        if self.room is not None and self.room.place.address == address:
+            self._files = PageFiles(Path(page))
+        if self.room is not None and self.room.endpoint.address == address:
             await self.end()  # two cannot listen at one port
         place = listen(address, context)
         await self.end()
@@ -78,11 +78,11 @@ class Sharing:
     def hand_over(self, *, on: bool) -> Answer:
         """Let guests give commands, or no longer."""
         state = self._app.state
-        if self.room is None or (on and self.room.place.tls is None):
+        if self.room is None or (on and self.room.endpoint.tls is None):
             return Answer(False, "guests' commands need an encrypted room: share ADDRESS tls")
         if on and state.watching:
             return Answer(False, state.refusal)
-        self.room.commands.obey = self._obey if on else None
+        self.room.commands.handler = self._obey if on else None
         state.guests_command = on
         return Answer(
             True,
@@ -113,23 +113,23 @@ class Sharing:
         lesson = app.panels.lesson
         room.ballot.ask(None if lesson is None else lesson.poll)
         app.state.guests, app.state.votes = room.guests, room.ballot.votes
-        if room.events:
+        if room.event_audience:
             events, self._events = self._events, []
-            room.tell(lambda: _frames(self._all_that_is_known()), _frames(events))
-        if not room.pictures:
+            room.send_events(lambda: _frames(self._all_that_is_known()), _frames(events))
+        if not room.screen_audience:
             self._mirror = None
         elif mirror is None or not mirror.fits(*app.size, app.state.palette.text):
             self._mirror = Mirror(*app.size, app.state.palette.text)
             app.refresh(layout=True)  # from which it learns all that is there
         else:
             covered = len(app.screen_stack) > 1
-            room.show(mirror.whole, mirror.next(() if covered else app.panels.places))
+            room.send_screen(mirror.whole, mirror.next(() if covered else app.panels.places))
 
     def tell(self, events: Iterable[Event]) -> None:
         """Take note of what the laboratory has told, and the state has seen."""
         if self.room is None or self._files is None:
             return
-        if self.room.events:
+        if self.room.event_audience:
             self._events += events
         self._past[-1].since.extend(events)
         if len(self._past[-1].since) > CHAPTER:

@@ -36,11 +36,11 @@ class AddressError(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Opened:
+class PageRequest:
     """What a page starts with."""
 
     options: LabOptions
-    told: Lesson | Walkthrough | None = None
+    guide: Lesson | Walkthrough | None = None
     commands: str = ""
     """What has been done already when the page opens."""
     recording: str = ""
@@ -51,7 +51,7 @@ class Opened:
     """The names in the address that mean nothing."""
 
 
-def opened(address: str) -> Opened:
+def parse_link(address: str) -> PageRequest:
     """Read the part of an address from the question mark on. Raises AddressError."""
     asked = _parameters(address)
     step = asked.pop("step", "0")
@@ -60,11 +60,11 @@ def opened(address: str) -> Opened:
     if recording := asked.get("replay"):
         if not FILE.fullmatch(recording):
             raise AddressError("a recording lies beside the page: its name has no folder")
-        return Opened(LabOptions(in_process=True), recording=recording, step=int(step))
+        return PageRequest(LabOptions(in_process=True), recording=recording, step=int(step))
     commands = asked.pop("do", "")
     unknown = tuple(name for name in asked if not _is_known(name))
     options, told = _opened({name: asked[name] for name in asked if name not in unknown})
-    return Opened(options, told, commands, step=int(step), unknown=unknown)
+    return PageRequest(options, told, commands, step=int(step), unknown=unknown)
 
 
 def at_step(address: str, step: int, lesson: str = "") -> str:
@@ -124,14 +124,14 @@ def _with_options(
     """Parse options as a script's first line is parsed. The parser is slow to import."""
     import click
 
-    from raftviz.api.flags import EffectError, SettingsError, chosen, read_settings
+    from raftviz.api.flags import EffectError, SettingsError, read_settings, resolve_options
 
     words = [f"--{name}={value}" if value else f"--{name}" for name, value in asked.items()]
     try:
         settings = read_settings(words) | {"in_process": True}
         if story is not None:
             return _story(story, settings)
-        options = chosen(settings, on_screen=True)
+        options = resolve_options(settings, on_screen=True)
     except EffectError as error:
         reason = f"{error.flag} needs a computer of your own: this is a web page"
         raise AddressError(reason) from None
@@ -144,7 +144,7 @@ def _story(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Walkthrough
     from raftviz.scenarios import names
     from raftviz.script.loader import load_script
     from raftviz.script.parser import ScriptError
-    from raftviz.script.walkthrough import tell
+    from raftviz.script.walkthrough import parse_walkthrough
 
     if name not in names():
         known = ", ".join(names())
@@ -155,4 +155,4 @@ def _story(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Walkthrough
         wrong = error.problems[0]
         why = f"{name}, line {wrong.line}: {wrong.reason}"
         raise AddressError(printable(why, MAX_SHOWN)) from None
-    return script.options, tell(script.text, script.lines)
+    return script.options, parse_walkthrough(script.text, script.lines)

@@ -20,7 +20,7 @@ UNFINISHED = 2 * ESCAPE_DELAY
 """Seconds after which the parser has surely given up waiting for the rest of a sequence."""
 
 
-class Screen:
+class PageTerminal:
     """A terminal in a page. ``draw`` takes text with escape sequences."""
 
     def __init__(self, draw: Callable[[str], object], columns: int, rows: int) -> None:
@@ -41,9 +41,9 @@ class Screen:
 
 
 class PageDriver(Driver):
-    """Draws on a ``Screen``."""
+    """Draws on a ``PageTerminal``."""
 
-    def __init__(self, screen: Screen, app: Any, **settings: Any) -> None:
+    def __init__(self, screen: PageTerminal, app: Any, **settings: Any) -> None:
         super().__init__(app, **{**settings, "size": screen.size})
         self._screen = screen
         self._parser = XTermParser()

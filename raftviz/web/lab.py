@@ -8,13 +8,13 @@ from urllib.parse import quote, urlencode
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.export.scenario import scenario
-from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import LabStarted
-from raftviz.recording.chapters import happened, last_cluster
+from raftviz.recording.chapters import last_cluster, recorded_events
 from raftviz.script.parser import options as options_of
 
 
-class PageLab(PacedLab):
+class PageLab(EmbeddedLab):
     """Can say how to get to any moment that it remembers."""
 
     async def open(self, options: LabOptions, commands: str) -> PageLab:
@@ -32,12 +32,12 @@ class PageLab(PacedLab):
 
         Or to the moment of the event ``until``, where time then stands still. Raises LabError.
         """
-        recorder = self._there.desk.stream.recorder
+        recorder = self._current.handle.stream.recorder
         assert recorder is not None
-        last = until or self._there.desk.stream.sequence
+        last = until or self._current.handle.stream.sequence
         recorder.chapter(last)  # so that it has the newest events
         chapters = last_cluster([one for one in recorder.chapters if one.first < last])
-        events = [event for event in happened(chapters) if event.sequence <= last]
+        events = [event for event in recorded_events(chapters) if event.sequence <= last]
         if not events or not isinstance(events[0].what, LabStarted):
             raise LabError("no link leads here: the beginning is no longer remembered")
         first, *rest = *scenario(events), "freeze" if until else ""

@@ -16,7 +16,7 @@ NAMES = "more.txt"
 """The file with the names of the modules in it, beside this one."""
 
 
-class More:
+class ArchiveFinder:
     """Fetches the archive as soon as one of its modules is imported."""
 
     def __init__(self, names: Sequence[str], fetch: Callable[[str], Any]) -> None:
@@ -60,4 +60,4 @@ def find_in(fetch: Callable[[str], Any]) -> None:
     global _fetch
     _fetch = fetch
     names = (files(__package__) / NAMES).read_text().split()
-    sys.meta_path.append(More(names, fetch))
+    sys.meta_path.append(ArchiveFinder(names, fetch))

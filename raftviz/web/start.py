@@ -13,13 +13,13 @@ from textual.driver import Driver
 
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError, RecordingError
-from raftviz.lesson.progress import Progress
+from raftviz.lesson.progress import ProgressStore
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.output.frame_rate import Pace
+from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.screens.text import TextScreen
-from raftviz.web.address import AddressError, Opened, at_step, opened
-from raftviz.web.driver import PageDriver, Screen
+from raftviz.web.address import AddressError, PageRequest, at_step, parse_link
+from raftviz.web.driver import PageDriver, PageTerminal
 from raftviz.web.loop import SLICE, PageLoop
 
 if TYPE_CHECKING:
@@ -55,7 +55,7 @@ class Page:
         download: Callable[[str, str], object] = lambda name, text: None,
     ) -> None:
         self.loop = PageLoop(wake)
-        self.screen = Screen(draw, columns, rows)
+        self.screen = PageTerminal(draw, columns, rows)
         self._say, self._download, self._address = say, download, address
         self._progress = _Progress(keep, kept)
         self.explorer: Explorer | None = None
@@ -82,21 +82,21 @@ class Page:
     def heard(self, events: Iterable[int]) -> bool:
         """Take events of a cluster elsewhere; False: we need to hear anew how all stands."""
         assert self._watched is not None
-        keeps_up = self._watched.hear(bytes(events))
-        self.loop.call_soon_threadsafe(self._watched.came.set)
+        keeps_up = self._watched.receive(bytes(events))
+        self.loop.call_soon_threadsafe(self._watched.arrived.set)
         return keeps_up
 
     def lost(self) -> None:
         """Note that nothing comes from that cluster any more."""
         assert self._watched is not None
-        self._watched.lose()
+        self._watched.disconnect()
 
     async def _live(self, address: str) -> None:
         """Show a laboratory until it is left, or why there is none."""
         asked, shown = None, asyncio.Event()
         try:
             if self._watched is None:
-                asked = opened(address)
+                asked = parse_link(address)
                 lab = self._start(asked, shown)
             else:
                 lab = _present(self._watched)
@@ -104,10 +104,10 @@ class Page:
             lab = _refuse(str(error))
         self.explorer = explorer = _Explorer(
             lab,
-            None if asked is None else asked.told,
+            None if asked is None else asked.guide,
             progress=self._progress,
             simulation=SIMULATION_VERSION if asked is None else asked.options.simulation,
-            pace=Pace(cost=lambda: self.loop.busy, busy=BUSY),
+            pace=FrameRate(cost=lambda: self.loop.busy, busy=BUSY),
             driver=cast(type[Driver], partial(PageDriver, self.screen)),
         )
         explorer.say, explorer.download, explorer.shown = self._say, self._download, shown
@@ -115,7 +115,7 @@ class Page:
             explorer.open_at(asked)
         await explorer.run_async()
 
-    async def _start(self, asked: Opened, shown: asyncio.Event) -> Lab:
+    async def _start(self, asked: PageRequest, shown: asyncio.Event) -> Lab:
         """Start a laboratory behind the first picture: it takes as long to load as the screen."""
         await shown.wait()
         await asyncio.sleep(SLICE)  # The browser has the picture when this turn is over.
@@ -131,11 +131,11 @@ class Page:
         explorer = self.explorer
         if explorer is None or explorer.actions.lab is None or self._watched is not None:
             return self._address
-        event = explorer.travel.here if explorer.travel.away else 0
+        event = explorer.travel.position if explorer.travel.in_past else 0
         try:
             if (guide := explorer.panels.lesson) is not None:
-                lesson, step = guide.place
-                explorer.state.remark = TO_THE_STEP
+                lesson, step = guide.position
+                explorer.state.notice = TO_THE_STEP
                 return at_step(self._address, step, lesson)
             if explorer.state.recorded:
                 return at_step(self._address, event)
@@ -143,11 +143,11 @@ class Page:
                 raise LabError(NO_LINK)
             return self._lab.address(event or None)
         except LabError as error:
-            explorer.state.remark = str(error)
+            explorer.state.notice = str(error)
             return None
 
 
-class _Progress(Progress):
+class _Progress(ProgressStore):
     """How far one is in each lesson, kept by the browser."""
 
     def __init__(self, keep: Callable[[str], object], kept: str) -> None:
@@ -201,7 +201,7 @@ class _Explorer(Explorer):
     _first_event = 0
     """Where to go in a recording, once it is there."""
 
-    def open_at(self, asked: Opened) -> None:
+    def open_at(self, asked: PageRequest) -> None:
         """Be ready to show the step that an address names, and say what of it means nothing."""
         if self.panels.lesson is not None:
             self.panels.lesson.opens_at = asked.step
@@ -209,9 +209,9 @@ class _Explorer(Explorer):
             self._first_event = asked.step
         if asked.unknown:
             names = printable(", ".join(asked.unknown), 40)
-            self.state.remark = f"passed over, since it means nothing in this address: {names}"
+            self.state.notice = f"passed over, since it means nothing in this address: {names}"
 
-    def hand_over(self, path: Path) -> Path:
+    def deliver_file(self, path: Path) -> Path:
         """Let the browser save a file: it lies in the page's own memory, where nobody finds it."""
         self.download(path.name, path.read_text(encoding="utf-8"))
         path.unlink()
@@ -224,16 +224,16 @@ class _Explorer(Explorer):
     def draw(self) -> None:
         """Draw; say the sentence above the cluster, a lesson, and what is wrong, when it is new."""
         if self._first_event and self.state.live.view.sequence:
-            self.run_worker(self.travel.go(self._first_event), group="travel")
+            self.run_worker(self.travel.seek(self._first_event), group="travel")
             self._first_event = 0
         super().draw()
-        lesson, said = self.panels.lesson, self.state.said
-        told = [] if lesson is None else lesson.words
+        lesson, said = self.panels.lesson, self.state.last_command
+        told = [] if lesson is None else lesson.spoken_lines
         if said is not None and said.answer is not None and not said.answer.ok:
             told.append(said.answer.text)
-        told += filter(None, (self.state.remark, self.state.ended))
+        told += filter(None, (self.state.notice, self.state.ended))
         if isinstance(self.screen, TextScreen):
-            told.append(self.screen.words)
+            told.append(self.screen.spoken_text)
         for text in told:
             if text not in self._told:
                 self.say(text)

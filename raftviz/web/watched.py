@@ -35,7 +35,7 @@ class WatchedLab:
 
     def __init__(self) -> None:
         self._waiting: deque[Event] = deque()
-        self.came = asyncio.Event()
+        self.arrived = asyncio.Event()
         """To be set after ``hear``, in the loop of the lab."""
         self._view = ClusterView()
         self._recorder = Recorder()
@@ -44,7 +44,7 @@ class WatchedLab:
         self._end = math.inf
         """Where it stands while nothing can come."""
 
-    def hear(self, packed: bytes) -> bool:
+    def receive(self, packed: bytes) -> bool:
         """Take in a portion of events; False: there are too many. Raises LabError."""
         try:
             events = list(events_of([packed]))
@@ -63,7 +63,7 @@ class WatchedLab:
             self._at, self._since = newest - LATER * speed, now
         return True
 
-    def lose(self) -> None:
+    def disconnect(self) -> None:
         """Note that the line is gone: time stands still once all that came is shown."""
         self._end = max(self.now(), self._waiting[-1].monotonic_time if self._waiting else 0.0)
 
@@ -74,12 +74,12 @@ class WatchedLab:
     async def next_events(self) -> list[Event]:
         """Return those that are due since the last call, at least one."""
         while not (due := self._due()):
-            self.came.clear()
+            self.arrived.clear()
             wait = None
             if self._waiting:
                 wait = (self._waiting[0].monotonic_time - self.now()) / self._view.clock.speed
             with suppress(TimeoutError):
-                await asyncio.wait_for(self.came.wait(), wait)
+                await asyncio.wait_for(self.arrived.wait(), wait)
         return due
 
     def _due(self) -> list[Event]:
@@ -88,7 +88,7 @@ class WatchedLab:
             event = self._waiting.popleft()
             speed = self._view.clock.speed
             self._view.apply(event)
-            self._recorder.take(event, self._view)
+            self._recorder.add(event, self._view)
             due.append(event)
             if self._view.clock.speed != speed:
                 self._at, self._since = event.monotonic_time, time.monotonic()

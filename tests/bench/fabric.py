@@ -22,7 +22,7 @@ from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.network.fabric import Fabric
-from raftviz.model.events import ClockChanged, Happening, LabStarted
+from raftviz.model.events import ClockChanged, LabStarted, Payload
 from tests.bench.machine import asked, describe, quantile
 from tests.raftviz.lab.network.test_fabric import PROOF, WELCOME, End, ServerEnd, preamble
 
@@ -132,7 +132,7 @@ def child(role: str, *arguments: str) -> subprocess.Popen[str]:
     )
 
 
-async def throughput(kind: str, clock: VirtualClock, tell: Callable[[Happening], None]) -> None:
+async def throughput(kind: str, clock: VirtualClock, tell: Callable[[Payload], None]) -> None:
     fabric = Fabric((1, 2), 0.010, clock, tell)
     await fabric.open()
     far = child("sink")
@@ -163,8 +163,8 @@ async def throughputs() -> None:
     clock = VirtualClock()
     await throughput("nobody listening", clock, lambda what: None)
     stream = Stream(clock)
-    stream.tell(LabStarted("bench", (1, 2), 0.15, 0.3, 0.05, 1))
-    await throughput("folded into a view", clock, stream.tell)
+    stream.emit(LabStarted("bench", (1, 2), 0.15, 0.3, 0.05, 1))
+    await throughput("folded into a view", clock, stream.emit)
 
 
 # --- Time ------------------------------------------------------------------------------------

@@ -14,7 +14,7 @@ from contextlib import AsyncExitStack
 from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.embedded import EmbeddedLab
 from tests.bench.machine import asked, describe
 
 MOMENTS = 1.0, 0.9, 0.75, 0.55, 0.35, 0.15
@@ -42,7 +42,7 @@ async def measure(real: float) -> None:
         for name, in_process in (("processes", False), ("in one process", True)):
             for rate in (0.1, 1.0):
                 options = LabOptions(seed=7, rate=rate, in_process=in_process)
-                lab = await (PacedLab().start if in_process else LabClient.spawn)(options)
+                lab = await (EmbeddedLab().start if in_process else LabClient.spawn)(options)
                 stack.push_async_callback(lab.close)
                 sessions[f"{name}, ×{rate:g}"] = lab, real * rate
         await asyncio.gather(*(live(*session) for session in sessions.values()))

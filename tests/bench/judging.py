@@ -12,13 +12,13 @@ from collections.abc import Callable
 
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import Recorder
 from raftviz.script.parser import read_script
-from raftviz.script.runner import Headless, Transcript
+from raftviz.script.runner import ScriptRunner, Transcript
 from tests.bench.machine import asked, describe
 
 Look = Callable[[Event, ClusterView], object]
@@ -26,7 +26,7 @@ TIMES = 3
 CLUSTERS = {"idle": "", "busy": "load 100/s", "chaos": "load 20/s\nchaos on seed 7"}
 
 
-class Listener(Headless):
+class Listener(ScriptRunner):
     """Keeps all events of its script."""
 
     heard: list[Event]
@@ -43,7 +43,7 @@ def events(script: str) -> list[Event]:
         await listener.play()
         return listener.heard
 
-    return asyncio.run(run_here(LabOptions(seed=7, in_process=True), play))
+    return asyncio.run(run_batch(LabOptions(seed=7, in_process=True), play))
 
 
 def cost(happened: list[Event], make: Callable[[], Look]) -> float:
@@ -67,7 +67,7 @@ def main() -> None:
     for name, doing in CLUSTERS.items():
         happened = events(f"wait settled\n{doing}\nwait {seconds}s")
         folding = cost(happened, lambda: lambda event, view: None)
-        looks = (lambda: Checker().apply, lambda: Recorder().take)
+        looks = (lambda: Checker().apply, lambda: Recorder().add)
         spent = [cost(happened, look) - folding for look in looks]
         rate = len(happened) / happened[-1].virtual_time
         each = "".join(f"{1e6 * one / len(happened):6.1f}" for one in spent)

@@ -14,7 +14,7 @@ import psutil
 
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
-from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import LoadMeasured
 from raftviz.model.view import ClusterView
 from tests.bench.machine import describe, quantile
@@ -27,7 +27,7 @@ MEASUREMENTS = 5
 class Watched:
     """A lab, and the fold of what it tells."""
 
-    def __init__(self, lab: LabClient | PacedLab) -> None:
+    def __init__(self, lab: LabClient | EmbeddedLab) -> None:
         self.lab = lab
         self.view = ClusterView()
 
@@ -40,7 +40,7 @@ class Watched:
 async def measure(servers: int, *, in_process: bool) -> None:
     options = LabOptions(servers=servers, seed=1, in_process=in_process)
     begun = time.monotonic()
-    lab = await (PacedLab().start(options) if in_process else LabClient.spawn(options))
+    lab = await (EmbeddedLab().start(options) if in_process else LabClient.spawn(options))
     try:
         watched = Watched(lab)
         print(describe())
@@ -64,7 +64,7 @@ async def measure(servers: int, *, in_process: bool) -> None:
         await lab.close()
 
 
-async def _puts(lab: LabClient | PacedLab) -> None:
+async def _puts(lab: LabClient | EmbeddedLab) -> None:
     times = []
     for number in range(PUTS):
         sent = time.monotonic()

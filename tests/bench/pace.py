@@ -12,7 +12,7 @@ from contextlib import closing
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.zygote import Zygote
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from tests.bench.machine import asked, describe
 
 CASES = {
@@ -36,9 +36,9 @@ def reached(servers: int, command: str, seconds: float, *, in_process: bool) -> 
 
     options = LabOptions(servers=servers, seed=1, in_process=in_process)
     if in_process:
-        return asyncio.run(run_here(options, measure))
+        return asyncio.run(run_batch(options, measure))
     with closing(Zygote.start()) as forks:
-        return asyncio.run(run_here(options, measure, forks))
+        return asyncio.run(run_batch(options, measure, forks))
 
 
 def main() -> None:

@@ -45,7 +45,7 @@ from raft.machine.kv import Put, encode_command
 from raftviz.model.events import ClockChanged, Event, MessageDelivered, MessageSent
 from tests.bench.machine import asked, describe, spread
 from tests.bench.terminal import Program
-from tests.fake_lab import FakeLab, Stream, Told, cluster
+from tests.fake_lab import Emitted, FakeLab, Stream, cluster
 
 SIZE = (160, 48)
 ROUND = 0.050
@@ -67,7 +67,7 @@ class BusyLab(FakeLab):
         self._numbers = iter(range(1, 1 << 30))
         self._busy_stream = Stream()
         self._busy_stream.sequence = 10_000
-        self._due: list[tuple[float, Told]] = []
+        self._due: list[tuple[float, Emitted]] = []
         self._rounds = 0
         self.count = 0
         self.feed(ClockChanged(0.0, self._began, rate))
@@ -86,7 +86,7 @@ class BusyLab(FakeLab):
         self.count += len(events)
         return events or await self.next_events()
 
-    def _round(self, at: float) -> Iterator[tuple[float, Told]]:
+    def _round(self, at: float) -> Iterator[tuple[float, Emitted]]:
         """Tell one broadcast of the leader and its answers."""
         entries: tuple[Entry, ...] = ()
         before = self._length
@@ -104,7 +104,7 @@ class BusyLab(FakeLab):
 
     def _exchange(
         self, at: float, peer: int, entries: tuple[Entry, ...], before: int
-    ) -> Iterator[tuple[float, Told]]:
+    ) -> Iterator[tuple[float, Emitted]]:
         there, back = next(self._numbers), next(self._numbers)
         arrival, answer = at + 2 * HALF_A_WAY, at + 4 * HALF_A_WAY
         src, dst, term = ServerId(1), ServerId(peer), Term(1)
@@ -124,7 +124,7 @@ class BusyLab(FakeLab):
             yield answer, (1, ProgressChanged(dst, Index(last + 1), last))
 
 
-def _at(item: tuple[float, Told]) -> float:
+def _at(item: tuple[float, Emitted]) -> float:
     return item[0]
 
 
@@ -132,7 +132,7 @@ def inside(seconds: float, rate: float, say: int) -> None:
     """Draw for so long; write to the descriptor ``say`` what that cost."""
     gc.disable()
     from raftviz.tui.explorer import Explorer
-    from raftviz.tui.output.frame_rate import Pace
+    from raftviz.tui.output.frame_rate import FrameRate
 
     gc.freeze()  # as the program does: what is loaded is no garbage
     gc.enable()
@@ -150,7 +150,7 @@ def inside(seconds: float, rate: float, say: int) -> None:
         async def promise() -> BusyLab:
             return lab
 
-        app = Counted(promise(), pace=Pace())
+        app = Counted(promise(), pace=FrameRate())
         drawing = asyncio.create_task(app.run_async())
         await asyncio.sleep(2.0)  # loading is not drawing
         frames, told, cost, began = app.frames, lab.count, time.process_time(), time.monotonic()

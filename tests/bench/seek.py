@@ -15,21 +15,21 @@ from pathlib import Path
 
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import Travel
+from raftviz.tui.state.time_travel import TimeTravel
 from tests.bench.machine import describe, quantile
 
 
 async def run(recording: Path, times: int) -> None:
     state = ScreenState()
-    travel = Travel(state)
+    travel = TimeTravel(state)
     travel.lab = await RecordedLab.open(recording)
     state.live.fold(await travel.lab.next_events())
     jumps: list[float] = []
     steps: list[float] = []
-    for event in random.Random(1).choices(range(travel.here), k=times):
+    for event in random.Random(1).choices(range(travel.position), k=times):
         for goal, took in ((event, jumps), (event - 1, steps)):
             began = time.perf_counter()
-            await travel.go(goal)
+            await travel.seek(goal)
             took.append(1000 * (time.perf_counter() - began))
     for name, took in (("to any event", jumps), ("to the one before it", steps)):
         print(f"{name}: median {quantile(sorted(took), 0.5):.0f} ms, max {max(took):.0f} ms")

@@ -138,15 +138,15 @@ async def measure(events: int) -> None:
     total = entries * 5 * SERVERS
     tellers = [child("tell", server, entries) for server in range(1, SERVERS + 1)]
     stream = Stream(VirtualClock())
-    stream.tell(LabStarted("bench", tuple(map(ServerId, range(1, 6))), 0.15, 0.3, 0.05, 1))
+    stream.emit(LabStarted("bench", tuple(map(ServerId, range(1, 6))), 0.15, 0.3, 0.05, 1))
     for server in range(1, SERVERS + 1):
-        stream.tell(spawned(server))
+        stream.emit(spawned(server))
     with tempfile.TemporaryDirectory() as folder:
         socket = Path(folder) / "viewers.sock"
         async with asyncio.TaskGroup() as tasks:
             viewers = Viewers(lambda: None)
-            desk = LabHandle(carry_out, stream, tasks, lambda: None)
-            viewers.show(desk, tasks, lambda: MachineClock(0.0, 0.0, 1.0))
+            handle = LabHandle(carry_out, stream, tasks, lambda: None)
+            viewers.switch_to(handle, tasks, lambda: MachineClock(0.0, 0.0, 1.0))
             await viewers.open(socket)
             viewer = child("watch", socket, total)
             addresses = [await line_of(teller) for teller in tellers]

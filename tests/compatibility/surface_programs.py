@@ -31,11 +31,11 @@ from raftviz.commands.language import TABLE, parse
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.lesson import names as lesson_names
 from raftviz.model.conditions import variables
-from raftviz.model.events import Event, Happening
+from raftviz.model.events import Event, Payload
 from raftviz.model.text.json import event_json
 from raftviz.scenarios import names as scenario_names
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
-from raftviz.web.address import AddressError, opened
+from raftviz.web.address import AddressError, parse_link
 from tests.compatibility.surface_library import text
 
 
@@ -51,7 +51,7 @@ def facts():
     for table, keys in (("KEYS", KEYS), ("LESSON_KEYS", LESSON_KEYS)):
         yield from (f"key {table} {name} {key.name}" for key in keys for name in key.keys)
     yield from _conditions()
-    yield from _json(Happening, set())
+    yield from _json(Payload, set())
     event = Event(1, 0.0, 0.0, 1, TermChanged(1))
     yield from (f"json line.{name}" for name in json.loads(event_json(event, {1: ["a-rule"]})))
     flags = (flag for option in raftviz_group.commands["run"].params for flag in option.opts)
@@ -73,7 +73,7 @@ def accepts(command):
 def page_knows(name):
     """Return whether the page reads a parameter; it refuses bad values only of those it reads."""
     try:
-        return name not in opened(f"?{name}=-").unknown
+        return name not in parse_link(f"?{name}=-").unknown
     except AddressError:
         return True
 

@@ -22,7 +22,7 @@ from raftviz.api.lab import RecordingError
 from raftviz.export.json_events import open_json_events
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.recording.chapters import NAME, VERSION, happened, open_recording, read
+from raftviz.recording.chapters import NAME, VERSION, open_recording, read, recorded_events
 
 GOLDEN = Path(__file__).parent / "golden"
 
@@ -60,7 +60,7 @@ def test_a_recording_has_the_events_that_its_version_printed(version, number):
     printed = list(open_json_events(GOLDEN / "json-events" / version / "failover.jsonl"))
     # The printed events begin with the state at the moment when the viewer attached.
     attached, last = printed[0].sequence, printed[-1].sequence
-    recorded = [one for one in happened(open_recording(path)) if one.sequence <= last]
+    recorded = [one for one in recorded_events(open_recording(path)) if one.sequence <= last]
     assert recorded[attached:] == [one for one in printed if one.sequence > attached]
     assert folded(recorded) == folded(printed)
 
@@ -73,7 +73,7 @@ def test_every_chapter_opens_with_the_state_that_the_events_lead_to(
     name, chapter_count, event_count
 ):
     chapters = open_recording(GOLDEN / "recordings" / f"{name}.raftviz")
-    events = list(happened(chapters))
+    events = list(recorded_events(chapters))
     assert len(chapters) == chapter_count
     assert len(events) == event_count
     # 4bdcea2 did not write the last event of a chapter, only the state after it.

@@ -17,7 +17,7 @@ import pytest
 
 from raftviz import scenarios
 from raftviz.api.options import LabOptions
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import load, names
 from raftviz.lesson.options import with_lesson
 from raftviz.lesson.run import LessonRun
@@ -25,10 +25,10 @@ from raftviz.model import simulation
 from raftviz.model.events import LabStarted
 from raftviz.model.trace import trace_of
 from raftviz.model.view import ClusterView
-from raftviz.recording.chapters import happened, open_recording
+from raftviz.recording.chapters import open_recording, recorded_events
 from raftviz.script.loader import load_script
 from raftviz.tui.explorer import Explorer
-from raftviz.web.address import opened
+from raftviz.web.address import parse_link
 from raftviz.web.lab import PageLab
 from tests.fake_lab import FakeLab
 from tests.raftviz.cli.test_main import raftviz
@@ -54,7 +54,7 @@ def recording(tmp_path_factory):
 
 
 def test_a_saved_scenario_reproduces_its_run(recording):
-    assert last_trace(list(happened(open_recording(recording)))) == TRACE
+    assert last_trace(list(recorded_events(open_recording(recording)))) == TRACE
 
 
 def test_an_exported_lesson_reproduces_its_run():
@@ -70,12 +70,12 @@ def test_an_exported_lesson_reproduces_its_run():
                 view.apply(event)
         opening.cancel()
 
-    asyncio.run(run_here(options, open_step))
+    asyncio.run(run_batch(options, open_step))
     assert last_trace(events) == TRACE
 
 
 async def test_a_link_to_a_moment_reproduces_its_run():
-    link = opened(MOMENT)
+    link = parse_link(MOMENT)
     lab = await PageLab().open(link.options, link.commands)
     events, last = [], (await lab.command("expect true")).sequence
     while not events or events[-1].sequence < last:
@@ -87,15 +87,15 @@ async def test_a_link_to_a_moment_reproduces_its_run():
 
 
 async def test_a_copied_link_keeps_real_time():
-    lab = await PageLab().open(opened("?rate=1&servers=1").options, "freeze")
+    lab = await PageLab().open(parse_link("?rate=1&servers=1").options, "freeze")
     copied = lab.address()
     await lab.close()
-    assert opened(copied).options.rate == 1
+    assert parse_link(copied).options.rate == 1
 
 
 def test_links_to_steps_open():
-    lesson, walkthrough, replay = map(opened, (LESSON_STEP, WALKTHROUGH_STEP, RECORDING_STEP))
-    assert (lesson.told.name, lesson.told.seed, lesson.step) == ("figure-8", 9, 3)
+    lesson, walkthrough, replay = map(parse_link, (LESSON_STEP, WALKTHROUGH_STEP, RECORDING_STEP))
+    assert (lesson.guide.name, lesson.guide.seed, lesson.step) == ("figure-8", 9, 3)
     assert (walkthrough.options.servers, walkthrough.step) == (4, 2)
     assert (replay.recording, replay.step) == ("run.raftviz", 40)
 
@@ -130,6 +130,6 @@ def test_a_later_simulation_version_warns_and_runs(words, later_release):
 
 @pytest.mark.parametrize("link", [MOMENT, "?lesson=elections"], ids=["run", "lesson"])
 async def test_the_explorer_of_a_later_simulation_version_warns(link, later_release):
-    app = Explorer(promise(FakeLab()), simulation=opened(link).options.simulation)
+    app = Explorer(promise(FakeLab()), simulation=parse_link(link).options.simulation)
     async with app.run_test():
         assert WARNING in app.screen.words

@@ -10,14 +10,16 @@ Release 9a1ba67 wrote ``golden/progress/9a1ba67/lessons.json`` with::
 import shutil
 from pathlib import Path
 
-from raftviz.lesson.progress import Progress, Reading
+from raftviz.lesson.progress import LessonProgress, ProgressStore
 
 GOLDEN = Path(__file__).parent / "golden" / "progress" / "9a1ba67" / "lessons.json"
 
 
 def test_progress_opens_and_survives_a_save(tmp_path):
-    progress = Progress(Path(shutil.copy(GOLDEN, tmp_path)))
-    progress.keep("reads", Reading("One"))
-    assert progress.of("elections") == Reading("Two", frozenset({"One", "Two"}), {"One": 1})
-    assert progress.of("café") == Reading(done=frozenset({"S1 → S2"}))
+    progress = ProgressStore(Path(shutil.copy(GOLDEN, tmp_path)))
+    progress.save("reads", LessonProgress("One"))
+    assert progress.load("elections") == LessonProgress(
+        "Two", frozenset({"One", "Two"}), {"One": 1}
+    )
+    assert progress.load("café") == LessonProgress(done=frozenset({"S1 → S2"}))
     assert len(list(tmp_path.iterdir())) == 1

@@ -21,7 +21,7 @@ import pytest
 from raft.core.rules import Rules
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.model.trace import TraceCheck, TraceEntry, trace_of
-from raftviz.recording.chapters import happened, open_recording
+from raftviz.recording.chapters import open_recording, recorded_events
 from tests.raftviz.cli.test_main import raftviz
 
 GOLDEN = Path(__file__).parent / "golden" / "traces"
@@ -89,7 +89,7 @@ def trace(name, program=None):
             assert result.exit_code in (0, 1), result.output  # 1 leaves a trace that differs
         else:
             subprocess.run([program, *arguments], input=script.encode(), check=True)
-        return list(trace_of(happened(open_recording(recording))))
+        return list(trace_of(recorded_events(open_recording(recording))))
 
 
 def check(name):

@@ -18,7 +18,7 @@ from raftviz.model.events import LabStarted, ServerSpawned
 from raftviz.model.text.events import describe
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.recording.chapters import happened, open_recording
+from raftviz.recording.chapters import open_recording, recorded_events
 
 RECORDINGS = Path(__file__).parents[1] / "compatibility" / "golden" / "recordings"
 FOLLOWING = 8
@@ -31,7 +31,7 @@ BYTES = (b"", b"\0", b"\xff" * 9, b"\0" * 64, b"x" * 300)
 
 @cache
 def all_events():
-    return tuple(happened(open_recording(RECORDINGS / "9a1ba67" / "faults.raftviz")))
+    return tuple(recorded_events(open_recording(RECORDINGS / "9a1ba67" / "faults.raftviz")))
 
 
 @cache

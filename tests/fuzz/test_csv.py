@@ -4,7 +4,7 @@ import math
 
 import pytest
 
-from raftviz.experiments.chart import in_text, svg
+from raftviz.experiments.chart import svg, text_chart
 from raftviz.experiments.experiment import Experiment, Series
 from raftviz.experiments.reference import read_curves
 from raftviz.experiments.report import chart, table
@@ -37,7 +37,7 @@ def forms(text):
 def show(experiment, trials):
     results = Results(trials)
     drawn = chart(experiment, results)
-    assert all((list(table(experiment, results)), list(in_text(drawn)), svg(drawn)))
+    assert all((list(table(experiment, results)), list(text_chart(drawn)), svg(drawn)))
 
 
 @pytest.mark.parametrize("count", [200, pytest.param(200_000, marks=pytest.mark.slow)])

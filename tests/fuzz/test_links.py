@@ -4,7 +4,7 @@ from urllib.parse import quote_from_bytes
 
 import pytest
 
-from raftviz.web.address import AddressError, at_step, opened
+from raftviz.web.address import AddressError, at_step, parse_link
 from tests.fuzz.mutations import NUMBERS, TEXT, TOKENS, fuzz
 
 SAMPLES = (
@@ -35,7 +35,7 @@ MUTATIONS = (*TEXT, *[add_parameter, replace_value] * 3)
 def open_link(data):
     address = data.decode(errors="replace")
     try:
-        opened(address)
+        parse_link(address)
     except AddressError as error:
         str(error).encode()
         return "refused"

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from raftviz.lesson.progress import Progress, Reading
+from raftviz.lesson.progress import LessonProgress, ProgressStore
 from tests.fuzz.mutations import JSON, fuzz
 
 ENTRIES = {
@@ -12,7 +12,7 @@ ENTRIES = {
     "reads": {"at": "", "done": ["Café"], "answers": {}, "seconds": 12.5},
 }
 SAMPLES = [json.dumps(ENTRIES).encode(), json.dumps(ENTRIES, indent=2, ensure_ascii=False).encode()]
-READING = Reading("Three", frozenset({"Three"}), {"Three": 2})
+READING = LessonProgress("Three", frozenset({"Three"}), {"Three": 2})
 
 
 def other_lessons(data):
@@ -24,13 +24,13 @@ def other_lessons(data):
 @pytest.mark.parametrize("count", [200, pytest.param(200_000, marks=pytest.mark.slow)])
 def test_a_save_over_a_mutated_file_loses_nothing(count, tmp_path):
     file, backup = tmp_path / "lessons.json", tmp_path / "lessons.json.1.bak"
-    progress = Progress(file)
+    progress = ProgressStore(file)
 
     def save(data):
         file.write_bytes(data)
-        done = progress.of("elections").done | READING.done
-        progress.keep("elections", READING)
-        assert progress.of("elections") == Reading(READING.at, done, READING.answers)
+        done = progress.load("elections").done | READING.done
+        progress.save("elections", READING)
+        assert progress.load("elections") == LessonProgress(READING.at, done, READING.answers)
         if backup.exists():
             assert backup.read_bytes() == data
             backup.unlink()

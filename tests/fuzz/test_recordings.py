@@ -19,11 +19,11 @@ from raftviz.recording.chapters import (
     MAGIC,
     MARKS,
     WITHOUT_CHECKSUMS,
-    happened,
     last_cluster,
-    moment,
+    past_at,
     read,
     record,
+    recorded_events,
 )
 from raftviz.recording.log_parts import LogPacker
 from raftviz.tui.state.moment import Moment
@@ -37,7 +37,7 @@ def records_of(events):
     """Return the records of one chapter as [kind, first, time, content], not yet packed."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("raftviz.recording.log_parts.PART_ENTRIES", 3)
-        events, logs, _ = LogPacker().take_out(events)
+        events, logs, _ = LogPacker().extract(events)
     frames, half = list(map(encode_frame, events)), len(events) // 2
     marks = tuple(filter(None, map(mark_of, events)))
     contents = [
@@ -116,8 +116,8 @@ MUTATIONS = (damage_bytes, damage_frames, damage_frames, damage_records, change_
 def open_and_use(data):
     try:
         chapters = read(io.BytesIO(data))
-        consume(list(happened(last_cluster(chapters))))
-        Moment.after(moment(chapters)[0].events)
+        consume(list(recorded_events(last_cluster(chapters))))
+        Moment.after(past_at(chapters)[0].events)
     except RecordingError:
         return "refused"
     return "opened"

@@ -8,7 +8,7 @@ import pytest_asyncio
 
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
-from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.view import ClusterView
 
 PATIENCE = 30.0
@@ -77,7 +77,7 @@ class WatchedLab:
         await self.until(lambda view: _settled(view, among))
         return self.view.leader
 
-    def told(self, kind):
+    def events_of(self, kind):
         """Return all that was told of one kind, in order."""
         return [event.what for event in self.events if isinstance(event.what, kind)]
 
@@ -98,7 +98,7 @@ def _settled(view, among):
 async def _start(options, request):
     if request.node.get_closest_marker("processes"):
         return await LabClient.spawn(options)
-    return await PacedLab().start(options)
+    return await EmbeddedLab().start(options)
 
 
 @pytest.fixture
@@ -128,7 +128,7 @@ async def shared_lab(request):
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def orderly(shared_lab):
+async def reset_lab(shared_lab):
     """The module's laboratory with everything in order again, and nothing told yet.
 
     A test that uses it runs in the module's loop: ``pytest.mark.asyncio(loop_scope="module")``.

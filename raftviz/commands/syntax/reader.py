@@ -42,7 +42,7 @@ MIN_RATE, MAX_RATE = 1 / 1000, 10.0
 MAX_BANDWIDTH = 1e8
 
 
-class Who(enum.Enum):
+class Selector(enum.Enum):
     """Servers named by their role at the moment, not by number."""
 
     ALL = "all"
@@ -51,13 +51,13 @@ class Who(enum.Enum):
     CANDIDATE = "candidate"
 
 
-Servers = tuple[ServerId, ...] | Who
+Servers = tuple[ServerId, ...] | Selector
 """Servers by number, or by role (resolved when the command is carried out).
 
 In the commands on links ``CLIENT`` may be among the numbers.
 """
 
-ROLES = tuple(who.value for who in Who)
+ROLES = tuple(who.value for who in Selector)
 SERVER = "a server (a number, leader, followers, candidate or all)"
 END = f"{SERVER[:-1]}, or client)"
 ONE_SERVER = "one server (a number, leader or candidate)"
@@ -269,8 +269,8 @@ class Reader:
 
     def one_server(self) -> Servers:
         """Take a number, or a role that one server can have."""
-        one = self._group(ONE_SERVER, (Who.LEADER.value, Who.CANDIDATE.value))
-        return one if isinstance(one, Who) else one[:1]
+        one = self._group(ONE_SERVER, (Selector.LEADER.value, Selector.CANDIDATE.value))
+        return one if isinstance(one, Selector) else one[:1]
 
     def servers(self) -> Servers:
         """Take one role, or numbers and ranges with spaces or commas between them."""
@@ -312,13 +312,13 @@ class Reader:
 
     def _groups(self, goes_on: Callable[[], bool], *, client: bool = False) -> Servers:
         first = self._group(END if client else SERVER, ROLES, client=client)
-        if isinstance(first, Who):
+        if isinstance(first, Selector):
             return first
         numbers = list(first)
         while goes_on():
             column = self.column
             more = self._group("the number of a server (a role stands alone)", (), client=client)
-            assert not isinstance(more, Who)
+            assert not isinstance(more, Selector)
             if set(more) & set(numbers):
                 raise ReadingError(column, "a server that is not named yet")
             numbers += more
@@ -331,7 +331,7 @@ class Reader:
         if numbers is not None and (len(numbers) == 1 or expected != ONE_SERVER):
             found: Servers = numbers
         elif word.lower() in roles:
-            found = Who(word.lower())
+            found = Selector(word.lower())
         else:
             self.fail(expected, (*roles, _CLIENT) if client else roles)
         self._place += len(word)
@@ -529,7 +529,7 @@ def _unescaped(text: str) -> str:
 
 def format_servers(servers: Servers, between: str = " ") -> str:
     """Write servers so that reading the text gives the same ones."""
-    if isinstance(servers, Who):
+    if isinstance(servers, Selector):
         return servers.value
     return between.join(_CLIENT if server == CLIENT else str(server) for server in servers)
 

@@ -10,8 +10,8 @@ from raft.core.value import value
 from raftviz.commands.syntax.reader import (
     Reader,
     ReadingError,
+    Selector,
     Servers,
-    Who,
     format_link,
     format_servers,
     format_share,
@@ -124,7 +124,7 @@ class Links:
     @property
     def everywhere(self) -> bool:
         """Whether these are the links between all servers."""
-        return self.a is Who.ALL and self.b is Who.ALL and self.both_ways
+        return self.a is Selector.ALL and self.b is Selector.ALL and self.both_ways
 
 
 @value
@@ -150,7 +150,7 @@ class ShareOfLinks:
 
 def everywhere(kind: str = "") -> Links:
     """Return the links between all servers, for all messages or for one kind."""
-    return Links(Who.ALL, Who.ALL, True, kind)
+    return Links(Selector.ALL, Selector.ALL, True, kind)
 
 
 def read_links(reader: Reader, *, one_side: bool = False, last: bool = True) -> Links:
@@ -168,10 +168,10 @@ def read_links(reader: Reader, *, one_side: bool = False, last: bool = True) -> 
     if one_way and not reader.take("->"):
         reader.fail("->")
     alone = not one_way and (reader.at_end if last else not reader.has_server)
-    if alone and (one_side or a is Who.ALL):
-        return Links(a, Who.ALL, True, kind)
+    if alone and (one_side or a is Selector.ALL):
+        return Links(a, Selector.ALL, True, kind)
     column = reader.column
     b = reader.end_of_link(joined=not one_way, last=last)
-    if a == b and not isinstance(a, Who) and len(a) == 1:
+    if a == b and not isinstance(a, Selector) and len(a) == 1:
         raise ReadingError(column, "another server at the other end")
     return Links(a, b, not one_way, kind)

@@ -23,7 +23,7 @@ class ServerStartError(Exception):
         self.server, self.how = server, str(how)
 
 
-def first_of(error: BaseException) -> BaseException:
+def first_error(error: BaseException) -> BaseException:
     """Return the first error of a group, or the error itself."""
     while isinstance(error, BaseExceptionGroup):
         error = error.exceptions[0]

@@ -19,11 +19,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from raft.cli.serve import FAILED, STORAGE_UNUSABLE
-from raft.clock import VirtualClock, simulated_machine
+from raft.clock import VirtualClock, simulated_host
 from raft.core.config import Config
 from raft.core.messages import ServerId
 from raft.core.rules import Rules
-from raft.deterministic.lockstep import Said, ServerLoop
+from raft.deterministic.lockstep import ServerLoop, WireItem
 from raft.machine.kv import KeyValue
 from raft.server.applier import SnapshotPolicy
 from raft.server.server import Server, ServerConfig
@@ -35,7 +35,7 @@ from raft.testing.disk import Fate, SimulatedDisk
 from raft.wire.frames import Turn
 from raftviz.api.options import CLUSTER, LabOptions
 from raftviz.lab.backends.base import KILLED, Founders, Seeds, ServerStartError
-from raftviz.lab.backends.lockstep import HeldServer
+from raftviz.lab.backends.lockstep import LockstepServer
 from raftviz.lab.clock.scheduler import Scheduler
 
 FIRST_PID = 1001
@@ -69,13 +69,13 @@ class HostDisk(SimulatedDisk):
         if not delay:
             self._before = None
         if self.loop is not None:
-            self.loop.hurry(over=not delay)
+            self.loop.reschedule_background(over=not delay)
 
     def follow(self, clock: VirtualClock) -> None:
         """Be slow by this clock."""
         self._clock = clock
         if self.loop is not None:
-            self.loop.hurry()
+            self.loop.reschedule_background()
 
     def cut_power(self, fates: Sequence[Fate] | None = None) -> None:
         """Lose everything that is not synced, unless ``fates`` says more; end the process."""
@@ -86,7 +86,7 @@ class HostDisk(SimulatedDisk):
             self.user.end(KILLED)
 
     def _begin(self, call: str) -> None:
-        machine = simulated_machine()
+        machine = simulated_host()
         if isinstance(machine, ServerLoop) and machine is not self.loop:
             raise OSError(errno.EIO, "the server that used this disk is dead")
         super()._begin(call)
@@ -106,11 +106,11 @@ class HostDisk(SimulatedDisk):
     def sync(self, file: int) -> None:
         """Make a file durable, as slowly as the disk is."""
         if self._delay:
-            machine = simulated_machine()
+            machine = simulated_host()
             assert machine is not None
             if self._before is None:
                 self._before = self.survivors([Fate.LOST] * self.pieces)
-            machine.takes(self._clock, self._delay, self._done)
+            machine.extend_background(self._clock, self._delay, self._done)
         if self._failures.get("sync"):  # none of it reaches the disk, as with a server process
             self._take_pending(self._opened(file))
         super().sync(file)
@@ -119,13 +119,13 @@ class HostDisk(SimulatedDisk):
         self._before = None
 
 
-class SimulatedServer(HeldServer):
+class SimulatedServer(LockstepServer):
     """A server without a process of its own: its event loop takes its turns in this process."""
 
     def __init__(
-        self, server: ServerId, port: int, pacer: Scheduler, disk: HostDisk, pid: int, seed: int
+        self, server: ServerId, port: int, scheduler: Scheduler, disk: HostDisk, pid: int, seed: int
     ) -> None:
-        super().__init__(server, port, pacer)
+        super().__init__(server, port, scheduler)
         self.pid = pid
         self.loop = ServerLoop(seed, self.pid)
         self._disk = disk
@@ -143,27 +143,27 @@ class SimulatedServer(HeldServer):
         self._running = running
         self._life = self.loop.create_task(self.serve(running))
 
-    def _give(self, said: Sequence[Said]) -> None:
+    def _give(self, said: Sequence[WireItem]) -> None:
         *arrived, turn = said
         assert isinstance(turn, Turn)
-        self.loop.move_to(turn.now)
+        self.loop.advance_to(turn.now)
         for what in arrived:
-            self.loop.lines.take(what)
-        self.loop.work_off()
+            self.loop.multiplexer.receive(what)
+        self.loop.run_ready()
         while (due := self.loop.next_timer()) is not None and due <= turn.now:
-            self.loop.move_to(due)  # a process would not rest before that, either
-            self.loop.work_off()
+            self.loop.advance_to(due)  # a process would not rest before that, either
+            self.loop.run_ready()
         if self._how is not None:
             return
-        self._heard += (*self.loop.lines.outbox, self.loop.resting())
-        self.loop.lines.outbox.clear()
+        self._heard += (*self.loop.multiplexer.outbox, self.loop.idle_frame())
+        self.loop.multiplexer.outbox.clear()
         if self._life is not None and self._life.done():
             self.end(_in_words(self._life.exception()))
 
     def end(self, how: str) -> None:
         """End it. Whatever its code still does has no effect."""
         if self._how is None:
-            self._heard += self.loop.lines.outbox
+            self._heard += self.loop.multiplexer.outbox
             self._how = how
             self._disk.user = self._disk.loop = None
             # Its faults were those of the process. The next one is told how the disk is then.
@@ -171,7 +171,7 @@ class SimulatedServer(HeldServer):
             self._disk.kill()
             # What is left of it finds its disk and its connections gone, and nobody hears of that.
             self.loop.set_exception_handler(lambda loop, context: None)
-            self._pacer.machine.call_soon(self.loop.end)
+            self._scheduler.inner_loop.call_soon(self.loop.shutdown)
 
     def kill(self) -> None:
         """End it at once, stopped or not."""
@@ -203,12 +203,12 @@ def _in_words(error: BaseException | None) -> str:
     return f"exit status {status}: {error}".partition("\n")[0]
 
 
-class InProcess:
+class InProcessBackend:
     """Runs servers within this process."""
 
-    def __init__(self, options: LabOptions, secret: bytes, pacer: Scheduler) -> None:
+    def __init__(self, options: LabOptions, secret: bytes, scheduler: Scheduler) -> None:
         logging.getLogger("raft").addHandler(_NOWHERE)
-        self._pacer = pacer
+        self._scheduler = scheduler
         self._options = options
         self._secret = secret
         self.warn: Callable[[str], None] = lambda text: None
@@ -223,7 +223,7 @@ class InProcess:
         self._pids = itertools.count(FIRST_PID)
         self._disks.clear()
         self.joining.clear()
-        self._pacer.begin_again(options.seed)
+        self._scheduler.reset(options.seed)
 
     def disk_of(self, server: ServerId) -> HostDisk:
         """Return the disk of a server's machine."""
@@ -239,12 +239,12 @@ class InProcess:
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str] = ()
     ) -> SimulatedServer:
         """Start a server. Raises ServerStartError."""
-        disk, port = self.disk_of(server), self._pacer.machine.new_port()
+        disk, port = self.disk_of(server), self._scheduler.inner_loop.new_port()
         # A process of its own would be there only when all else is done at this moment.
-        await self._pacer.outside(asyncio.sleep(0))
+        await self._scheduler.call_outer(asyncio.sleep(0))
         config = self._config(server, port, peers)
         assert config.seed is not None
-        life = SimulatedServer(server, port, self._pacer, disk, next(self._pids), config.seed)
+        life = SimulatedServer(server, port, self._scheduler, disk, next(self._pids), config.seed)
         try:
             life.open(self._open(config, tuple(broken), disk))
         except (StorageError, OSError) as error:

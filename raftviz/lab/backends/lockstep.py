@@ -12,32 +12,32 @@ import math
 from collections.abc import Sequence
 
 from raft.core.messages import ServerId
-from raft.deterministic.lockstep import Lines, Said
-from raft.deterministic.loop import End, MachineLoop
+from raft.deterministic.lockstep import Multiplexer, WireItem
+from raft.deterministic.loop import ConnectionEnd, DeterministicLoop
 from raft.wire.frames import Resting, Turn
 from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.clock.scheduler import Scheduler
 
 
-class HeldServer:
+class LockstepServer:
     """One server from its start to its end: what a ``Process`` is to a laboratory."""
 
-    def __init__(self, server: ServerId, port: int, pacer: Scheduler) -> None:
+    def __init__(self, server: ServerId, port: int, scheduler: Scheduler) -> None:
         self.server = server
         self.address = f"127.0.0.1:{port}"
         self.pid = 0
         self.paused = False
         self.killed = False
-        self.up: asyncio.Future[bool] = pacer.machine.create_future()
+        self.up: asyncio.Future[bool] = scheduler.inner_loop.create_future()
         """It has had its first turn; False: it ended in it."""
         self._port = port
-        self._pacer = pacer
-        self._lines = Lines(pacer.machine, first=2)
-        self._heard: list[Said] = []
+        self._scheduler = scheduler
+        self._lines = Multiplexer(scheduler.inner_loop, first=2)
+        self._heard: list[WireItem] = []
         self._next = 0.0
         self._how: str | None = None
         """How it ended."""
-        self._over: asyncio.Future[str] = pacer.machine.create_future()
+        self._over: asyncio.Future[str] = scheduler.inner_loop.create_future()
 
     # --- What the pacer asks -----------------------------------------------------------------
 
@@ -64,7 +64,7 @@ class HeldServer:
         said, self._lines.outbox = self._lines.outbox, []
         self._give((*said, Turn(now)))
 
-    def _give(self, said: Sequence[Said]) -> None:
+    def _give(self, said: Sequence[WireItem]) -> None:
         """Hand it what the laboratory says. Its answers go to ``_heard``."""
         raise LookupError("each kind of server has its own way")
 
@@ -77,24 +77,24 @@ class HeldServer:
                 if not self.up.done():
                     self.up.set_result(True)
             else:
-                self._lines.take(what)
+                self._lines.receive(what)
         if self._how is not None and not self.works and not self._over.done():
-            self._lines.break_all()
+            self._lines.disconnect_all()
             if not self.up.done():
                 self.up.set_result(False)
             self._over.set_result(self._how)
-            self._pacer.held.remove(self)
-            self._pacer.machine.listeners.pop(self._port, None)
+            self._scheduler.participants.remove(self)
+            self._scheduler.inner_loop.listeners.pop(self._port, None)
 
     # --- What the laboratory asks ------------------------------------------------------------
 
-    async def meet(self, machine: MachineLoop, caller: End) -> End:
+    async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
         """Return the server's end of a new connection to it. Raises OSError."""
         return await self._lines.reach(self._port, caller)
 
     async def begin(self) -> None:
         """Take part from now on. Raises ServerStartError."""
-        machine, held = self._pacer.machine, self._pacer.held
+        machine, held = self._scheduler.inner_loop, self._scheduler.participants
         machine.listeners[self._port] = self
         held.append(self)
         held.sort(key=lambda one: one.server)

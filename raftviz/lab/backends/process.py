@@ -16,12 +16,12 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from raft.core.messages import ServerId
-from raft.deterministic.lockstep import Hearing, Said, encode_all
+from raft.deterministic.lockstep import ItemDecoder, WireItem, encode_all
 from raft.printable import printable
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
 from raftviz.api.subprocess import StderrTail
-from raftviz.lab.backends.lockstep import HeldServer
+from raftviz.lab.backends.lockstep import LockstepServer
 from raftviz.lab.backends.zygote import ForkedProcess, Zygote
 from raftviz.lab.clock.scheduler import Scheduler
 
@@ -43,17 +43,22 @@ class MisbehavedError(Exception):
     """A held server did what ``schemas/README.md`` does not allow; the message says what."""
 
 
-class ServerProcess(HeldServer, asyncio.Protocol):
+class ServerProcess(LockstepServer, asyncio.Protocol):
     """A server with a process of its own."""
 
     def __init__(
-        self, server: ServerId, port: int, pacer: Scheduler, warn: Callable[[str], None], home: Path
+        self,
+        server: ServerId,
+        port: int,
+        scheduler: Scheduler,
+        warn: Callable[[str], None],
+        home: Path,
     ) -> None:
-        super().__init__(server, port, pacer)
+        super().__init__(server, port, scheduler)
         self._home = home
         """The run's directory, which is called otherwise in every run."""
         self._warn = warn
-        self._hearing = Hearing()
+        self._hearing = ItemDecoder()
         self._misdeed: str | None = None
         """Why it had to be ended."""
         self._now = 0.0
@@ -91,7 +96,7 @@ class ServerProcess(HeldServer, asyncio.Protocol):
         self._how = self._misdeed or how
         if self._alarm is not None:
             self._alarm.cancel()
-        self._pacer.wake()
+        self._scheduler.wake()
         if self._transport is not None:  # processes that it started may hold the other end
             asyncio.get_running_loop().call_later(LAST_WORDS_SECONDS, self._transport.abort)
 
@@ -111,7 +116,7 @@ class ServerProcess(HeldServer, asyncio.Protocol):
         except MisbehavedError as error:
             self._give_up(str(error))
 
-    def _hear(self, what: Said) -> None:
+    def _hear(self, what: WireItem) -> None:
         """Take in what it says in its turn. Raises MisbehavedError."""
         if not self._works:
             raise MisbehavedError(f"it sent {_name(what)}, and had no turn")
@@ -145,7 +150,7 @@ class ServerProcess(HeldServer, asyncio.Protocol):
         if self._alarm is not None:
             self._alarm.cancel()
         self._works = self._hangs = False
-        self._pacer.wake()
+        self._scheduler.wake()
 
     def _hang(self) -> None:
         if not self.up.done():
@@ -157,11 +162,11 @@ class ServerProcess(HeldServer, asyncio.Protocol):
             f"S{self.server} has not worked off what reached it in {HANG_SECONDS:g} s; "
             "time goes on without it"
         )
-        self._pacer.wake()
+        self._scheduler.wake()
 
     def _complain(self, text: str) -> None:
         """Warn people by an event with the machine's time: this code runs outside of it."""
-        self._pacer.machine.call_soon(self._warn, text)
+        self._scheduler.inner_loop.call_soon(self._warn, text)
 
     @property
     def works(self) -> bool:
@@ -175,12 +180,12 @@ class ServerProcess(HeldServer, asyncio.Protocol):
         """When it wants its next turn."""
         return math.inf if self._works or self._signals or self._lost else super().due
 
-    def _give(self, said: Sequence[Said]) -> None:
+    def _give(self, said: Sequence[WireItem]) -> None:
         assert self._transport is not None
         assert isinstance(said[-1], Turn)
         self._now = said[-1].now
-        self._turns = 1 + (self._turns if self._round == self._pacer.rounds else 0)
-        self._round = self._pacer.rounds
+        self._turns = 1 + (self._turns if self._round == self._scheduler.rounds else 0)
+        self._round = self._scheduler.rounds
         self._transport.write(encode_all(said))
         self._begin_turn()
 
@@ -224,10 +229,10 @@ class ServerProcess(HeldServer, asyncio.Protocol):
 
     def _signal_sent(self) -> None:
         self._signals -= 1
-        self._pacer.wake()
+        self._scheduler.wake()
 
 
-def _name(said: Said) -> str:
+def _name(said: WireItem) -> str:
     """Return how the schema calls a frame."""
     name = "carried" if isinstance(said, tuple) else type(said).__name__
     return name[0].lower() + name[1:]

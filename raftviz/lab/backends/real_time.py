@@ -14,8 +14,8 @@ import json
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from raft.deterministic.lockstep import Said
-from raft.deterministic.loop import HOST, End, Listener, MachineLoop
+from raft.deterministic.lockstep import WireItem
+from raft.deterministic.loop import HOST, ConnectionEnd, DeterministicLoop, Listener
 from raft.printable import printable
 from raft.transport import parse_address
 from raft.transport.addresses import require_loopback
@@ -28,18 +28,18 @@ MAX_LINE = 4096
 """Bytes in which a program must have said where it listens."""
 
 
-def pacer_for(options: LabOptions, *, paced: bool = True) -> Scheduler:
+def scheduler_for(options: LabOptions, *, paced: bool = True) -> Scheduler:
     """Return the machine of a laboratory, and what lets its time pass."""
     assert options.seed is not None, "chance is decided before anything begins"
     if options.real_time:
-        return RealTimeScheduler(OpenMachine(options.seed))
-    return Scheduler(MachineLoop(options.seed), paced=paced)
+        return RealTimeScheduler(BridgedLoop(options.seed))
+    return Scheduler(DeterministicLoop(options.seed), paced=paced)
 
 
-class OpenMachine(MachineLoop):
+class BridgedLoop(DeterministicLoop):
     """A machine that can be called from outside, at the ports at which anybody listens in it."""
 
-    pacer: RealTimeScheduler
+    scheduler: RealTimeScheduler
 
     async def create_server(  # type: ignore[override]
         self,
@@ -49,15 +49,15 @@ class OpenMachine(MachineLoop):
         **options: Any,
     ) -> Listener:
         """Listen at a port that is free on both sides. Raises OSError."""
-        return await super().create_server(factory, host, await self.pacer.open(), **options)
+        return await super().create_server(factory, host, await self.scheduler.open(), **options)
 
 
 class RealTimeScheduler(Scheduler):
     """Lets a machine's time pass as it does on the wall, whatever others would like."""
 
-    def __init__(self, machine: OpenMachine) -> None:
+    def __init__(self, machine: BridgedLoop) -> None:
         super().__init__(machine)
-        machine.pacer = self
+        machine.scheduler = self
         self._doors: list[asyncio.Server] = []
         super().run(1.0)
 
@@ -66,8 +66,10 @@ class RealTimeScheduler(Scheduler):
 
     async def open(self) -> int:
         """Let the machine be called at one more port of this computer; return which it is."""
-        door = await self.outside(
-            self.loop.create_server(lambda: Outside(self, port), HOST, 0)  # known when one calls
+        door = await self.call_outer(
+            self.outer_loop.create_server(
+                lambda: Outside(self, port), HOST, 0
+            )  # known when one calls
         )
         self._doors.append(door)
         port: int = door.sockets[0].getsockname()[1]
@@ -86,8 +88,10 @@ class Outside(asyncio.Protocol):
     Without one, somebody calls the machine at ``port``.
     """
 
-    def __init__(self, pacer: Scheduler, port: int = 0, peer: End | None = None) -> None:
-        self._pacer = pacer
+    def __init__(
+        self, scheduler: Scheduler, port: int = 0, peer: ConnectionEnd | None = None
+    ) -> None:
+        self._scheduler = scheduler
         self._port = port
         self._peer = peer
         self._transport: asyncio.Transport | None = None
@@ -98,10 +102,10 @@ class Outside(asyncio.Protocol):
         self._transport = transport
         if self._peer is None:
             transport.pause_reading()
-            reached = self._pacer.call(self._pacer.machine.reach_here(self._port, self))
+            reached = self._scheduler.call(self._scheduler.inner_loop.reach_here(self._port, self))
             reached.add_done_callback(self._reached)
 
-    def _reached(self, reached: asyncio.Future[End]) -> None:
+    def _reached(self, reached: asyncio.Future[ConnectionEnd]) -> None:
         assert self._transport is not None
         if reached.cancelled() or reached.exception() is not None:
             self._transport.close()
@@ -122,9 +126,9 @@ class Outside(asyncio.Protocol):
 
     def _hand_on(self, data: bytes | None) -> None:
         if self._peer is not None:
-            self._pacer.catch_up()
+            self._scheduler.catch_up()
             self._peer.arrive(data)
-            self._pacer.wake()
+            self._scheduler.wake()
 
     @property
     def unread(self) -> int:
@@ -172,17 +176,17 @@ class RealTimeServer(ServerProcess):
         Otherwise the time that its start took would count against the first handshake with it.
         """
         await super().begin()
-        await asyncio.sleep(self._pacer.clock.now() - self._pacer.machine.time())
+        await asyncio.sleep(self._scheduler.clock.now() - self._scheduler.inner_loop.time())
 
-    def _give(self, said: Sequence[Said]) -> None:
+    def _give(self, said: Sequence[WireItem]) -> None:
         if self._place is None:
             self._begin_turn()
         else:
             self._heard.append(Resting(0.0))
 
-    async def meet(self, machine: MachineLoop, caller: End) -> End:
+    async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
         """Return the server's end of a new connection to it. Raises OSError."""
         assert self._place is not None
-        outside, loop = Outside(self._pacer, peer=caller), self._pacer.loop
-        await self._pacer.outside(loop.create_connection(lambda: outside, *self._place))
+        outside, loop = Outside(self._scheduler, peer=caller), self._scheduler.outer_loop
+        await self._scheduler.call_outer(loop.create_connection(lambda: outside, *self._place))
         return outside

@@ -76,7 +76,7 @@ class RunDirectory:
         """The part of servers' paths that is another one in every run."""
         return self.data if self.data.is_relative_to(self.path) else self.path
 
-    def another(self) -> RunDirectory:
+    def with_new_data(self) -> RunDirectory:
         """Return the same run with other servers, whose data goes to a place of its own."""
         other = copy.copy(self)
         other.data = Path(tempfile.mkdtemp(prefix="again-", dir=self.path))
@@ -126,7 +126,7 @@ def _remove(path: Path) -> None:
             path.rmdir()
 
 
-def running() -> dict[str, Path]:
+def running_labs() -> dict[str, Path]:
     """Return the labs of this user that run, by name, and where viewers attach to each.
 
     What is left of others is removed.

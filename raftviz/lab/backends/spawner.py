@@ -18,27 +18,31 @@ from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import Scheduler
 
 
-class ServerProcesses:
+class ProcessBackend:
     """Starts the server processes of one lab: its ``Processes``."""
 
     def __init__(
-        self, options: LabOptions, run: RunDirectory, pacer: Scheduler, forks: Zygote | None = None
+        self,
+        options: LabOptions,
+        run: RunDirectory,
+        scheduler: Scheduler,
+        forks: Zygote | None = None,
     ) -> None:
         self.warn: Callable[[str], None] = lambda text: None
-        self.forks = forks or Zygote.start()
+        self.zygote = forks or Zygote.start()
         """Another one if somebody killed it."""
         self.joining: set[ServerId] = set()
         self._options = options
         self._run = run
         self._seeds, self._founders = Seeds(options), Founders(options)
-        self._pacer = pacer
+        self._scheduler = scheduler
 
     def renew(self, options: LabOptions) -> None:
         """Forget all servers, which have ended, with their disks: others are to start."""
         self._options, self._seeds, self._founders = options, Seeds(options), Founders(options)
         self.joining.clear()
         self._run.remove_data()
-        self._pacer.begin_again(options.seed)
+        self._scheduler.reset(options.seed)
 
     def disk_of(self, server: ServerId) -> Disk:
         """Return the disk that a server's machine has: they share this one's."""
@@ -52,19 +56,19 @@ class ServerProcesses:
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str] = ()
     ) -> ServerProcess:
         """Start a server's process, and wait until it listens. Raises ServerStartError."""
-        pacer, port = self._pacer, self._pacer.machine.new_port()
+        scheduler, port = self._scheduler, self._scheduler.inner_loop.new_port()
         program = self._options.program_of(server)
         kind = RealTimeServer if program and self._options.real_time else ServerProcess
-        process = kind(server, port, pacer, self.warn, self._run.home)
+        process = kind(server, port, scheduler, self.warn, self._run.home)
         try:
             listen = ["--listen", "127.0.0.1:0"]
             if kind is ServerProcess:
                 listen = ["--held", "--listen", f"127.0.0.1:{port}"]
             arguments = [*listen, *self._arguments(server, peers, broken)]
-            if self.forks.gone:
-                self.forks.close()
-                self.forks = Zygote.start()
-            await pacer.outside(process.spawn(arguments, self.forks, program))
+            if self.zygote.gone:
+                self.zygote.close()
+                self.zygote = Zygote.start()
+            await scheduler.call_outer(process.spawn(arguments, self.zygote, program))
             await process.begin()
         except OSError as error:
             raise ServerStartError(server, error) from error
@@ -75,7 +79,7 @@ class ServerProcesses:
 
     def close(self) -> None:
         """Leave no process behind."""
-        self.forks.close()
+        self.zygote.close()
 
     def _arguments(
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str]

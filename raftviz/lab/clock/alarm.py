@@ -17,9 +17,9 @@ class Alarm:
         self._ring = ring
         self._loop = asyncio.get_running_loop()
         self._timer: asyncio.TimerHandle | None = None
-        self.follow()
+        self.reschedule()
 
-    def follow(self) -> None:
+    def reschedule(self) -> None:
         """Take note that the clock runs otherwise.
 
         A timer that is still right stays, and keeps its place among those for the same moment. So

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from raft.clock import VirtualClock, machine_time
+from raft.clock import VirtualClock, host_time
 from raft.wire.frames import SetClock
 from raftviz.lab.clock.alarm import Alarm
 
@@ -28,7 +28,7 @@ class ClusterTime:
         self.clock = clock
         self.rate = 0.0
         """How much faster than real time it runs; 0: not at all, infinite: as fast as it can."""
-        self.when_set: Callable[[SetClock], None] = lambda setting: None
+        self.on_set: Callable[[SetClock], None] = lambda setting: None
         """Called with the new setting after each change, to pass it on."""
         self._pace = pace
         self._hurries: set[object] = set()
@@ -66,16 +66,16 @@ class ClusterTime:
         stands = self._just_frozen and not self._commands
         self._pace(math.inf if self._hurries else 0.0 if stands else self.rate or 1.0)
 
-    def stir(self) -> None:
+    def resume_simulation(self) -> None:
         """Let the machine's time run, also if the cluster's has just been frozen."""
         if self._just_frozen:
             self._just_frozen = False
             self._set_pace()
 
     @contextmanager
-    def commanded(self) -> Iterator[None]:
+    def command_in_flight(self) -> Iterator[None]:
         """Let the machine's time run at least as long as a command is under way."""
-        self.stir()
+        self.resume_simulation()
         self._commands += 1
         try:
             yield
@@ -89,7 +89,7 @@ class ClusterTime:
         self.run(self._thawed_rate)
 
     @contextmanager
-    def hurried(self) -> Iterator[None]:
+    def full_speed(self) -> Iterator[None]:
         """Let time run as fast as it can for a while, whatever rate people ask for."""
         self._hurries.add(reason := object())
         self._set_pace()
@@ -114,18 +114,18 @@ class ClusterTime:
         self._set(max(virtual, self.clock.now()), 0.0)
 
     def _set(self, virtual: float, rate: float) -> None:
-        now, ran = machine_time(), self._ran
+        now, ran = host_time(), self._ran
         if rate and virtual == ran.virtual + (now - ran.monotonic):
             virtual, now = ran.virtual, ran.monotonic  # as if nothing had been, to the last bit
         self.clock.set(virtual, now, rate)
         self._ran = self.setting if rate else ran
         for alarm, reached in self._alarms.items():
-            alarm.follow()
+            alarm.reschedule()
             if self.clock.has_reached(alarm.deadline):
                 reached.set()
         self._changed.set()
         self._changed = asyncio.Event()
-        self.when_set(self.setting)
+        self.on_set(self.setting)
 
     async def until(self, deadline: float) -> None:
         """Wait until a moment of the cluster's time, however that runs meanwhile."""
@@ -140,7 +140,7 @@ class ClusterTime:
             alarm.cancel()
             del self._alarms[alarm]
 
-    async def runs_until(self, done: asyncio.Future[Any]) -> bool:
+    async def wait_while_running(self, done: asyncio.Future[Any]) -> bool:
         """Wait for something that needs time to run; False: time stands still before it is done."""
         frozen = asyncio.ensure_future(self.until_frozen())
         try:

@@ -17,7 +17,7 @@ from typing import Any, Generic, Protocol, TypeVar
 
 from raft.clock import CLOCK_RESOLUTION
 from raft.core.messages import ServerId
-from raft.deterministic.loop import MachineLoop
+from raft.deterministic.loop import DeterministicLoop
 from raftviz.api.frames import MachineClock
 
 SLICE = 0.010
@@ -27,7 +27,7 @@ _Result = TypeVar("_Result")
 _WORKS, _HAS_NEWS = attrgetter("works"), attrgetter("news")
 
 
-class Held(Protocol):
+class LockstepParticipant(Protocol):
     """A server that goes by the machine's time."""
 
     server: ServerId
@@ -51,14 +51,14 @@ class Held(Protocol):
         """Let the machine have what the process said in its last turn, or that it is gone."""
 
 
-class Life(Generic[_Result]):
+class SimulatedTask(Generic[_Result]):
     """A coroutine that runs on a machine, as the outer loop knows it."""
 
-    def __init__(self, task: asyncio.Task[_Result], pacer: Scheduler) -> None:
+    def __init__(self, task: asyncio.Task[_Result], scheduler: Scheduler) -> None:
         self.task = task
         self.over: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the coroutine has ended, however it did."""
-        self._pacer = pacer
+        self._scheduler = scheduler
         task.add_done_callback(self._end)
 
     def _end(self, task: asyncio.Task[_Result]) -> None:
@@ -68,22 +68,22 @@ class Life(Generic[_Result]):
     def cancel(self) -> None:
         """Cancel it."""
         self.task.cancel()
-        self._pacer.horizon = math.inf  # to clean up may take time
-        self._pacer.wake()
+        self._scheduler.horizon = math.inf  # to clean up may take time
+        self._scheduler.wake()
 
 
-class AwakeTasks:
+class SimulatedTaskGroup:
     """A group of tasks on a machine, to which the outer loop may add."""
 
-    def __init__(self, pacer: Scheduler, tasks: asyncio.TaskGroup) -> None:
-        self._pacer = pacer
+    def __init__(self, scheduler: Scheduler, tasks: asyncio.TaskGroup) -> None:
+        self._scheduler = scheduler
         self._tasks = tasks
 
     def create_task(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         """Begin a task now."""
-        self._pacer.catch_up()
+        self._scheduler.catch_up()
         task = self._tasks.create_task(work)
-        self._pacer.wake()
+        self._scheduler.wake()
         return task
 
 
@@ -93,16 +93,16 @@ class Scheduler:
     Not ``paced`` it stays like that: nobody watches.
     """
 
-    def __init__(self, machine: MachineLoop, *, paced: bool = True) -> None:
-        self.machine = machine
-        self.held: list[Held] = []
+    def __init__(self, machine: DeterministicLoop, *, paced: bool = True) -> None:
+        self.inner_loop = machine
+        self.participants: list[LockstepParticipant] = []
         """In the order in which they are served."""
         self._paced = paced
-        self.loop = asyncio.get_running_loop()
+        self.outer_loop = asyncio.get_running_loop()
         self._handle: asyncio.Handle | None = None
         self.clock = MachineClock(machine.time(), time.monotonic(), math.inf)
         """By what the machine's time follows from the clock on the wall."""
-        self.clock_set: Callable[[], None] = lambda: None
+        self.on_clock_change: Callable[[], None] = lambda: None
         """Called when ``clock`` is another: somebody chose a speed, or time had to wait."""
         self.horizon = math.inf
         """The machine's time goes no further than this."""
@@ -118,7 +118,7 @@ class Scheduler:
         """Return the machine's time as a person sees it pass: between two moments, too."""
         if self._stands:
             return self.clock.now()
-        return max(self.machine.time(), min(self.clock.now(), self._due()))
+        return max(self.inner_loop.time(), min(self.clock.now(), self._due()))
 
     @property
     def speed(self) -> float:
@@ -131,40 +131,40 @@ class Scheduler:
         At 0 it stands still. For viewers it goes on then, so that what they show can fade.
         """
         if self._paced:
-            now = self.machine.time() if self._stands else self.now()
+            now = self.inner_loop.time() if self._stands else self.now()
             self._stands = not speed
             self._set_clock(now, speed or 1.0)
             self.wake()
 
     def _set_clock(self, now: float, speed: float) -> None:
         self.clock = MachineClock(now, time.monotonic(), speed)
-        self.clock_set()
+        self.on_clock_change()
 
-    def begin_again(self, seed: int | None) -> None:
+    def reset(self, seed: int | None) -> None:
         """Let the machine be as a new one with this seed, at time 0."""
-        self.machine.begin_again(seed)
+        self.inner_loop.reset(seed)
         self._set_clock(0.0, self.clock.speed)
 
     def call(self, work: Coroutine[Any, Any, _Result]) -> asyncio.Future[_Result]:
         """Run a coroutine on the machine; return its outcome as a future of the outer loop."""
-        outcome: asyncio.Future[_Result] = self.loop.create_future()
+        outcome: asyncio.Future[_Result] = self.outer_loop.create_future()
         self.catch_up()
-        self.machine.create_task(work).add_done_callback(lambda task: _hand_on(task, outcome))
+        self.inner_loop.create_task(work).add_done_callback(lambda task: _hand_on(task, outcome))
         self.wake()
         return outcome
 
-    def begin(self, work: Coroutine[Any, Any, _Result]) -> Life[_Result]:
+    def spawn(self, work: Coroutine[Any, Any, _Result]) -> SimulatedTask[_Result]:
         """Begin to run a coroutine on the machine that may be cancelled."""
         self.wake()
-        return Life(self.machine.create_task(work), self)
+        return SimulatedTask(self.inner_loop.create_task(work), self)
 
-    def outside(self, work: Coroutine[Any, Any, _Result]) -> asyncio.Future[_Result]:
+    def call_outer(self, work: Coroutine[Any, Any, _Result]) -> asyncio.Future[_Result]:
         """Run a coroutine in the outer loop, while time stands; return its outcome in the machine.
 
         To be called on the machine.
         """
-        outcome: asyncio.Future[_Result] = self.machine.create_future()
-        task = self.loop.create_task(work)
+        outcome: asyncio.Future[_Result] = self.inner_loop.create_future()
+        task = self.outer_loop.create_task(work)
         self._outside.append((task, outcome))
         task.add_done_callback(lambda _: self.wake())
         return outcome
@@ -188,7 +188,7 @@ class Scheduler:
         Otherwise it would be done at the moment of the last event, which may be long ago.
         """
         if self._rests:
-            self.machine.move_to(min(round(self.now(), 9), self._due()))
+            self.inner_loop.advance_to(min(round(self.now(), 9), self._due()))
 
     def wake(self) -> None:
         """Look at once whether there is something to do."""
@@ -204,13 +204,13 @@ class Scheduler:
         if self._handle is not None:
             self._handle.cancel()
         if not self._closed:
-            loop = self.loop
+            loop = self.outer_loop
             self._handle = loop.call_later(delay, self._go) if delay else loop.call_soon(self._go)
 
     def _due(self) -> float:
         """Return when the next thing is due; infinite: nothing is."""
-        timer = self.machine.next_timer()
-        moments = [held.due for held in self.held]
+        timer = self.inner_loop.next_timer()
+        moments = [held.due for held in self.participants]
         return min(moments if timer is None else [timer, *moments], default=math.inf)
 
     def _go(self) -> None:
@@ -219,22 +219,22 @@ class Scheduler:
         self._rests = False
         while not self._busy():
             due = self._due()
-            if due < self.machine.time() + CLOCK_RESOLUTION:  # it belongs to this moment
-                self.machine.move_to(due)
+            if due < self.inner_loop.time() + CLOCK_RESOLUTION:  # it belongs to this moment
+                self.inner_loop.advance_to(due)
                 continue
-            if self.machine.at_rest():
+            if self.inner_loop.wake_idle_waiters():
                 continue
             if due > self.horizon or self._stands:
                 return
-            wait = self.clock.wait(due)
+            wait = self.clock.seconds_until(due)
             if due == math.inf or wait > 0 or time.monotonic() > end:
                 self._rests = self._paced and (due == math.inf or wait > 0)
                 if due < math.inf:
                     self._soon(wait)
                 return
-            if self.clock.is_old(due):
+            if self.clock.is_lagging(due):
                 self._set_clock(due, self.clock.speed)
-            self.machine.move_to(due)
+            self.inner_loop.advance_to(due)
 
     def _busy(self) -> bool:
         """Do all that is due at this moment.
@@ -242,17 +242,17 @@ class Scheduler:
         True: a server, or something outside, is still at work, and will wake us when it is done.
         """
         while True:
-            if any(map(_WORKS, self.held)):
+            if any(map(_WORKS, self.participants)):
                 return True
-            for held in list(filter(_HAS_NEWS, self.held)):
+            for held in list(filter(_HAS_NEWS, self.participants)):
                 held.settle()
-            self.machine.work_off()
-            if any(map(_WORKS, self.held)):
+            self.inner_loop.run_ready()
+            if any(map(_WORKS, self.participants)):
                 return True  # a signal is on its way: nobody has a turn before it is there
-            if any(map(_HAS_NEWS, self.held)):
+            if any(map(_HAS_NEWS, self.participants)):
                 continue
-            now = self.machine.time()
-            reached = [held for held in self.held if held.due < now + CLOCK_RESOLUTION]
+            now = self.inner_loop.time()
+            reached = [held for held in self.participants if held.due < now + CLOCK_RESOLUTION]
             if not reached:
                 if not self._outside:
                     self.rounds += 1

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-from raft.clock import machine_time
+from raft.clock import host_time
 from raft.core.messages import Index, ServerId
 from raft.printable import printable
 from raft.transport import Connection, Identity, connect
@@ -46,7 +46,7 @@ class Observer:
         self._attached = asyncio.Event()
         self.reason = ""
         """Why the connection is over."""
-        self.heard = machine_time()
+        self.last_received = host_time()
         """When it told anything the last time, by the machine's clock."""
         self._is_late = False
 
@@ -86,12 +86,12 @@ class Observer:
         if isinstance(what, ServerState) and what.server != self._server:
             self._refuse(f"its serverState is that of S{what.server}, not of S{self._server}")
             return
-        self.heard = self._stream.clock.machine_time()
+        self.last_received = self._stream.clock.host_time()
         if self._is_held:
-            told = min(frame.monotonic_time, self.heard)
-            self._note_lag(self.heard - told)
+            told = min(frame.monotonic_time, self.last_received)
+            self._note_lag(self.last_received - told)
         else:  # its clocks are others: it happened just now
-            told = self.heard
+            told = self.last_received
             self._clock.set(frame.virtual_time, self._stream.now)
         # No later than now: it would be that late for everybody.
         at = min(self._clock.to_cluster(frame.virtual_time), self._stream.now)
@@ -100,7 +100,7 @@ class Observer:
         what = self._clock.translated(what)
         if isinstance(what, ServerState) and not what.first_index:  # others may leave it out
             what = replace(what, first_index=Index(1))
-        self._stream.tell_of(self._server, at, told, what)
+        self._stream.emit_at(self._server, at, told, what)
         if isinstance(what, ServerState):
             self._attached.set()
 
@@ -109,7 +109,7 @@ class Observer:
         if seconds > LATE_SECONDS and not self._is_late:
             self._is_late = True
             text = f"the events of S{self._server} arrive {seconds:.0f} s late: there are too many"
-            self._stream.tell(Warned(text))
+            self._stream.emit(Warned(text))
         elif seconds < LATE_SECONDS / 2:
             self._is_late = False
 

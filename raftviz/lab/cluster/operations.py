@@ -110,7 +110,7 @@ class Operations:
         was_leader = self._leads(operation.server)
         kind, server = operation.kind, operation.server or LAB
         key, value, how = operation.key, operation.value, operation.consistency
-        self._stream.tell(OperationInvoked(number, kind, key, value, server, how))
+        self._stream.emit(OperationInvoked(number, kind, key, value, server, how))
         raft = raft or (self._session if operation.once else self._raft)
         begun = _Begun(number, operation, request, raft, was_leader, then)
         return self._tasks.create_task(self._perform(begun))
@@ -123,7 +123,7 @@ class Operations:
 
     async def outcome(self, task: asyncio.Task[str]) -> str:
         """Return how an operation ended; ``pending`` if time stands still before that."""
-        return task.result() if await self._time.runs_until(task) else PENDING
+        return task.result() if await self._time.wait_while_running(task) else PENDING
 
     async def _perform(self, begun: _Begun) -> str:
         number, operation = begun.number, begun.operation
@@ -141,7 +141,7 @@ class Operations:
             returned = OperationReturned(number, outcome, False, b"", detail)
         else:
             returned = _returned(number, decode_answer(reply))
-        self._stream.tell(returned)
+        self._stream.emit(returned)
         begun.then(returned)
         return _in_words(operation, returned)
 

@@ -12,7 +12,7 @@ from functools import partial
 
 from raft.core.events import TimerKind
 from raft.core.messages import ServerId
-from raft.deterministic.loop import at_rest
+from raft.deterministic.loop import until_idle
 from raft.wire.frames import EndSync, FireTimer
 from raftviz.commands.language import Due
 from raftviz.commands.targets import CommandRefused
@@ -42,7 +42,7 @@ class Stepper:
         """
         _, let_happen = self._next(due, at)
         what = let_happen()
-        await at_rest()
+        await until_idle()
         return what
 
     def next_moment(self) -> float | None:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from raft.clock import VirtualClock
 from raft.core.messages import ServerId
 from raftviz.model.checkers.checker import Checker
-from raftviz.model.events import Event, Happening
+from raftviz.model.events import Event, Payload
 from raftviz.model.view import ClusterView
 
 if TYPE_CHECKING:
@@ -28,9 +28,9 @@ class Stream:
         """Called with each event right after the view has taken it in."""
         self.recorder: Recorder | None = None
         """Keeps all of it."""
-        self.watchers: set[Callable[[], None]] = set()
+        self.after_event: set[Callable[[], None]] = set()
         """Called after each event that is in the view and with the listener."""
-        self.witnesses: set[Callable[[Event], None]] = set()
+        self.before_event: set[Callable[[Event], None]] = set()
         """Called with each event just before the view takes it in."""
         self.clock = clock
         """The cluster's."""
@@ -45,7 +45,7 @@ class Stream:
         return self.clock.now()
 
     @contextmanager
-    def silent(self) -> Iterator[None]:
+    def discarding(self) -> Iterator[None]:
         """Take nothing in for a while: a cluster ends whose place another one takes."""
         self._silent = True
         try:
@@ -54,7 +54,7 @@ class Stream:
             self._silent = False
 
     @contextmanager
-    def unheard(self) -> Iterator[None]:
+    def listener_muted(self) -> Iterator[None]:
         """Let nobody listen for a while, and then tell only how things stand."""
         listener, self.listener = self.listener, lambda event: None
         try:
@@ -70,24 +70,24 @@ class Stream:
         if self.recorder is not None:
             self.recorder.renumber(by, self.view)
 
-    def tell(self, what: Happening, source: ServerId = LAB) -> None:
+    def emit(self, what: Payload, source: ServerId = LAB) -> None:
         """Add something that the lab saw or did, or knows of a server, at this moment."""
-        self.tell_of(source, self.clock.now(), self.clock.machine_time(), what)
+        self.emit_at(source, self.clock.now(), self.clock.host_time(), what)
 
-    def tell_of(self, source: ServerId, virtual: float, monotonic: float, what: Happening) -> None:
+    def emit_at(self, source: ServerId, virtual: float, monotonic: float, what: Payload) -> None:
         """Add what ``source`` told, with the times that it gave; its place is where it arrived."""
         if self._silent:
             return
         self.sequence += 1
         event = Event(self.sequence, virtual, monotonic, source, what)
-        for see in tuple(self.witnesses):
+        for see in tuple(self.before_event):
             see(event)
         verdicts = self._judge.apply(event, self.view)
         self.view.apply(event)
         if self.recorder is not None:
-            self.recorder.take(event, self.view)
+            self.recorder.add(event, self.view)
         self.listener(event)
         for verdict in verdicts:
-            self.tell_of(LAB, virtual, monotonic, verdict)
-        for look in tuple(self.watchers):
+            self.emit_at(LAB, virtual, monotonic, verdict)
+        for look in tuple(self.after_event):
             look()

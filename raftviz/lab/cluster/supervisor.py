@@ -65,7 +65,7 @@ class Cluster:
         self._running: dict[ServerId, _Running] = {}
         self._machines: dict[ServerId, Host] = {}
 
-    def machine(self, server: ServerId) -> Host:
+    def host(self, server: ServerId) -> Host:
         """Return what a server runs on."""
         return self._machines.setdefault(server, Host(server))
 
@@ -91,9 +91,9 @@ class Cluster:
         """Object to a server whose process does nothing, or that has none."""
         return self.dead(server) or self.paused_objection(server)
 
-    def not_held(self, server: ServerId) -> str | None:
+    def not_in_lockstep(self, server: ServerId) -> str | None:
         """Object to a server that has a clock and a disk of its own."""
-        if self._stream.view.began.holds(server):
+        if self._stream.view.settings.in_lockstep(server):
             return None
         return f"S{server} cannot be held: its clock and its disk are its own"
 
@@ -108,18 +108,18 @@ class Cluster:
         return server in self._running and self._running[server].process.paused
 
     async def _start(self, server: ServerId) -> None:
-        machine = self.machine(server)
+        machine = self.host(server)
         self._fabric.server_starting(server)
         try:
             process = await self._processes.start(server, self._fabric.ports, machine.broken)
         except ServerStartError:
             self._fabric.server_down(server)
             raise
-        is_held = self._stream.view.began.holds(server)
+        is_held = self._stream.view.settings.in_lockstep(server)
         observer = Observer(server, self._stream, machine.clock, is_held=is_held)
         running = _Running(process, observer)
         self._running[server] = running
-        self._stream.tell(ServerSpawned(server, process.pid, process.address))
+        self._stream.emit(ServerSpawned(server, process.pid, process.address))
         self._tasks.create_task(self._watch(running))
         # Nobody reaches it before it is told: it could store what its disk has no room for.
         settings = machine.disk_setting, machine.clock.setting(self._time.setting)
@@ -153,14 +153,14 @@ class Cluster:
         if failures and not self._running:
             raise min(failures, key=lambda failure: failure.server)
         if not await _within(LINK_SECONDS, self._fabric.all_linked(self._members_awake())):
-            self._stream.tell(Warned("not all servers are connected to each other yet"))
+            self._stream.emit(Warned("not all servers are connected to each other yet"))
 
     async def _try(self, server: ServerId, failures: list[ServerStartError]) -> None:
         try:
             await self._start(server)
         except ServerStartError as error:
             failures.append(error)
-            self._stream.tell(ServerExited(server, 0, error.how, expected=False))
+            self._stream.emit(ServerExited(server, 0, error.how, expected=False))
 
     def _members_awake(self) -> list[ServerId]:
         """Return those who should call each other, as far as their configurations are known."""
@@ -195,7 +195,7 @@ class Cluster:
 
     async def _cut_power(self, server: ServerId) -> None:
         running = self._running[server]
-        self._stream.tell(PowerCut(server))
+        self._stream.emit(PowerCut(server))
         running.process.killed = True
         running.observer.send(CutPower())
         text = f"S{server} did not answer; it was killed, and nothing that it wrote is lost"
@@ -204,18 +204,18 @@ class Cluster:
     async def _end(self, running: _Running, otherwise: str) -> None:
         """Wait for the end of a process, and bring it about if it takes too long."""
         if not await _within(END_SECONDS, running.gone.wait()):
-            self._stream.tell(Warned(otherwise))
+            self._stream.emit(Warned(otherwise))
             await self._kill(running.process.server)
 
     def pause(self, server: ServerId) -> None:
         """Stop a server's process: it keeps everything and does nothing."""
         self._running[server].process.pause()
-        self._stream.tell(ServerPaused(server))
+        self._stream.emit(ServerPaused(server))
 
     def resume(self, server: ServerId) -> None:
         """Let a stopped process go on."""
         self._running[server].process.resume()
-        self._stream.tell(ServerResumed(server))
+        self._stream.emit(ServerResumed(server))
 
     def control(self, server: ServerId, control: Control) -> None:
         """Ask a live server for something."""
@@ -224,23 +224,23 @@ class Cluster:
     def set_clocks(self, setting: SetClock) -> None:
         """Let every live server's clock run by these numbers, as fast or slow as it is."""
         for server, running in self._running.items():
-            running.observer.send(self.machine(server).clock.setting(setting))
+            running.observer.send(self.host(server).clock.setting(setting))
 
-    def run_clock(self, server: ServerId, factor: float) -> None:
+    def set_clock_factor(self, server: ServerId, factor: float) -> None:
         """Let a server's clock run ``factor`` times as fast as the cluster's from now on."""
-        clock = self.machine(server).clock
+        clock = self.host(server).clock
         clock.run(factor, self._time.clock.now())
         if server in self._running:
             self._running[server].observer.send(clock.setting(self._time.setting))
-        self._stream.tell(ServerClockChanged(server, factor))
+        self._stream.emit(ServerClockChanged(server, factor))
 
-    def rig_disk(self, disk: DiskChanged) -> None:
+    def set_disk(self, disk: DiskChanged) -> None:
         """Let a server's disk fail like this from now on."""
-        machine = self.machine(disk.server)
+        machine = self.host(disk.server)
         machine.disk = disk
         if disk.server in self._running:
             self._running[disk.server].observer.send(machine.disk_setting)
-        self._stream.tell(disk)
+        self._stream.emit(disk)
 
     async def close(self) -> None:
         """End every process, and return when all are reaped."""
@@ -254,17 +254,17 @@ class Cluster:
         process = running.process
         how = await process.ended()
         if not await _within(LAST_WORDS_SECONDS, running.observer.closed.wait()):
-            self._stream.tell(Warned(f"the last events of S{process.server} did not arrive"))
+            self._stream.emit(Warned(f"the last events of S{process.server} did not arrive"))
         self._fabric.server_down(process.server)
         del self._running[process.server]
-        machine = self.machine(process.server)
+        machine = self.host(process.server)
         torn = machine.disk.tears and not process.killed and how == KILLED
         if torn:
-            self._stream.tell(PowerCut(process.server))
+            self._stream.emit(PowerCut(process.server))
         expected = process.killed or torn
-        self._stream.tell(ServerExited(process.server, process.pid, how, expected))
+        self._stream.emit(ServerExited(process.server, process.pid, how, expected))
         if machine.restarted():
-            self._stream.tell(machine.disk)
+            self._stream.emit(machine.disk)
         running.gone.set()
 
     async def _watch_observer(self, running: _Running) -> None:
@@ -272,7 +272,7 @@ class Cluster:
         await running.observer.closed.wait()
         if not await _within(LAST_WORDS_SECONDS, running.gone.wait()):
             server = running.process.server
-            self._stream.tell(
+            self._stream.emit(
                 Warned(
                     f"S{server} no longer tells what happens in it "
                     f"({running.observer.reason}); kill and restart it"

@@ -20,7 +20,7 @@ class Watch:
 
     def __init__(self, text: str, context: Context) -> None:
         self._view = context.view
-        self._watchers = context.stream.watchers
+        self._watchers = context.stream.after_event
         self._time = context.time
         self._held = asyncio.Event()
         self._then: Callable[[], None] = lambda: None

@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
-from raft.clock import machine_chance
+from raft.clock import host_rng
 from raft.core.messages import ServerId
 from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
@@ -146,7 +146,7 @@ class ChaosHandler:
         self._task: asyncio.Task[None] | None = None
         self._acting: asyncio.Task[None] | None = None
 
-    def carry_out(self, command: cmd.ChaosCommand) -> str | Awaitable[str]:
+    def execute(self, command: cmd.ChaosCommand) -> str | Awaitable[str]:
         """Do it; what is awaited must not hold up other commands. Raises CommandRefused."""
         match command:
             case cmd.ChaosOn():
@@ -156,7 +156,7 @@ class ChaosHandler:
                     raise CommandRefused("there is no chaos")
                 chaos, task, self._chaos, self._task = self._chaos, self._task, None, None
                 task.cancel()
-                self._context.stream.tell(ChaosChanged(""))
+                self._context.stream.emit(ChaosChanged(""))
                 return self._end(chaos, task, self._acting)
 
     def _begin(self, command: cmd.ChaosOn) -> str:
@@ -164,10 +164,10 @@ class ChaosHandler:
             raise CommandRefused("there is chaos already")
         kinds, seed = command.kinds or CHAOS_KINDS, command.seed
         if seed is None:
-            seed = machine_chance().randint(1, MAX_SEED)  # the same when all is done again
+            seed = host_rng().randint(1, MAX_SEED)  # the same when all is done again
         chosen = cmd.ChaosOn(seed, command.kinds, command.every)
         self._chaos = Chaos(seed, kinds, list(self._context.view.servers))
-        self._context.stream.tell(ChaosChanged(str(chosen)))
+        self._context.stream.emit(ChaosChanged(str(chosen)))
         self._task = self._context.tasks.create_task(self._run(self._chaos, command.every))
         often = format_duration(command.every)
         return f"a fault comes every {often} of the cluster's time, by seed {seed}"

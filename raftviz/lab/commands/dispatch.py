@@ -14,7 +14,7 @@ import asyncio
 import itertools
 from collections.abc import Awaitable, Callable, Coroutine
 
-from raft.deterministic.loop import at_rest
+from raft.deterministic.loop import until_idle
 from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused
@@ -42,7 +42,7 @@ class Dispatcher:
 
     def __init__(self, context: Context, note: Callable[[int, str], object]) -> None:
         self._note = note
-        self._commanded = context.time.commanded
+        self._command_in_flight = context.time.command_in_flight
         self._stream = context.stream
         self._servers = ServerHandler(context)
         self._machines = HostHandler(context)
@@ -58,14 +58,14 @@ class Dispatcher:
         self._numbers = itertools.count(1)
         self._turn = asyncio.Lock()
 
-    async def carry_out(self, text: str) -> Answer:
+    async def execute(self, text: str) -> Answer:
         """Carry out a command in the command language, or a script of them; say how it went."""
-        with self._commanded():
+        with self._command_in_flight():
             return await (self._scripts.play(text) if "\n" in text else self._give(text))
 
     async def _give(self, text: str) -> Answer:
         """Carry out a command that is not of the laboratory's own making."""
-        await at_rest()  # all else that is due at this moment comes first, also the next time
+        await until_idle()  # all else that is due at this moment comes first, also the next time
         return await self._carry_out(text, next(self._numbers))
 
     async def _carry_out(self, text: str, number: int = 0) -> Answer:
@@ -77,21 +77,23 @@ class Dispatcher:
             if number and not isinstance(command, cmd.ScriptCommand):
                 self._note(number, text)
             if number and not is_private:
-                self._stream.tell(CommandBegun(number, text[:MAX_SHOWN_TEXT]))
+                self._stream.emit(CommandBegun(number, text[:MAX_SHOWN_TEXT]))
             answer = Answer(True, await self._obey(command))
         except (cmd.CommandError, CommandRefused, ServerStartError) as error:
             answer = Answer(False, str(error))
         except OSError as error:  # of the machine that this runs on: a disk that is full, say
             answer = Answer(False, error.strerror or str(error))
         if not is_private:
-            self._stream.tell(CommandGiven(text[:MAX_SHOWN_TEXT], answer.ok, answer.text, number))
+            self._stream.emit(CommandGiven(text[:MAX_SHOWN_TEXT], answer.ok, answer.text, number))
         return answer
 
     async def _obey(self, command: cmd.Command) -> str:
         async with self._turn:
             done = await self._begin(command)
             try:
-                await at_rest()  # what it caused at this moment is in the stream before its answer
+                await (
+                    until_idle()
+                )  # what it caused at this moment is in the stream before its answer
             except asyncio.CancelledError:  # then nobody waits for what is left of it
                 if isinstance(done, Coroutine):
                     done.close()
@@ -101,29 +103,29 @@ class Dispatcher:
     async def _begin(self, command: cmd.Command) -> str | Awaitable[str]:
         """Carry out a command, or that part of it during which no other may begin."""
         if isinstance(command, cmd.ServerCommand):
-            return await self._servers.carry_out(command)
-        if isinstance(command, cmd.MachineCommand):
-            return await self._machines.carry_out(command)
+            return await self._servers.execute(command)
+        if isinstance(command, cmd.HostCommand):
+            return await self._machines.execute(command)
         if isinstance(command, cmd.RuleCommand):
-            return await self._rules.carry_out(command)
+            return await self._rules.execute(command)
         if isinstance(command, cmd.MemberCommand):
-            return await self._members.carry_out(command)
+            return await self._members.execute(command)
         if isinstance(command, cmd.NetworkCommand):
-            return await self._network.carry_out(command)
+            return await self._network.execute(command)
         if isinstance(command, cmd.MessageCommand):
-            return await self._messages.carry_out(command)
+            return await self._messages.execute(command)
         if isinstance(command, cmd.ClientCommand):
-            return self._clients.carry_out(command)
+            return self._clients.execute(command)
         if isinstance(command, cmd.LoadCommand):
-            return await self._load.carry_out(command)
+            return await self._load.execute(command)
         if isinstance(command, cmd.ChaosCommand):
-            return self._chaos.carry_out(command)
+            return self._chaos.execute(command)
         if isinstance(command, cmd.TimeCommand):
-            return await self._time.carry_out(command)
+            return await self._time.execute(command)
         if isinstance(command, cmd.ScriptCommand):
-            return self._scripts.carry_out(command)
+            return self._scripts.execute(command)
         if isinstance(command, cmd.Teach):
-            self._stream.tell(StepTaught(command.lesson, command.step, command.notes))
+            self._stream.emit(StepTaught(command.lesson, command.step, command.notes))
             return "announced to all viewers"
         if isinstance(command, cmd.BeginCommand):
             name = str(command).split()[0]

@@ -10,7 +10,7 @@ from raft.core.messages import ServerId
 from raft.storage.disk import Disk
 from raftviz.commands import language as cmd
 from raftviz.commands.language import DiskFault
-from raftviz.commands.targets import fit, names
+from raftviz.commands.targets import eligible, names
 from raftviz.lab.cluster import corruption
 from raftviz.lab.cluster.context import Context
 from raftviz.model.events import DiskChanged, DiskDamaged
@@ -33,27 +33,27 @@ class HostHandler:
         self._context = context
         self._cluster = context.cluster
 
-    async def carry_out(self, command: cmd.MachineCommand) -> str:
+    async def execute(self, command: cmd.HostCommand) -> str:
         """Do it; return in words what was done. Raises CommandRefused."""
         match command:
             case cmd.Power(servers):
-                chosen = fit(servers, self._context.view, self._cannot_lose_power)
+                chosen = eligible(servers, self._context.view, self._cannot_lose_power)
                 await self._cluster.cut_power(chosen)
                 return f"the power of {names(chosen)} was cut"
             case cmd.Disk(servers, fault):
                 return await self._disk(servers, fault)
             case cmd.Clock(servers, factor):
-                chosen = fit(servers, self._context.view, self._cluster.not_held)
+                chosen = eligible(servers, self._context.view, self._cluster.not_in_lockstep)
                 for server in chosen:
-                    self._cluster.run_clock(server, factor)
+                    self._cluster.set_clock_factor(server, factor)
                 how = "as fast as" if factor == 1 else f"{factor:g} times as fast as"
                 return f"the clock of {names(chosen)} runs {how} the cluster's from now on"
 
     def _cannot_lose_power(self, server: ServerId) -> str | None:
-        return self._cluster.not_running(server) or self._cluster.not_held(server)
+        return self._cluster.not_running(server) or self._cluster.not_in_lockstep(server)
 
     def _cannot_be_rigged(self, server: ServerId) -> str | None:
-        return self._cluster.paused_objection(server) or self._cluster.not_held(server)
+        return self._cluster.paused_objection(server) or self._cluster.not_in_lockstep(server)
 
     async def _disk(self, servers: cmd.Servers, fault: DiskFault | cmd.Slow | cmd.Flip) -> str:
         match fault:
@@ -69,19 +69,19 @@ class HostHandler:
         return await self._rig(servers, lambda disk: _with(disk, fault))
 
     async def _rig(self, servers: cmd.Servers, change: _Change) -> str:
-        chosen = fit(servers, self._context.view, self._cannot_be_rigged)
+        chosen = eligible(servers, self._context.view, self._cannot_be_rigged)
         for server in chosen:
-            self._cluster.rig_disk(change(self._cluster.machine(server).disk))
-        return f"the disk of {names(chosen)} {disk_text(self._cluster.machine(chosen[0]).disk)}"
+            self._cluster.set_disk(change(self._cluster.host(server).disk))
+        return f"the disk of {names(chosen)} {disk_text(self._cluster.host(chosen[0]).disk)}"
 
     def _damage(self, servers: cmd.Servers, harm: _Harm) -> str:
-        chosen = fit(servers, self._context.view, self._cluster.not_dead)
+        chosen = eligible(servers, self._context.view, self._cluster.not_dead)
         stream, done = self._context.stream, []
         for server in chosen:
             what = harm(*self._cluster.data_of(server))
-            stream.tell(DiskDamaged(server, what))
+            stream.emit(DiskDamaged(server, what))
             if harm is corruption.wipe:
-                stream.tell(stream.view.servers[server].wiped(), server)
+                stream.emit(stream.view.servers[server].wiped(), server)
             done.append(f"S{server}: {what}")
         return "; ".join(done)
 

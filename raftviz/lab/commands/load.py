@@ -53,7 +53,7 @@ class LoadRunner:
     async def start(self, load: Load) -> None:
         """Let clients work as ``load`` says, in place of those that do."""
         await self.stop()
-        self._stream.tell(LoadChanged(str(load)))
+        self._stream.emit(LoadChanged(str(load)))
         self._work = self._tasks.create_task(self._run(load))
 
     async def stop(self) -> None:
@@ -64,11 +64,11 @@ class LoadRunner:
         work.cancel()
         with suppress(asyncio.CancelledError):
             await work
-        self._stream.tell(LoadChanged(""))
+        self._stream.emit(LoadChanged(""))
 
     async def _run(self, load: Load) -> None:
         meter = _Meter(self._time, self._stream)
-        chance = random.Random(f"{self._stream.view.began.seed} {load}")  # noqa: S311 - no secrecy
+        chance = random.Random(f"{self._stream.view.settings.seed} {load}")  # noqa: S311 - no secrecy
         operations = _operations(load, chance)
         async with AsyncExitStack() as stack, asyncio.TaskGroup() as workers:
             rafts: list[Raft | None] = [None]
@@ -160,7 +160,7 @@ class _Meter:
         latencies, self._latencies = sorted(self._latencies), []
         ends = (len(latencies), self._failed, self._unknown, self.waiting)
         shares = (percentile(latencies, share) for share in (50, 90, 99))
-        self._stream.tell(LoadMeasured(now - self._since, *ends, *shares))
+        self._stream.emit(LoadMeasured(now - self._since, *ends, *shares))
         self._since, self._failed, self._unknown = now, 0, 0
 
 
@@ -188,7 +188,7 @@ class LoadHandler:
     def __init__(self, context: Context) -> None:
         self._runner = LoadRunner(context)
 
-    async def carry_out(self, command: cmd.LoadCommand) -> str:
+    async def execute(self, command: cmd.LoadCommand) -> str:
         """Do it; return in words what was done. Raises CommandRefused."""
         match command:
             case cmd.Load():

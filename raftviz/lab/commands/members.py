@@ -17,7 +17,7 @@ from raft.core.membership import AddVoter
 from raft.core.messages import ServerId
 from raft.errors import OutcomeUnknownError, RaftError, SilentError
 from raftviz.api.lab import Answer
-from raftviz.api.options import most_servers
+from raftviz.api.options import max_servers
 from raftviz.commands import language as cmd
 from raftviz.commands.targets import CommandRefused, names, resolve
 from raftviz.lab.backends.base import ServerStartError
@@ -41,7 +41,7 @@ class MembershipHandler:
         """The numbers of servers that have left. No new server gets one of them: others remember
         what the old one promised."""
 
-    async def carry_out(self, command: cmd.MemberCommand) -> Awaitable[str]:
+    async def execute(self, command: cmd.MemberCommand) -> Awaitable[str]:
         """Begin it; what is returned waits for its end. Raises CommandRefused, ServerStartError."""
         if self._context.time.frozen:
             text = "time stands still, and a change of members needs messages; thaw time first"
@@ -75,7 +75,7 @@ class MembershipHandler:
         is told in the stream.
         """
         task = self._context.tasks.create_task(_outcome(change))
-        if not await self._context.time.runs_until(task):
+        if not await self._context.time.wait_while_running(task):
             task.add_done_callback(lambda task: self._tell_end(command, task))
             return PENDING
         if not task.result().ok:
@@ -85,7 +85,7 @@ class MembershipHandler:
     def _tell_end(self, command: cmd.MemberCommand, task: asyncio.Task[Answer]) -> None:
         if not task.cancelled():
             answer = task.result()
-            self._context.stream.tell(CommandGiven(str(command), answer.ok, answer.text))
+            self._context.stream.emit(CommandGiven(str(command), answer.ok, answer.text))
 
     # --- What is known -------------------------------------------------------------------------
 
@@ -137,12 +137,12 @@ class MembershipHandler:
             raise CommandRefused(f"there is an S{server} already")
         if server in self._gone:
             raise CommandRefused(f"there was an S{server}; a new server needs a new number")
-        most = most_servers(in_process=self._context.view.began.in_process)
+        most = max_servers(in_process=self._context.view.settings.in_process)
         if len(self._context.view.servers) >= most:
             raise CommandRefused(f"a lab has at most {most} servers")
         if self._context.view.leader is None:
             raise CommandRefused("nobody leads at the moment; only a leader changes the members")
-        self._context.stream.tell(ServerAdded(server))
+        self._context.stream.emit(ServerAdded(server))
         await self._context.fabric.join(server)
         try:
             await self._cluster.start_joining(server)
@@ -197,7 +197,7 @@ class MembershipHandler:
 
     def _forget(self, server: ServerId) -> None:
         self._context.fabric.leave(server)
-        self._context.stream.tell(ServerRemoved(server))
+        self._context.stream.emit(ServerRemoved(server))
 
     # --- Votes ---------------------------------------------------------------------------------
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft.core.words import message_line
-from raft.deterministic.loop import at_rest
+from raft.deterministic.loop import until_idle
 from raft.wire.layout import WORD, words_of
 from raftviz.commands import language as cmd
 from raftviz.commands.language import Links, Messages, Numbered
@@ -34,11 +34,11 @@ class MessageHandler:
         self._fabric = context.fabric
         self._traffic = context.fabric.traffic
 
-    async def carry_out(self, command: cmd.MessageCommand) -> str:
+    async def execute(self, command: cmd.MessageCommand) -> str:
         """Do it; return in words what was done. Raises CommandRefused."""
         if self._context.time.frozen:
             # What a server has told of it has also sent, but that may not have been read yet.
-            await at_rest()
+            await until_idle()
         match command:
             case cmd.Deliver(messages):
                 return await self._deliver(self._find(messages))
@@ -103,7 +103,7 @@ class MessageHandler:
     async def _deliver(self, found: list[Delivery]) -> str:
         arrived = [flight for flight in found if self._traffic.deliver(flight)]
         if self._context.time.frozen:
-            await at_rest()
+            await until_idle()
         if len(arrived) < len(found):
             lost = [flight for flight in found if flight not in arrived]
             return f"lost, nobody takes it: {_shown(lost)}"

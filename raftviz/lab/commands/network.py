@@ -8,7 +8,7 @@ from typing import Any
 
 from raft.core.messages import ServerId
 from raftviz.commands import language as cmd
-from raftviz.commands.language import Links, Servers, Who
+from raftviz.commands.language import Links, Selector, Servers
 from raftviz.commands.targets import CommandRefused, names, resolve
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.network.fabric import Fabric
@@ -24,7 +24,7 @@ class NetworkHandler:
         self._context = context
         self._fabric = context.fabric
 
-    async def carry_out(self, command: cmd.NetworkCommand) -> str:
+    async def execute(self, command: cmd.NetworkCommand) -> str:
         """Change the rules of links; return in words what changed. Raises CommandRefused."""
         match command:
             case cmd.Cut(links):
@@ -65,7 +65,7 @@ class NetworkHandler:
     def _named(self, links: Links) -> list[LinkId]:
         """Return the links to heal; those of a server include those to the client."""
         view, found = self._context.view, between(links, self._context.view)
-        if links.b is not Who.ALL or not links.both_ways:
+        if links.b is not Selector.ALL or not links.both_ways:
             return found
         own = set(resolve(links.a, view))
         to_client = (one for one in self._fabric.links if CLIENT in one and own & set(one))
@@ -159,7 +159,7 @@ def between(links: Links, view: ClusterView) -> list[LinkId]:
 
 
 def _is_role(servers: Servers) -> bool:
-    return isinstance(servers, Who)
+    return isinstance(servers, Selector)
 
 
 def arrows(links: list[LinkId]) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from raft.core.messages import ServerId
 from raft.testing.mutants.catalogue import broken, catalogue
 from raftviz.commands import language as cmd
-from raftviz.commands.targets import fit, names
+from raftviz.commands.targets import eligible, names
 from raftviz.lab.cluster.context import Context
 from raftviz.model.events import RuleBroken, RuleMended
 
@@ -17,7 +17,7 @@ class RuleHandler:
         self._context = context
         self._cluster = context.cluster
 
-    async def carry_out(self, command: cmd.RuleCommand) -> str:
+    async def execute(self, command: cmd.RuleCommand) -> str:
         """Do it; return in words what was done. Raises CommandRefused and ServerStartError."""
         match command:
             case cmd.Break(rule, servers):
@@ -26,16 +26,16 @@ class RuleHandler:
                 return await self._mend(rule, servers)
 
     async def _break(self, rule: str, servers: cmd.Servers) -> str:
-        chosen = fit(servers, self._context.view, lambda server: self._cannot(server, rule))
+        chosen = eligible(servers, self._context.view, lambda server: self._cannot(server, rule))
         for server in chosen:
-            self._cluster.machine(server).broken += (rule,)
-            self._context.stream.tell(RuleBroken(server, rule))
+            self._cluster.host(server).broken += (rule,)
+            self._context.stream.emit(RuleBroken(server, rule))
         await self._start_anew(chosen)
         known = catalogue()[rule]
         return f"{names(chosen)} broken on purpose: {known.what} ({known.section})"
 
     async def _mend(self, rule: str | None, servers: cmd.Servers) -> str:
-        chosen = fit(servers, self._context.view, lambda server: self._whole(server, rule))
+        chosen = eligible(servers, self._context.view, lambda server: self._whole(server, rule))
         for server in chosen:
             self._keep(server, rule)
         await self._start_anew(chosen)
@@ -43,9 +43,9 @@ class RuleHandler:
         return f"from now on {names(chosen)} {keep} {'all rules' if rule is None else rule}"
 
     def _keep(self, server: ServerId, rule: str | None) -> None:
-        machine = self._cluster.machine(server)
+        machine = self._cluster.host(server)
         for mended in machine.broken if rule is None else (rule,):
-            self._context.stream.tell(RuleMended(server, mended))
+            self._context.stream.emit(RuleMended(server, mended))
         kept = () if rule is None else tuple(one for one in machine.broken if one != rule)
         machine.broken = kept
 
@@ -56,17 +56,17 @@ class RuleHandler:
         await self._cluster.start_all(live)
 
     def _cannot(self, server: ServerId, rule: str) -> str | None:
-        already = self._cluster.machine(server).broken
+        already = self._cluster.host(server).broken
         if rule in already:
             return f"S{server} breaks {rule} already"
         try:
             broken((*already, rule))
         except ValueError as error:
             return f"S{server}: {error}"
-        return self._cluster.not_held(server) or self._cluster.paused_objection(server)
+        return self._cluster.not_in_lockstep(server) or self._cluster.paused_objection(server)
 
     def _whole(self, server: ServerId, rule: str | None) -> str | None:
-        already = self._cluster.machine(server).broken
+        already = self._cluster.host(server).broken
         if not already or (rule is not None and rule not in already):
             return f"S{server} keeps {rule or 'all rules'}"
         return self._cluster.paused_objection(server)

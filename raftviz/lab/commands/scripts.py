@@ -49,7 +49,7 @@ class ScriptHandler:
             if self._stopped and self._newest is this:
                 self._stopped = False
                 self._time.thaw()
-            with self._time.hurried():
+            with self._time.full_speed():
                 return await self._play(script, this)
 
     async def _play(self, script: str, this: object) -> Answer:
@@ -81,7 +81,7 @@ class ScriptHandler:
 
     # --- What only scripts have --------------------------------------------------------------
 
-    def carry_out(self, command: cmd.ScriptCommand) -> str | Awaitable[str]:
+    def execute(self, command: cmd.ScriptCommand) -> str | Awaitable[str]:
         """Begin to wait; what is returned waits for the end. Raises CommandRefused."""
         now = self._time.clock.now()
         match command:
@@ -101,7 +101,7 @@ class ScriptHandler:
     async def _pass(self, moment: float) -> str:
         passing = asyncio.ensure_future(self._time.until(moment))
         try:
-            if not await self._time.runs_until(passing):
+            if not await self._time.wait_while_running(passing):
                 raise CommandRefused("time stands still")
         finally:
             passing.cancel()

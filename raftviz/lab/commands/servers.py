@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from raft.core.events import Role
 from raft.core.messages import ServerId
-from raft.deterministic.loop import at_rest
+from raft.deterministic.loop import until_idle
 from raft.wire.frames import Campaign
 from raftviz.commands import language as cmd
-from raftviz.commands.targets import fit, names
+from raftviz.commands.targets import eligible, names
 from raftviz.lab.cluster.context import Context
 
 
@@ -18,39 +18,39 @@ class ServerHandler:
         self._context = context
         self._cluster = context.cluster
 
-    async def carry_out(self, command: cmd.ServerCommand) -> str:
+    async def execute(self, command: cmd.ServerCommand) -> str:
         """Do it; return in words what was done. Raises CommandRefused and ServerStartError."""
         match command:
             case cmd.Kill(servers):
-                chosen = fit(servers, self._context.view, self._cluster.dead)
+                chosen = eligible(servers, self._context.view, self._cluster.dead)
                 if self._context.time.frozen:
                     # No time passes while a disk writes: what was seen to happen is on it.
-                    await at_rest()
+                    await until_idle()
                 await self._cluster.kill_all(chosen)
                 return f"{names(chosen)} killed"
             case cmd.Stop(servers):
-                chosen = fit(servers, self._context.view, self._cluster.not_running)
+                chosen = eligible(servers, self._context.view, self._cluster.not_running)
                 await self._cluster.stop_all(chosen)
                 return f"{names(chosen)} stopped"
             case cmd.Restart(servers):
-                chosen = fit(servers, self._context.view, self._cluster.not_dead)
+                chosen = eligible(servers, self._context.view, self._cluster.not_dead)
                 await self._cluster.start_all(chosen)
                 return f"{names(chosen)} restarted"
             case cmd.Pause(servers):
-                chosen = fit(servers, self._context.view, self._cluster.not_running)
+                chosen = eligible(servers, self._context.view, self._cluster.not_running)
                 for server in chosen:
                     self._cluster.pause(server)
                 return f"{names(chosen)} paused"
             case cmd.Resume(servers):
-                chosen = fit(servers, self._context.view, self._not_paused)
+                chosen = eligible(servers, self._context.view, self._not_paused)
                 for server in chosen:
                     self._cluster.resume(server)
                 return f"{names(chosen)} resumed"
             case cmd.Timeout(servers):
-                chosen = fit(servers, self._context.view, self._cannot_campaign)
+                chosen = eligible(servers, self._context.view, self._cannot_campaign)
                 for server in chosen:
                     self._cluster.control(server, Campaign())
-                await at_rest()
+                await until_idle()
                 return f"{names(chosen)} timed out"
 
     def _not_paused(self, server: ServerId) -> str | None:
@@ -61,6 +61,6 @@ class ServerHandler:
         leads = self._context.view.servers[server].role is Role.LEADER
         return (
             self._cluster.not_running(server)
-            or self._cluster.not_held(server)
+            or self._cluster.not_in_lockstep(server)
             or (f"S{server} leads, and a leader has no election timer" if leads else None)
         )

@@ -6,9 +6,9 @@ from collections.abc import Awaitable, Collection
 from functools import partial
 
 from raft.core.messages import ServerId
-from raft.deterministic.loop import at_rest
+from raft.deterministic.loop import until_idle
 from raftviz.commands import language as cmd
-from raftviz.commands.targets import CommandRefused, fit, resolve
+from raftviz.commands.targets import CommandRefused, eligible, resolve
 from raftviz.lab.cluster.context import Context
 from raftviz.lab.cluster.watch import Watch
 from raftviz.model.events import Event, Verdict
@@ -28,9 +28,9 @@ class TimeHandler:
         self._time = context.time
         self._stepper = context.stepper
 
-    async def carry_out(self, command: cmd.TimeCommand) -> str | Awaitable[str]:
+    async def execute(self, command: cmd.TimeCommand) -> str | Awaitable[str]:
         """Do it; return in words what was done. Raises CommandRefused."""
-        if self._context.view.began.real_time and not isinstance(command, cmd.Fire):
+        if self._context.view.settings.real_time and not isinstance(command, cmd.Fire):
             raise CommandRefused(
                 "a server that cannot be held runs in real time, and so does all else"
             )
@@ -40,10 +40,10 @@ class TimeHandler:
                 return f"time runs at {rate_text(rate)}"
             case cmd.Rate() | cmd.Freeze():
                 self._time.run(0.0)
-                await at_rest()
+                await until_idle()
                 return "time stands still"
             case cmd.FreezeAt(violation):
-                witnesses = self._context.stream.witnesses
+                witnesses = self._context.stream.before_event
                 (witnesses.add if violation else witnesses.discard)(self._look_for_violation)
                 return f"time will {'stand still' if violation else 'go on'} at a violation"
             case cmd.Thaw():
@@ -67,7 +67,7 @@ class TimeHandler:
             self._context.tasks.create_task(self._freeze())
 
     async def _freeze(self) -> None:
-        await at_rest()  # as a command does: so a saved scenario can have one in its place
+        await until_idle()  # as a command does: so a saved scenario can have one in its place
         if not self._time.frozen:
             self._time.run(0.0)
 
@@ -99,8 +99,8 @@ class TimeHandler:
             if weight_of(event, view) >= Weight.EVENT and (at is None or event.source in at):
                 told.append(describe(event, view))
 
-        witnesses, now = self._context.stream.witnesses, self._time.clock.now
-        limit = now() + TIMEOUTS * view.began.election_timeout_max
+        witnesses, now = self._context.stream.before_event, self._time.clock.now
+        limit = now() + TIMEOUTS * view.settings.election_timeout_max
         witnesses.add(see)
         try:
             while not told and (due := self._stepper.next_moment()) is not None and due <= limit:
@@ -134,10 +134,10 @@ class TimeHandler:
 
     async def _fire(self, servers: cmd.Servers) -> str:
         view = self._context.view
-        chosen = fit(servers, view, self._has_no_timer)
+        chosen = eligible(servers, view, self._has_no_timer)
         fired = [self._stepper.fire(view.servers[server]) for server in chosen]
         if self._time.frozen:
-            await at_rest()
+            await until_idle()
         return "; ".join(fired)
 
     def _has_no_timer(self, server: ServerId) -> str | None:
@@ -148,7 +148,7 @@ class TimeHandler:
             return f"S{server} is paused"
         if not known.is_armed:
             return f"S{server} has no timer"
-        return self._context.cluster.not_held(server)
+        return self._context.cluster.not_in_lockstep(server)
 
     # --- Running to a moment -----------------------------------------------------------------
 
@@ -168,12 +168,12 @@ class TimeHandler:
         held = await watch.end(limit)
         moment = clock_text(self._time.clock.now())
         if held:
-            await at_rest()
+            await until_idle()
             return f"it holds at {moment}; time stands still"
         if self._time.frozen:
             raise CommandRefused(f"time was frozen before it held: {watch.seen}")
         self._time.run(0.0)
-        await at_rest()
+        await until_idle()
         raise CommandRefused(f"it does not hold at {moment}: {watch.seen}; time stands still")
 
 

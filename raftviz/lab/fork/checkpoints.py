@@ -47,7 +47,7 @@ class _Checkpoint:
     @property
     def is_sound(self) -> bool:
         there = self.generation
-        return not there.life.over.done() and there.desk.stream.sequence == self.events
+        return not there.life.over.done() and there.handle.stream.sequence == self.events
 
 
 class Checkpoints:
@@ -140,7 +140,7 @@ class Checkpoints:
         except (ServerStartError, OSError):  # a fork will say why, if it fails, too
             self._hopeless = milestones
         else:
-            self._all.append(_Checkpoint(made, events=made.desk.stream.sequence))
+            self._all.append(_Checkpoint(made, events=made.handle.stream.sequence))
 
     async def _lead(self, one: _Checkpoint, past: ReplayPlan, milestones: list[float]) -> None:
         """Lead it to its next milestone, and see that it got there as the present did."""
@@ -149,7 +149,7 @@ class Checkpoints:
         one.milestone += 1
         own = there.laboratory.milestones
         if own == milestones[: len(own)] and there.laboratory.is_before(past):
-            one.events = there.desk.stream.sequence
+            one.events = there.handle.stream.sequence
         else:
             self._hopeless = milestones
 

@@ -7,12 +7,12 @@ import math
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from raft.deterministic.loop import MachineLoop
+from raft.deterministic.loop import DeterministicLoop
 from raftviz.api.lab import Answer
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import Backend
-from raftviz.lab.backends.in_process import InProcess
-from raftviz.lab.clock.scheduler import Life, Scheduler
+from raftviz.lab.backends.in_process import InProcessBackend
+from raftviz.lab.clock.scheduler import Scheduler, SimulatedTask
 from raftviz.lab.laboratory import LabHandle, Laboratory
 from raftviz.recording.replay_plan import ReplayPlan
 
@@ -21,7 +21,7 @@ from raftviz.recording.replay_plan import ReplayPlan
 class LabEnvironment:
     """Where a laboratory can be: a machine, and what starts its servers."""
 
-    pacer: Scheduler
+    scheduler: Scheduler
     processes: Backend
     clear: Callable[[], None] = lambda: None
     """Removes what the servers left behind, once they have ended."""
@@ -30,17 +30,19 @@ class LabEnvironment:
     def in_process(cls, options: LabOptions, secret: bytes) -> LabEnvironment:
         """Return an environment for the in-process backend. ``options`` have a seed."""
         assert options.seed is not None
-        pacer = Scheduler(MachineLoop(options.seed))
-        return cls(pacer, InProcess(options, secret, pacer), pacer.machine.close)
+        scheduler = Scheduler(DeterministicLoop(options.seed))
+        return cls(
+            scheduler, InProcessBackend(options, secret, scheduler), scheduler.inner_loop.close
+        )
 
-    async def vacate(self, life: Life[None]) -> None:
+    async def vacate(self, life: SimulatedTask[None]) -> None:
         """End the laboratory that is here and leave nothing behind, also if this is cancelled."""
         life.cancel()
         try:
             await asyncio.shield(life.over)
         finally:
             await life.over
-            self.pacer.close()
+            self.scheduler.close()
             self.clear()
 
 
@@ -48,21 +50,21 @@ class LabEnvironment:
 class LabInstance:
     """A laboratory that runs."""
 
-    place: LabEnvironment
+    environment: LabEnvironment
     laboratory: Laboratory
-    life: Life[None]
-    desk: LabHandle
+    life: SimulatedTask[None]
+    handle: LabHandle
 
     async def approach(self, past: ReplayPlan, moment: float) -> None:
         """Let a past happen up to a moment of the machine's time, and wait there."""
-        self.place.pacer.horizon = moment
-        await self.place.pacer.call(self.laboratory.approach(past, moment))
+        self.environment.scheduler.horizon = moment
+        await self.environment.scheduler.call(self.laboratory.approach(past, moment))
 
     async def repeat(self, past: ReplayPlan) -> Answer:
         """Let the rest of a past happen; then the cluster's time stands still."""
-        self.place.pacer.horizon = math.inf
-        return await self.place.pacer.call(self.laboratory.repeat(past))
+        self.environment.scheduler.horizon = math.inf
+        return await self.environment.scheduler.call(self.laboratory.repeat(past))
 
     async def end(self) -> None:
         """Stop all its servers; return when nothing is left of it."""
-        await self.place.vacate(self.life)
+        await self.environment.vacate(self.life)

@@ -18,10 +18,10 @@ import math
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 
-from raft.deterministic.loop import at_rest
+from raft.deterministic.loop import until_idle
 from raftviz.api.lab import NOT_FORKING, Answer, LabError
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.base import ServerStartError, first_of
+from raftviz.lab.backends.base import ServerStartError, first_error
 from raftviz.lab.fork.checkpoints import Checkpoints
 from raftviz.lab.fork.instance import LabEnvironment, LabInstance
 from raftviz.lab.laboratory import LabHandle, Laboratory
@@ -47,7 +47,7 @@ class Switchover:
         self.current: LabInstance | None = None
         self.forked: Callable[[float], object] = lambda share: None
         """Called now and then with how much is done, and with ``NOT_FORKING`` at the end."""
-        self.standbys = Checkpoints(lambda past: self._start(Recorder(), past))
+        self.checkpoints = Checkpoints(lambda past: self._start(Recorder(), past))
         self._secret = secret
         self._find_place = find_place
         self._entered = entered
@@ -63,17 +63,17 @@ class Switchover:
     def _enter(self, there: LabInstance) -> None:
         self.current = there
         self._entered(there)
-        self.standbys.follow(there)
+        self.checkpoints.follow(there)
 
-    async def go_on(self, sequel: ForkRequest, progress: Callable[[float], object]) -> None:
+    async def go_on(self, fork_request: ForkRequest, progress: Callable[[float], object]) -> None:
         """Start the first one at a moment of a recording; ``progress`` hears how much is done.
 
         Raises ServerStartError, and LabError if it does not get there. Then ``close`` is due.
         """
-        past, recorder = sequel.past, Recorder(chapters=sequel.chapters)
+        past, recorder = fork_request.plan, Recorder(chapters=fork_request.chapters)
         self._options = past.options
         progress = await self._verify_baseline(past, progress)
-        self.current = there = await self._start(recorder, past, sequel.after)
+        self.current = there = await self._start(recorder, past, fork_request.after)
         there.laboratory.progress = progress
         if not (answer := await there.repeat(past)).ok:
             raise LabError(answer.text)
@@ -89,7 +89,7 @@ class Switchover:
         """
         if (baseline := past.baseline) is None:
             return progress
-        lab = await self.standbys.take(baseline) or await self._start_baseline(baseline)
+        lab = await self.checkpoints.take(baseline) or await self._start_baseline(baseline)
         try:
             lab.laboratory.progress = lambda share: progress(share / 2)
             answer = await lab.repeat(baseline)
@@ -116,33 +116,33 @@ class Switchover:
     ) -> LabInstance:
         """Start a laboratory, or leave nothing behind. Raises ServerStartError."""
         place = place or self._find_place(self._options if past is None else past.options)
-        pacer, loop = place.pacer, asyncio.get_running_loop()
+        scheduler, loop = place.scheduler, asyncio.get_running_loop()
         ready: asyncio.Future[LabHandle] = loop.create_future()
 
         @asynccontextmanager
-        async def reception(desk: LabHandle) -> AsyncIterator[None]:
+        async def reception(handle: LabHandle) -> AsyncIterator[None]:
             if past is not None:  # its first command may be due at this very moment
-                pacer.horizon = pacer.machine.time()
-            await at_rest()
-            ready.set_result(desk)
+                scheduler.horizon = scheduler.inner_loop.time()
+            await until_idle()
+            ready.set_result(handle)
             yield
 
         laboratory = Laboratory(
             self._options,
             self._secret,
             place.processes,
-            pacer.run,
+            scheduler.run,
             recorder,
             successor=self,
             after=after,
         )
-        life = pacer.begin(laboratory.live(reception, past))
+        life = scheduler.spawn(laboratory.live(reception, past))
         try:
             await asyncio.wait((life.over, ready), return_when=asyncio.FIRST_COMPLETED)
             if not ready.done():
                 error = life.task.exception()
                 assert error is not None
-                raise first_of(error)
+                raise first_error(error)
         except BaseException:
             await place.vacate(life)
             raise
@@ -153,10 +153,10 @@ class Switchover:
     async def succeed(self, past: ReplayPlan, rest: str) -> Answer:
         """Make the cluster of a past moment, and let it take the place of the one that is there."""
         assert self.current is not None
-        before, pacer = self.current, self.current.place.pacer
+        before, scheduler = self.current, self.current.environment.scheduler
         # At once: whoever wants to stop it may ask for that already.
-        self._making = making = pacer.loop.create_task(self._make(before, past))
-        return await pacer.outside(self._succeed(before, making, rest))
+        self._making = making = scheduler.outer_loop.create_task(self._make(before, past))
+        return await scheduler.call_outer(self._succeed(before, making, rest))
 
     def give_up(self) -> bool:
         """Stop making it; tell whether it was not there yet."""
@@ -171,9 +171,9 @@ class Switchover:
     async def _succeed(
         self, before: LabInstance, making: asyncio.Task[Answer], rest: str
     ) -> Answer:
-        pacer = before.place.pacer
-        speed = pacer.speed
-        pacer.run(STANDING if speed else 0.0)
+        scheduler = before.environment.scheduler
+        speed = scheduler.speed
+        scheduler.run(STANDING if speed else 0.0)
         try:
             await asyncio.wait({making})
             if making.cancelled():
@@ -183,13 +183,15 @@ class Switchover:
             self._making = None
             self.forked(NOT_FORKING)
             if self.current is before:
-                pacer.run(speed)
+                scheduler.run(speed)
         if answer.ok and rest and self.current is not None:
-            answer = await self.current.place.pacer.call(self.current.desk.carry_out(rest))
+            answer = await self.current.environment.scheduler.call(
+                self.current.handle.execute(rest)
+            )
         return answer
 
     async def _make(self, before: LabInstance, past: ReplayPlan) -> Answer:
-        after = before.desk.stream.sequence
+        after = before.handle.stream.sequence
         try:
             progress = await self._verify_baseline(past, self.forked)
             made = await self._nearest(past, after)
@@ -204,13 +206,13 @@ class Switchover:
         if not answer.ok:
             await made.end()
             return answer
-        if more := before.desk.stream.sequence - after:  # servers were in the middle of a turn
+        if more := before.handle.stream.sequence - after:  # servers were in the middle of a turn
             made.laboratory.renumber(more)
-        old, recorder = before.desk.stream.recorder, made.desk.stream.recorder
+        old, recorder = before.handle.stream.recorder, made.handle.stream.recorder
         if old is not None and recorder is not None:
-            before.desk.stream.recorder = None  # how it ends is no part of what is recorded
+            before.handle.stream.recorder = None  # how it ends is no part of what is recorded
             recorder.follow(old)
-        before.desk.stream.listener = lambda event: None
+        before.handle.stream.listener = lambda event: None
         self._enter(made)
         leaving = asyncio.create_task(self._leave(before))
         self._leaving.add(leaving)
@@ -219,14 +221,14 @@ class Switchover:
 
     async def _nearest(self, past: ReplayPlan, after: int) -> LabInstance:
         """Return a laboratory on its way to a moment, with events numbered from ``after`` on."""
-        if (standby := await self.standbys.take(past)) is None:
+        if (standby := await self.checkpoints.take(past)) is None:
             return await self._start(Recorder(limit=math.inf), past, after)
         standby.laboratory.renumber(after)
         return standby
 
     async def _leave(self, before: LabInstance) -> None:
         """End the one whose place was taken, once it has answered whoever wanted that."""
-        await before.place.pacer.call(at_rest())
+        await before.environment.scheduler.call(until_idle())
         await before.end()
 
     async def ended(self) -> None:
@@ -243,7 +245,7 @@ class Switchover:
         if self._making is not None:
             await asyncio.wait({self._making})
         try:
-            await self.standbys.close()
+            await self.checkpoints.close()
         finally:
             there, self.current = self.current, None
             if there is not None:

@@ -11,13 +11,13 @@ from typing import Any, TypeVar
 from raftviz.api.lab import NOT_STARTED, Lab, LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lab.backends.base import Backend, ServerStartError, first_of
-from raftviz.lab.backends.in_process import InProcess
-from raftviz.lab.backends.real_time import pacer_for
+from raftviz.lab.backends.base import Backend, ServerStartError, first_error
+from raftviz.lab.backends.in_process import InProcessBackend
+from raftviz.lab.backends.real_time import scheduler_for
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.spawner import ServerProcesses
+from raftviz.lab.backends.spawner import ProcessBackend
 from raftviz.lab.backends.zygote import Zygote
-from raftviz.lab.clock.scheduler import Life
+from raftviz.lab.clock.scheduler import SimulatedTask
 from raftviz.lab.launch.embedded import LocalLab
 from raftviz.recording.chapters import recorder_for
 from raftviz.recording.replay_plan import ReplayPlan
@@ -28,7 +28,7 @@ SECRET = b"nobody else has it"
 _Result = TypeVar("_Result")
 
 
-async def run_here(
+async def run_batch(
     options: LabOptions,
     main: Callable[[Lab], Coroutine[Any, Any, _Result]],
     forks: Zygote | None = None,
@@ -43,31 +43,33 @@ async def run_here(
     ``progress`` is called now and then with how much of it is done. Raises LabError.
     """
     options = options.with_seed()
-    pacer = pacer_for(options, paced=False)
+    scheduler = scheduler_for(options, paced=False)
     failures: list[BaseException] = []
     try:
         if options.in_process:
-            servers = InProcess(options, SECRET, pacer)
-            return await _ended(pacer.begin(_run(past, progress, options, SECRET, servers, main)))
+            servers = InProcessBackend(options, SECRET, scheduler)
+            return await _ended(
+                scheduler.spawn(_run(past, progress, options, SECRET, servers, main))
+            )
         try:
             run = RunDirectory(options.directory)
         except OSError as error:
             raise LabError(f"{NOT_STARTED}{error}") from error
         try:
-            processes = ServerProcesses(options, run, pacer, forks)
+            processes = ProcessBackend(options, run, scheduler, forks)
             try:
                 return await _ended(
-                    pacer.begin(_run(past, progress, options, run.secret, processes, main))
+                    scheduler.spawn(_run(past, progress, options, run.secret, processes, main))
                 )
             finally:
                 processes.close()
         finally:
             run.remove()
     except* ServerStartError as errors:
-        failures.append(first_of(errors))
+        failures.append(first_error(errors))
     finally:
-        pacer.close()
-        pacer.machine.close()
+        scheduler.close()
+        scheduler.inner_loop.close()
     raise LabError(f"{NOT_STARTED}{failures[0]}")
 
 
@@ -78,10 +80,10 @@ async def verify(
 ) -> None:
     """Replay a recorded run. Raises LabError if it diverges from the recording."""
     options = replace(past.options, in_process=past.options.programs is None, record=record)
-    await run_here(options, lambda lab: asyncio.sleep(0), past=past, progress=progress)
+    await run_batch(options, lambda lab: asyncio.sleep(0), past=past, progress=progress)
 
 
-async def _ended(life: Life[_Result]) -> _Result:
+async def _ended(life: SimulatedTask[_Result]) -> _Result:
     """Return its result. If this is cancelled, wait first until everything is cleaned up."""
     try:
         await asyncio.shield(life.over)

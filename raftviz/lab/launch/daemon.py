@@ -13,14 +13,14 @@ from contextlib import closing, suppress
 
 from raft.process.signals import ended_by
 from raftviz.api.lab import LabError
-from raftviz.api.open_files import allow_files
+from raftviz.api.open_files import raise_open_file_limit
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.base import ServerStartError, first_of
-from raftviz.lab.backends.real_time import pacer_for
+from raftviz.lab.backends.base import ServerStartError, first_error
+from raftviz.lab.backends.real_time import scheduler_for
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.spawner import ServerProcesses
+from raftviz.lab.backends.spawner import ProcessBackend
 from raftviz.lab.backends.zygote import Zygote
-from raftviz.lab.clock.scheduler import AwakeTasks
+from raftviz.lab.clock.scheduler import SimulatedTaskGroup
 from raftviz.lab.fork.instance import LabEnvironment, LabInstance
 from raftviz.lab.fork.switchover import Switchover
 from raftviz.lab.launch.viewers import Viewers
@@ -28,7 +28,7 @@ from raftviz.recording.chapters import recorder_for
 from raftviz.recording.replay_plan import ForkRequest
 
 
-def run(line: bytes, forks: Zygote, sequel: bytes = b"") -> int:
+def run(line: bytes, forks: Zygote, fork_request: bytes = b"") -> int:
     """Run a laboratory with the options that this line says, and return the exit status.
 
     With a pickled ``sequel`` it goes on from a moment of a recording.
@@ -38,14 +38,14 @@ def run(line: bytes, forks: Zygote, sequel: bytes = b"") -> int:
     except ValueError as error:
         print(f"unusable options: {error}", file=sys.stderr)
         return 2
-    allow_files()  # each link of a lab is two connections
+    raise_open_file_limit()  # each link of a lab is two connections
     failures: list[BaseException] = []
-    goes_on = pickle.loads(sequel) if sequel else None  # noqa: S301 - from our own viewer
+    goes_on = pickle.loads(fork_request) if fork_request else None  # noqa: S301 - from our own viewer
     try:
         with closing(forks):
             asyncio.run(_live(options, forks, goes_on))
     except* (ServerStartError, LabError, OSError) as errors:
-        failures.append(first_of(errors))
+        failures.append(first_error(errors))
     for failure in failures:
         print(failure, file=sys.stderr)
     return 1 if failures else 0
@@ -56,7 +56,7 @@ def _say(**what: object) -> None:
         print(json.dumps(what), flush=True)
 
 
-async def _live(options: LabOptions, forks: Zygote, sequel: ForkRequest | None) -> None:
+async def _live(options: LabOptions, forks: Zygote, fork_request: ForkRequest | None) -> None:
     options = options.with_seed()
     recorder = recorder_for(options)  # first: if there is none, nothing else is left behind
     run = RunDirectory(options.directory)
@@ -67,31 +67,33 @@ async def _live(options: LabOptions, forks: Zygote, sequel: ForkRequest | None) 
 
     def find_place(options: LabOptions) -> LabEnvironment:
         is_first = laboratories.current is None
-        place, pacer = run if is_first else run.another(), pacer_for(options)
-        servers = ServerProcesses(options, place, pacer, forks)
+        place, scheduler = run if is_first else run.with_new_data(), scheduler_for(options)
+        servers = ProcessBackend(options, place, scheduler, forks)
 
         def clear() -> None:
-            if servers.forks is not forks:
+            if servers.zygote is not forks:
                 servers.close()
             if not is_first:  # else the data may be what was asked for
                 shutil.rmtree(place.data, ignore_errors=True)
 
-        return LabEnvironment(pacer, servers, clear)
+        return LabEnvironment(scheduler, servers, clear)
 
     def enter(there: LabInstance) -> None:
-        pacer = there.place.pacer
-        viewers.show(there.desk, AwakeTasks(pacer, there.desk.tasks), lambda: pacer.clock)
-        pacer.clock_set = viewers.clock_set
+        scheduler = there.environment.scheduler
+        viewers.switch_to(
+            there.handle, SimulatedTaskGroup(scheduler, there.handle.tasks), lambda: scheduler.clock
+        )
+        scheduler.on_clock_change = viewers.clock_set
 
     laboratories = Switchover(run.secret, find_place, enter)
     laboratories.forked = viewers.forking
     # Until nothing is left: that our owner lets go of us is told by a signal, and may come late.
     with ended_by((signal.SIGTERM, signal.SIGINT, signal.SIGHUP), stop):
         try:
-            if sequel is None:
+            if fork_request is None:
                 await laboratories.start(options, recorder)
             else:
-                await laboratories.go_on(sequel, lambda share: _say(done=share))
+                await laboratories.go_on(fork_request, lambda share: _say(done=share))
             await viewers.open(run.socket)
             _say(socket=str(run.socket))
             await laboratories.ended()

@@ -10,11 +10,11 @@ from collections.abc import AsyncIterator, Callable, Iterable
 from contextlib import asynccontextmanager
 from dataclasses import replace
 
-from raft.clock import machine_time
+from raft.clock import host_time
 from raftviz.api.frames import past_of
 from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.base import Backend, ServerStartError, first_of
+from raftviz.lab.backends.base import Backend, ServerStartError, first_error
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.fork.instance import LabEnvironment, LabInstance
 from raftviz.lab.fork.switchover import Switchover
@@ -63,11 +63,11 @@ class LocalLab:
     watching = recorded = False
     forking = NOT_FORKING
 
-    def __init__(self, desk: LabHandle) -> None:
-        self._desk = desk
-        self._inbox = _Inbox(desk.stream.view.as_events())
+    def __init__(self, handle: LabHandle) -> None:
+        self._desk = handle
+        self._inbox = _Inbox(handle.stream.view.as_events())
         self._life: asyncio.Task[None] | None = None
-        desk.stream.listener = self._inbox.add
+        handle.stream.listener = self._inbox.add
 
     @classmethod
     async def start(
@@ -89,8 +89,8 @@ class LocalLab:
         ready: asyncio.Future[LocalLab] = loop.create_future()
 
         @asynccontextmanager
-        async def reception(desk: LabHandle) -> AsyncIterator[None]:
-            ready.set_result(cls(desk))
+        async def reception(handle: LabHandle) -> AsyncIterator[None]:
+            ready.set_result(cls(handle))
             yield
 
         laboratory = Laboratory(options, secret, processes, pace, recorder)
@@ -99,7 +99,7 @@ class LocalLab:
         try:
             await asyncio.wait((life, ready), return_when=asyncio.FIRST_COMPLETED)
             if not ready.done() and (error := life.exception()) is not None:
-                raise first_of(error)
+                raise first_error(error)
             lab = ready.result()
             lab._life = life
             life.add_done_callback(lambda _: lab._inbox.end())
@@ -113,7 +113,7 @@ class LocalLab:
 
     def now(self) -> float:
         """Return the machine's time, by which the events go."""
-        return machine_time()
+        return host_time()
 
     async def recall(self, event: int) -> Past:
         """Return the chapter of the past that tells of an event."""
@@ -121,7 +121,7 @@ class LocalLab:
 
     async def command(self, text: str) -> Answer:
         """Carry out one command; return when its effect and its events are there."""
-        answer = await self._desk.carry_out(text)
+        answer = await self._desk.execute(text)
         return replace(answer, sequence=self._desk.stream.view.sequence)
 
     async def next_events(self) -> list[Event]:
@@ -135,7 +135,7 @@ class LocalLab:
             await asyncio.wait({self._life})
 
 
-class PacedLab:
+class EmbeddedLab:
     """A laboratory within this process that runs no faster than real time: for a screen."""
 
     name = ""
@@ -143,25 +143,27 @@ class PacedLab:
 
     def __init__(self) -> None:
         self.forking = NOT_FORKING
-        self._laboratories = Switchover(SECRET, _place, self._show)
-        self._laboratories.forked = self._forked
+        self._switchover = Switchover(SECRET, _place, self._show)
+        self._switchover.forked = self._forked
         self._inbox = _Inbox()
         self._ending: asyncio.Task[None] | None = None
 
-    async def start(self, options: LabOptions) -> PacedLab:
+    async def start(self, options: LabOptions) -> EmbeddedLab:
         """Start the laboratory. Raises LabError."""
         options = options.with_seed()
         try:
-            await self._laboratories.start(options, recorder_for(options))
+            await self._switchover.start(options, recorder_for(options))
         except ServerStartError as error:
             raise LabError(f"{NOT_STARTED}{error}") from error
         self._ending = asyncio.create_task(self._wait_for_end())
         return self
 
-    async def go_on(self, sequel: ForkRequest, progress: Callable[[float], object]) -> PacedLab:
+    async def go_on(
+        self, fork_request: ForkRequest, progress: Callable[[float], object]
+    ) -> EmbeddedLab:
         """Start at a moment of a recording, or leave nothing behind. Raises LabError."""
         try:
-            await self._laboratories.go_on(sequel, progress)
+            await self._switchover.go_on(fork_request, progress)
         except BaseException as error:
             await self.close()
             if isinstance(error, ServerStartError):
@@ -171,38 +173,38 @@ class PacedLab:
         return self
 
     def _show(self, there: LabInstance) -> None:
-        self._inbox.add(*there.desk.stream.view.as_events())
-        there.desk.stream.listener = self._inbox.add
+        self._inbox.add(*there.handle.stream.view.as_events())
+        there.handle.stream.listener = self._inbox.add
 
     def _forked(self, share: float) -> None:
         self.forking = share
 
     async def _wait_for_end(self) -> None:
         try:
-            await self._laboratories.ended()
+            await self._switchover.ended()
         finally:
             self._inbox.end()
 
     @property
-    def _there(self) -> LabInstance:
-        assert self._laboratories.current is not None
-        return self._laboratories.current
+    def _current(self) -> LabInstance:
+        assert self._switchover.current is not None
+        return self._switchover.current
 
     def now(self) -> float:
         """Return the machine's time, by which the events go."""
-        there = self._laboratories.current
-        return 0.0 if there is None else there.place.pacer.now()
+        there = self._switchover.current
+        return 0.0 if there is None else there.environment.scheduler.now()
 
     async def recall(self, event: int) -> Past:
         """Return the chapter of the past that tells of an event."""
-        return recalled(self._there.desk.stream, event)
+        return recalled(self._current.handle.stream, event)
 
     async def command(self, text: str) -> Answer:
         """Carry out one command; return when its effect and its events are there."""
-        there = self._there
-        answer = await there.place.pacer.call(there.desk.carry_out(text))
-        there = self._laboratories.current or there  # another one, or none any more
-        return replace(answer, sequence=there.desk.stream.view.sequence)
+        there = self._current
+        answer = await there.environment.scheduler.call(there.handle.execute(text))
+        there = self._switchover.current or there  # another one, or none any more
+        return replace(answer, sequence=there.handle.stream.view.sequence)
 
     async def next_events(self) -> list[Event]:
         """Return all events since the last call, at least one; none: the laboratory ended."""
@@ -210,8 +212,8 @@ class PacedLab:
 
     async def close(self) -> None:
         """End the laboratory with all its servers."""
-        if self._laboratories.current is not None:
-            await self._laboratories.close()
+        if self._switchover.current is not None:
+            await self._switchover.close()
             self._inbox.end()
 
 

@@ -17,7 +17,7 @@ from raftviz.api.options import MAX_SERVERS
 from raftviz.commands.begin import Fork, ForkOff
 from raftviz.commands.language import CommandError, parse
 from raftviz.commands.members import Add
-from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import Event
 from raftviz.recording.chapters import Chapter, chapter_of, marks_of, open_recording
 from raftviz.recording.replay_plan import OTHER_PROGRAMS, ForkRequest, ReplayPlan, as_it_was
@@ -25,12 +25,14 @@ from raftviz.recording.replay_plan import OTHER_PROGRAMS, ForkRequest, ReplayPla
 ONLY_SHOWN = "this is a recording: to change something, begin again from one of its moments (f)"
 
 
-async def _start(sequel: ForkRequest, progress: Callable[[float], object]) -> Lab:
+async def _start(fork_request: ForkRequest, progress: Callable[[float], object]) -> Lab:
     """Start the laboratory that goes on from a recording. Raises LabError."""
-    options = sequel.past.options
+    options = fork_request.plan.options
     if options.in_process:
-        return await PacedLab().go_on(sequel, progress)
-    return await LabClient.spawn(options, sequel=pickle.dumps(sequel), progress=progress)
+        return await EmbeddedLab().go_on(fork_request, progress)
+    return await LabClient.spawn(
+        options, fork_request=pickle.dumps(fork_request), progress=progress
+    )
 
 
 class RecordedLab:
@@ -117,10 +119,10 @@ class RecordedLab:
             past = self._past(fork)
         except (ValueError, RecordingError) as error:
             return Answer(False, str(error))
-        sequel = ForkRequest(past, self._chapters, self._end.sequence)
+        fork_request = ForkRequest(past, self._chapters, self._end.sequence)
         self._note(0.0)
         try:
-            self._live = live = await _start(sequel, self._note)
+            self._live = live = await _start(fork_request, self._note)
         except LabError as error:
             return Answer(False, str(error).removeprefix(NOT_STARTED))
         try:
@@ -144,7 +146,7 @@ class RecordedLab:
             raise ValueError(OTHER_PROGRAMS)
         # With the wider limits at first: the fork may ask for more servers.
         past = replace(past, options=replace(past.options, in_process=True)).changed(fork)
-        added = sum(isinstance(parse(order.text), Add) for order in past.orders)
+        added = sum(isinstance(parse(order.text), Add) for order in past.submissions)
         in_process = self._in_process or past.options.servers + added > MAX_SERVERS
         return replace(past, options=replace(past.options, in_process=in_process))
 

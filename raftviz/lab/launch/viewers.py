@@ -53,7 +53,7 @@ class Tasks(Protocol):
 class Viewers:
     """Everybody who watches a lab; ``abandoned`` is called when the last owner has gone."""
 
-    carry_out: Callable[[str], Coroutine[Any, Any, Answer]]
+    execute: Callable[[str], Coroutine[Any, Any, Answer]]
     """Carries out a command."""
     late: Callable[[], None]
     """To be called when a viewer has fallen behind."""
@@ -67,9 +67,9 @@ class Viewers:
         self._attached: set[_Viewer] = set()
         self._listener: asyncio.Server | None = None
 
-    def show(self, desk: LabHandle, tasks: Tasks, clock: Callable[[], MachineClock]) -> None:
+    def switch_to(self, handle: LabHandle, tasks: Tasks, clock: Callable[[], MachineClock]) -> None:
         """Let them see a laboratory from now on, in place of the one that they saw."""
-        self.carry_out, self.late, self.stream = desk.carry_out, desk.late, desk.stream
+        self.execute, self.late, self.stream = handle.execute, handle.slow_down, handle.stream
         self.tasks, self.clock = tasks, clock
         self.clock_set()
         for event in self.stream.view.as_events():
@@ -102,7 +102,7 @@ class Viewers:
 
     async def warn(self, text: str) -> None:
         """Tell everybody that something is wrong."""
-        self.stream.tell(Warned(text))
+        self.stream.emit(Warned(text))
 
     async def slow_down(self) -> None:
         """Note that a viewer has fallen behind."""
@@ -135,7 +135,7 @@ class Lag:
         self._waiting: deque[tuple[int, float]] = deque()
         """For each write that has not left whole: where it ends, and when it was made."""
 
-    def note(self, size: int, unsent: int, now: float) -> float:
+    def record_write(self, size: int, unsent: int, now: float) -> float:
         """Note a write of ``size`` bytes after which ``unsent`` ones wait.
 
         Returns for how many seconds the oldest of those has waited, 0 if none does.
@@ -214,7 +214,7 @@ class _Viewer(asyncio.Protocol):
         task.add_done_callback(self._commands.discard)
 
     async def _answer(self, request: CommandRequest) -> None:
-        answer = await self._viewers.carry_out(request.text)
+        answer = await self._viewers.execute(request.text)
         self.queue(encode_frame(CommandAnswer(request.id, answer.ok, answer.text)))
 
     # --- Out ---------------------------------------------------------------------------------
@@ -233,7 +233,7 @@ class _Viewer(asyncio.Protocol):
         unsent = self._transport.get_write_buffer_size()
         if unsent > MAX_UNSENT:
             self._transport.abort()
-        lag = self._lag.note(len(raw), unsent, time.monotonic())
+        lag = self._lag.record_write(len(raw), unsent, time.monotonic())
         if lag > LATE_SECONDS and not self._is_late:
             self._is_late = True
             self._viewers.tasks.create_task(self._viewers.slow_down())

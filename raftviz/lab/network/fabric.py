@@ -30,11 +30,11 @@ from raftviz.lab.network.link import Link
 from raftviz.lab.network.proxy_connection import ProxyConnection
 from raftviz.model.events import (
     DropReason,
-    Happening,
     MessageDropped,
     MessageDuplicated,
     MessageHeld,
     MessageSent,
+    Payload,
     RequestSent,
     Warned,
     link_changed,
@@ -59,7 +59,7 @@ class Fabric:
         servers: Iterable[ServerId],
         delay: float,
         clock: VirtualClock,
-        tell: Callable[[Happening], None],
+        tell: Callable[[Payload], None],
         seed: int = 0,
     ) -> None:
         self.servers: list[ServerId] = []

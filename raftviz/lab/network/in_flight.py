@@ -12,11 +12,11 @@ from raftviz.lab.clock.alarm import Alarm
 from raftviz.lab.network.proxy_connection import ProxyConnection
 from raftviz.model.events import (
     DropReason,
-    Happening,
     MessageDelivered,
     MessageDropped,
     MessageHeld,
     MessageRescheduled,
+    Payload,
 )
 
 
@@ -50,7 +50,7 @@ class Delivery:
 class InFlight:
     """All that is in flight, and the one timer that delivers it when it is due."""
 
-    def __init__(self, clock: VirtualClock, tell: Callable[[Happening], None]) -> None:
+    def __init__(self, clock: VirtualClock, tell: Callable[[Payload], None]) -> None:
         self.flights: dict[int, Delivery] = {}
         """By number, in the order in which they were sent."""
         self._clock = clock
@@ -125,7 +125,7 @@ class InFlight:
     def clock_changed(self) -> None:
         """Take note that the clock runs otherwise from here on."""
         if self._timer is not None:
-            self._timer.follow()
+            self._timer.reschedule()
 
     def _put(self, flight: Delivery) -> None:
         heapq.heappush(self._queue, flight)

@@ -13,8 +13,8 @@ from collections.abc import Iterable, Iterator
 from raft.core.events import CommitAdvanced, EntriesAppended, Role, RoleChanged
 from raft.core.messages import ServerId
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
-from raftviz.model.checkers.protocol import Promises
-from raftviz.model.checkers.safety import Invariants, Property, Violation
+from raftviz.model.checkers.protocol import ProtocolChecker
+from raftviz.model.checkers.safety import SafetyChecker, SafetyProperty, Violation
 from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict
 from raftviz.model.text.events import clock_text, describe
 from raftviz.model.view import ClusterView
@@ -32,7 +32,11 @@ class Checker:
         self._begin()
 
     def _begin(self) -> None:
-        self._promises, self._invariants, self._histories = Promises(), Invariants(), Histories()
+        self._promises, self._invariants, self._histories = (
+            ProtocolChecker(),
+            SafetyChecker(),
+            Histories(),
+        )
         self._told: set[tuple[str, bool]] = set()
         self._victories: dict[ServerId, Event] = {}
         self._deeds: deque[Event] = deque(maxlen=KEPT_EVENTS)
@@ -65,7 +69,7 @@ class Checker:
 
     def _on_answers(self) -> Iterator[Verdict]:
         if (text := self._histories.judge_next()) is not None:
-            yield unexplained(text, self._histories)
+            yield linearizability_verdict(text, self._histories)
         elif self._histories.undecided:
             text = "too many operations on one key overlap to find their order"
             yield Verdict(LINEARIZABILITY, "§8", text, violated=False)
@@ -87,10 +91,14 @@ class Checker:
 
 
 _DEEDS = EntriesAppended, CommitAdvanced
-_OF_LEADERS = Property.ELECTION_SAFETY, Property.LEADER_APPEND_ONLY, Property.LEADER_COMPLETENESS
+_OF_LEADERS = (
+    SafetyProperty.ELECTION_SAFETY,
+    SafetyProperty.LEADER_APPEND_ONLY,
+    SafetyProperty.LEADER_COMPLETENESS,
+)
 
 
-def unexplained(text: str, histories: Histories) -> Verdict:
+def linearizability_verdict(text: str, histories: Histories) -> Verdict:
     """Return the verdict for the violation that ``histories`` has reported as ``text``."""
     return Verdict(LINEARIZABILITY, "§8", text, "\n".join(histories.proof[-MAX_QUOTED:]))
 

@@ -25,7 +25,7 @@ KEPT_TERMS = 100
 """The newest terms in which a server voted, or acknowledged something, that are remembered."""
 
 
-class Promise(enum.Enum):
+class ProtocolProperty(enum.Enum):
     """Each with its name, and where the paper or the thesis asks for it."""
 
     ORDER = "Order of Indexes", "Figure 2"
@@ -43,10 +43,10 @@ class Promise(enum.Enum):
 
 
 @value
-class Breach:
+class ProtocolViolation:
     """A promise that the newest event breaks."""
 
-    promise: Promise
+    promise: ProtocolProperty
     text: str
     """In plain words, safe to show."""
     proof: tuple[ev.Event, ...] = ()
@@ -83,7 +83,7 @@ class _Record:
     """The leader of whom it heard last."""
 
 
-class Promises:
+class ProtocolChecker:
     """Judges the stream of one cluster from its very beginning."""
 
     def __init__(self) -> None:
@@ -93,7 +93,7 @@ class Promises:
         self._campaigned = 0
         """The highest term that a candidate has begun, or that a server started in."""
 
-    def apply(self, event: ev.Event, view: ClusterView) -> Breach | None:
+    def apply(self, event: ev.Event, view: ClusterView) -> ProtocolViolation | None:
         """Judge the next event; ``view`` is the cluster just before it."""
         what, source = event.what, event.source
         told: object = what
@@ -109,7 +109,9 @@ class Promises:
         self._event, self._view = event, view
         breach = check(self, view.servers[source], told)
         # In real time, what two servers tell may arrive in another order than it happened.
-        is_certain = not view.began.real_time or (breach and breach.promise is Promise.ORDER)
+        is_certain = not view.settings.real_time or (
+            breach and breach.promise is ProtocolProperty.ORDER
+        )
         return breach if is_certain else None
 
     def _arrived(self, event: ev.Event, view: ClusterView, number: int) -> None:
@@ -120,22 +122,26 @@ class Promises:
         message = flight.message
         if isinstance(message, msg.RequestVote):
             self._of[server.id].asked[message.src] = message
-        elif isinstance(message, msg.AppendEntries) and message.term == server.term and server.runs:
+        elif (
+            isinstance(message, msg.AppendEntries)
+            and message.term == server.term
+            and server.is_running
+        ):
             self._of[server.id].led = _Said(message.src, event)
 
     # --- What a server says of itself --------------------------------------------------------
 
-    def _state(self, server: ServerView, state: ServerState) -> Breach | None:
+    def _state(self, server: ServerView, state: ServerState) -> ProtocolViolation | None:
         known = self._of[server.id]
         known.led = known.entered = None
         self._campaigned = max(self._campaigned, state.term)
         last = state.first_index - 1 + len(state.entries)
         if (vote := known.vote) and (state.term, bool(state.voted_for)) < (vote.number, True):
             text = f"S{server.id} starts without the vote that it gave in term {vote.number}"
-            return Breach(Promise.DURABILITY, text, (vote.event,))
+            return ProtocolViolation(ProtocolProperty.DURABILITY, text, (vote.event,))
         if (stored := known.stored) and last < stored.number:
             text = f"S{server.id} starts without entry {stored.number}, which it has acknowledged"
-            return Breach(Promise.DURABILITY, text, (stored.event,))
+            return ProtocolViolation(ProtocolProperty.DURABILITY, text, (stored.event,))
         return _out_of_order(server, state.last_applied, state.commit_index, last)
 
     def _disk_damaged(self, server: ServerView, _: ev.DiskDamaged) -> None:
@@ -150,18 +156,20 @@ class Promises:
     def _clock_changed(self, server: ServerView, _: ev.ServerClockChanged) -> None:
         self._of[server.id].led = None
 
-    def _term_changed(self, server: ServerView, what: core.TermChanged) -> Breach | None:
+    def _term_changed(self, server: ServerView, what: core.TermChanged) -> ProtocolViolation | None:
         known = self._of[server.id]
         if known.led and self._event.virtual_time - known.led.event.virtual_time < _MARGIN:
             known.led = None  # that leader may have come too late by a hair
         before, known.entered = known.entered, _Said(what.term, self._event)
         if before is not None and before.number == what.term:
-            return Breach(
-                Promise.TERMS, f"S{server.id} enters term {what.term} twice", (before.event,)
+            return ProtocolViolation(
+                ProtocolProperty.TERMS,
+                f"S{server.id} enters term {what.term} twice",
+                (before.event,),
             )
         if what.term < server.term:
-            return Breach(
-                Promise.TERMS, f"S{server.id} goes from term {server.term} to {what.term}"
+            return ProtocolViolation(
+                ProtocolProperty.TERMS, f"S{server.id} goes from term {server.term} to {what.term}"
             )
         return None
 
@@ -173,14 +181,14 @@ class Promises:
     def _installed(self, server: ServerView, _: core.SnapshotInstalled) -> None:
         self._of[server.id].stored = None
 
-    def _applied(self, server: ServerView, what: core.Applied) -> Breach | None:
+    def _applied(self, server: ServerView, what: core.Applied) -> ProtocolViolation | None:
         return _out_of_order(server, what.index, server.commit_index, server.last_index)
 
     # --- Elections ---------------------------------------------------------------------------
 
     def _vote_sent(
         self, server: ServerView, message: msg.RequestVote | msg.RequestVoteReply
-    ) -> Breach | None:
+    ) -> ProtocolViolation | None:
         if isinstance(message, msg.RequestVoteReply) and message.outcome != msg.Granted():
             return None
         known, term = self._of[server.id], message.term
@@ -192,10 +200,10 @@ class Promises:
             known.votes[term] = _Said(_ANYBODY, self._event)
             if term > known.void_until and before.number != _ANYBODY:
                 text = f"S{server.id} votes for S{before.number} and S{candidate} in term {term}"
-                return Breach(Promise.ONE_VOTE, text, (before.event,))
+                return ProtocolViolation(ProtocolProperty.ONE_VOTE, text, (before.event,))
         return None
 
-    def _vote_cast(self, server: ServerView, cast: core.VoteCast) -> Breach | None:
+    def _vote_cast(self, server: ServerView, cast: core.VoteCast) -> ProtocolViolation | None:
         request = self._of[server.id].asked.get(cast.candidate)
         if request is None or request.term != cast.term:
             return None
@@ -208,35 +216,41 @@ class Promises:
                 text = (
                     f"{me} votes for {other}, whose log ends at {ends} of term {server.last_term}"
                 )
-                return Breach(Promise.RESTRICTION, text)
-            case msg.Granted() if self._view.began.check_quorum and not request.transfer:
+                return ProtocolViolation(ProtocolProperty.RESTRICTION, text)
+            case msg.Granted() if self._view.settings.check_quorum and not request.transfer:
                 return self._disturbed(server, cast.candidate)
             case msg.LogBehind() if not is_behind:
-                return Breach(Promise.RESTRICTION, f"{me} refuses {other}, whose log is up to date")
+                return ProtocolViolation(
+                    ProtocolProperty.RESTRICTION, f"{me} refuses {other}, whose log is up to date"
+                )
             case msg.AlreadyVoted(cast.candidate):
-                return Breach(Promise.ONE_VOTE, f"{me} refuses {other} the vote that it gave to it")
+                return ProtocolViolation(
+                    ProtocolProperty.ONE_VOTE, f"{me} refuses {other} the vote that it gave to it"
+                )
         return None
 
-    def _pre_vote_cast(self, server: ServerView, cast: core.PreVoteCast) -> Breach | None:
+    def _pre_vote_cast(
+        self, server: ServerView, cast: core.PreVoteCast
+    ) -> ProtocolViolation | None:
         if server.term > self._campaigned:
             text = f"S{server.id} has entered term {server.term}, of which it was only asked"
-            return Breach(Promise.UNDISTURBED, text)
+            return ProtocolViolation(ProtocolProperty.UNDISTURBED, text)
         return self._disturbed(server, cast.candidate) if cast.outcome == msg.Granted() else None
 
-    def _disturbed(self, server: ServerView, candidate: ServerId) -> Breach | None:
+    def _disturbed(self, server: ServerView, candidate: ServerId) -> ProtocolViolation | None:
         """Object to a server's support for a candidate while it hears from a leader."""
         if (led := self._of[server.id].led) is None or led.number == candidate:
             return None
         since = self._event.virtual_time - led.event.virtual_time
         # Of two messages that arrive at one moment, either may be read first.
-        if not _MARGIN < since * server.clock < self._view.began.election_timeout_min - _MARGIN:
+        if not _MARGIN < since * server.clock < self._view.settings.election_timeout_min - _MARGIN:
             return None
         text = (
             f"S{server.id} supports S{candidate}, {since * 1000:.0f} ms after it heard its leader"
         )
-        return Breach(Promise.UNDISTURBED, text)
+        return ProtocolViolation(ProtocolProperty.UNDISTURBED, text)
 
-    def _role_changed(self, server: ServerView, what: core.RoleChanged) -> Breach | None:
+    def _role_changed(self, server: ServerView, what: core.RoleChanged) -> ProtocolViolation | None:
         if what.role is not core.Role.FOLLOWER:
             self._of[server.id].led = None
         if what.role is core.Role.CANDIDATE:
@@ -251,22 +265,24 @@ class Promises:
         if (lack := _lack(server, votes)) is None or self._is_forgotten(what.term):
             return None
         text = f"S{server.id} leads term {what.term} with the votes of {lack}"
-        return Breach(Promise.ELECTED, text, tuple(votes.values()))
+        return ProtocolViolation(ProtocolProperty.ELECTED, text, tuple(votes.values()))
 
     def _is_forgotten(self, term: int) -> bool:
         return term <= self._view.term - KEPT_TERMS
 
-    def _handed_over(self, server: ServerView, message: msg.TimeoutNow) -> Breach | None:
+    def _handed_over(self, server: ServerView, message: msg.TimeoutNow) -> ProtocolViolation | None:
         heir, index = message.dst, server.commit_index
         known = server.progress.get(heir)
         if known is None or server.transferee != heir or known.match_index >= index:
             return None
         text = f"S{server.id} hands over before it knows that S{heir} has entry {index}"
-        return Breach(Promise.TRANSFER, text)
+        return ProtocolViolation(ProtocolProperty.TRANSFER, text)
 
     # --- Replication -------------------------------------------------------------------------
 
-    def _answered(self, server: ServerView, reply: msg.AppendEntriesReply) -> Breach | None:
+    def _answered(
+        self, server: ServerView, reply: msg.AppendEntriesReply
+    ) -> ProtocolViolation | None:
         if not isinstance(reply.outcome, msg.Appended):
             return None
         known, index = self._of[server.id], reply.outcome.match_index
@@ -283,11 +299,11 @@ class Promises:
             mine and theirs and mine != theirs
         ):
             text = f"S{server.id} tells S{leader.id} that their logs are equal up to entry {index}"
-            return Breach(Promise.ACKNOWLEDGED, f"{text}, and they are not")
+            return ProtocolViolation(ProtocolProperty.ACKNOWLEDGED, f"{text}, and they are not")
         ours, wanted = server.configuration, leader.configuration
         if server.last_index == index >= wanted.index > 0 and ours.voters != wanted.voters:
             text = f"S{server.id} has the log of S{leader.id}, and goes by other voters"
-            return Breach(Promise.MEMBERS, text)
+            return ProtocolViolation(ProtocolProperty.MEMBERS, text)
         return None
 
     def _snapshot_answered(self, server: ServerView, reply: msg.InstallSnapshotReply) -> None:
@@ -307,11 +323,11 @@ class Promises:
         _keep(copies, reply.term, _Said(index, self._event))
         return True
 
-    def _committed(self, server: ServerView, what: core.CommitAdvanced) -> Breach | None:
+    def _committed(self, server: ServerView, what: core.CommitAdvanced) -> ProtocolViolation | None:
         me, index, term = f"S{server.id}", what.index, server.term
         if index < server.commit_index:
             text = f"the commitIndex of {me} falls from {server.commit_index} to {index}"
-            return Breach(Promise.ORDER, text)
+            return ProtocolViolation(ProtocolProperty.ORDER, text)
         if server.role is not core.Role.LEADER or (entry := server.entry(index)) is None:
             return _out_of_order(server, server.last_applied, index, server.last_index)
         copies = {
@@ -321,13 +337,17 @@ class Promises:
         }
         if (lack := _lack(server, copies)) is not None and not self._is_forgotten(term):
             text = f"{me} commits entry {index} with the copies of {lack}"
-            return Breach(Promise.REPLICATED, text, tuple(copies.values()))
+            return ProtocolViolation(ProtocolProperty.REPLICATED, text, tuple(copies.values()))
         if entry.term != term:
             text = f"{me} leads term {term}, and commits entry {index} of term {entry.term}"
-            return Breach(Promise.OWN_TERM, f"{text} by its copies", tuple(copies.values()))
+            return ProtocolViolation(
+                ProtocolProperty.OWN_TERM, f"{text} by its copies", tuple(copies.values())
+            )
         return None
 
-    def _members_changed(self, server: ServerView, new: core.ConfigurationChanged) -> Breach | None:
+    def _members_changed(
+        self, server: ServerView, new: core.ConfigurationChanged
+    ) -> ProtocolViolation | None:
         old, committed = server.configuration, server.known_entry(server.commit_index)
         if server.role is not core.Role.LEADER or new.index <= old.index:
             return None
@@ -341,7 +361,9 @@ class Promises:
             fault = "so that old and new majorities need not meet"
         else:
             return None
-        return Breach(Promise.MEMBERS, f"S{server.id} changes the members {fault}")
+        return ProtocolViolation(
+            ProtocolProperty.MEMBERS, f"S{server.id} changes the members {fault}"
+        )
 
 
 _ANYBODY = 0
@@ -369,33 +391,35 @@ def _lack(leader: ServerView, others: Collection[ServerId]) -> str | None:
     return None
 
 
-def _out_of_order(server: ServerView, applied: int, committed: int, last: int) -> Breach | None:
+def _out_of_order(
+    server: ServerView, applied: int, committed: int, last: int
+) -> ProtocolViolation | None:
     if committed > last:
         text = f"S{server.id} calls entry {committed} committed, and its log ends at {last}"
     elif applied > committed:
         text = f"S{server.id} applies entry {applied}, and its commitIndex is {committed}"
     else:
         return None
-    return Breach(Promise.ORDER, text)
+    return ProtocolViolation(ProtocolProperty.ORDER, text)
 
 
-_CHECKS: dict[type, Callable[[Promises, ServerView, Any], Breach | None]] = {
-    ServerState: Promises._state,
-    ev.DiskDamaged: Promises._disk_damaged,
-    ev.ServerClockChanged: Promises._clock_changed,
-    core.LeaderChanged: Promises._leader_changed,
-    core.TermChanged: Promises._term_changed,
-    core.EntriesTruncated: Promises._truncated,
-    core.SnapshotInstalled: Promises._installed,
-    core.Applied: Promises._applied,
-    msg.RequestVote: Promises._vote_sent,
-    msg.RequestVoteReply: Promises._vote_sent,
-    core.VoteCast: Promises._vote_cast,
-    core.PreVoteCast: Promises._pre_vote_cast,
-    core.RoleChanged: Promises._role_changed,
-    msg.TimeoutNow: Promises._handed_over,
-    msg.AppendEntriesReply: Promises._answered,
-    msg.InstallSnapshotReply: Promises._snapshot_answered,
-    core.CommitAdvanced: Promises._committed,
-    core.ConfigurationChanged: Promises._members_changed,
+_CHECKS: dict[type, Callable[[ProtocolChecker, ServerView, Any], ProtocolViolation | None]] = {
+    ServerState: ProtocolChecker._state,
+    ev.DiskDamaged: ProtocolChecker._disk_damaged,
+    ev.ServerClockChanged: ProtocolChecker._clock_changed,
+    core.LeaderChanged: ProtocolChecker._leader_changed,
+    core.TermChanged: ProtocolChecker._term_changed,
+    core.EntriesTruncated: ProtocolChecker._truncated,
+    core.SnapshotInstalled: ProtocolChecker._installed,
+    core.Applied: ProtocolChecker._applied,
+    msg.RequestVote: ProtocolChecker._vote_sent,
+    msg.RequestVoteReply: ProtocolChecker._vote_sent,
+    core.VoteCast: ProtocolChecker._vote_cast,
+    core.PreVoteCast: ProtocolChecker._pre_vote_cast,
+    core.RoleChanged: ProtocolChecker._role_changed,
+    msg.TimeoutNow: ProtocolChecker._handed_over,
+    msg.AppendEntriesReply: ProtocolChecker._answered,
+    msg.InstallSnapshotReply: ProtocolChecker._snapshot_answered,
+    core.CommitAdvanced: ProtocolChecker._committed,
+    core.ConfigurationChanged: ProtocolChecker._members_changed,
 }

@@ -19,7 +19,7 @@ from raftviz.model.events import Event, LabStarted, ServerRemoved
 from raftviz.model.view import ClusterView
 
 
-class Property(enum.Enum):
+class SafetyProperty(enum.Enum):
     """The five properties of Figure 3, by their names there."""
 
     ELECTION_SAFETY = "Election Safety"
@@ -45,11 +45,11 @@ class Property(enum.Enum):
 
 
 _WORDS = {
-    Property.ELECTION_SAFETY: ("election", "§5.2"),
-    Property.LEADER_APPEND_ONLY: ("append-only", "§5.3"),
-    Property.LOG_MATCHING: ("matching", "§5.3"),
-    Property.LEADER_COMPLETENESS: ("completeness", "§5.4"),
-    Property.STATE_MACHINE_SAFETY: ("machine", "§5.4.3"),
+    SafetyProperty.ELECTION_SAFETY: ("election", "§5.2"),
+    SafetyProperty.LEADER_APPEND_ONLY: ("append-only", "§5.3"),
+    SafetyProperty.LOG_MATCHING: ("matching", "§5.3"),
+    SafetyProperty.LEADER_COMPLETENESS: ("completeness", "§5.4"),
+    SafetyProperty.STATE_MACHINE_SAFETY: ("machine", "§5.4.3"),
 }
 
 
@@ -57,7 +57,7 @@ _WORDS = {
 class Violation:
     """A property that does not hold: since when, between whom, and at which entry (0: none)."""
 
-    property: Property
+    property: SafetyProperty
     time: float
     """Virtual seconds."""
     servers: tuple[ServerId, ...]
@@ -73,11 +73,11 @@ KEPT_TERMS = 1000
 _OF_LAB = LabStarted, ServerRemoved
 
 
-class Invariants:
+class SafetyChecker:
     """Judges the stream of one laboratory. Of each property it reports the first violation."""
 
     def __init__(self) -> None:
-        self.broken: dict[Property, Violation] = {}
+        self.broken: dict[SafetyProperty, Violation] = {}
         self._begin()
 
     def _begin(self) -> None:
@@ -98,9 +98,9 @@ class Invariants:
         self._time = 0.0
 
     @property
-    def status(self) -> dict[Property, Violation | None]:
+    def status(self) -> dict[SafetyProperty, Violation | None]:
         """Return the verdict on each property: None as long as it holds."""
-        return {property_: self.broken.get(property_) for property_ in Property}
+        return {property_: self.broken.get(property_) for property_ in SafetyProperty}
 
     def apply(self, event: Event, view: ClusterView) -> list[Violation]:
         """Judge the next event; ``view`` is the cluster just before or just after it."""
@@ -169,7 +169,7 @@ class Invariants:
             f"{entry}, which S{knower} knew to be committed in term {term}, is in no log any more"
         )
         index = self._prefixes[committed].index
-        self._violated(Property.LEADER_COMPLETENESS, (knower, server), index, text)
+        self._violated(SafetyProperty.LEADER_COMPLETENESS, (knower, server), index, text)
 
     # --- Election Safety, Leader Completeness ------------------------------------------------
 
@@ -184,7 +184,7 @@ class Invariants:
         again = term in self._elected and not leads_on
         if winner != server:
             text = f"S{winner} and S{server} both lead term {term}"
-            self._violated(Property.ELECTION_SAFETY, (winner, server), Index(0), text)
+            self._violated(SafetyProperty.ELECTION_SAFETY, (winner, server), Index(0), text)
         elif not leads_on:
             self._elected[term] = (server, self._logs[server].tip)
         if earlier := [known for known in self._committed if known < term + again]:
@@ -216,7 +216,7 @@ class Invariants:
             f"S{leader} leads term {term} without the entry {self._prefixes.entry(committed)}, "
             f"which S{knower} knew to be committed in term {earlier}"
         )
-        self._violated(Property.LEADER_COMPLETENESS, (leader, knower), index, text)
+        self._violated(SafetyProperty.LEADER_COMPLETENESS, (leader, knower), index, text)
 
     # --- Leader Append-Only, Log Matching ------------------------------------------------------
 
@@ -238,7 +238,7 @@ class Invariants:
                 f"the logs of S{both[0]} and S{both[1]} both have an entry of term {known.term} "
                 f"at index {known.index}, and differ up to there"
             )
-            self._violated(Property.LOG_MATCHING, both, known.index, text)
+            self._violated(SafetyProperty.LOG_MATCHING, both, known.index, text)
 
     def _truncate(self, server: ServerId, from_index: Index) -> None:
         log = self._logs[server]
@@ -252,7 +252,7 @@ class Invariants:
         entry = self._prefixes.entry(lost)
         text = f"S{server} leads term {term} and no longer has its own entry {entry}"
         index = self._prefixes[lost].index
-        self._violated(Property.LEADER_APPEND_ONLY, (server,), index, text)
+        self._violated(SafetyProperty.LEADER_APPEND_ONLY, (server,), index, text)
 
     # --- State Machine Safety ----------------------------------------------------------------
 
@@ -269,7 +269,7 @@ class Invariants:
                     f"S{server} applied {self._prefixes.entry(mine)}"
                 )
                 servers = (other, server)
-                self._violated(Property.STATE_MACHINE_SAFETY, servers, Index(index), text)
+                self._violated(SafetyProperty.STATE_MACHINE_SAFETY, servers, Index(index), text)
 
     # --- What all of them use ------------------------------------------------------------------
 
@@ -301,7 +301,7 @@ class Invariants:
         return max(terms, key=lambda term: self._prefixes[self._committed[term][1]].index)
 
     def _violated(
-        self, property_: Property, servers: tuple[ServerId, ...], index: Index, text: str
+        self, property_: SafetyProperty, servers: tuple[ServerId, ...], index: Index, text: str
     ) -> None:
         if property_ not in self.broken:
             violation = Violation(property_, self._time, servers, index, text)

@@ -92,7 +92,7 @@ def server_values(
 
 
 def _log(server: ServerView, view: ClusterView) -> list[dict[str, Any]]:
-    start = max(view.remembered_from, server.known_from)
+    start = max(view.known_from, server.known_from)
     return [
         {"index": index, "term": entry.term, "command": command_text(entry)}
         for index, entry in enumerate(server.known[start - server.known_from :], start)

@@ -32,20 +32,20 @@ TOGETHER = 0.002
 
 
 @dataclass(slots=True)
-class Deed:
+class CausalEvent:
     """An event in words. ``cause`` is the number of the one that it goes back to, 0: none."""
 
     event: int
     at: float
     server: ServerId
     """Where it happened, 0: in the laboratory."""
-    what: ev.Happening
+    what: ev.Payload
     text: str
     cause: int
 
 
 @dataclass(slots=True)
-class Passage:
+class Transmission:
     """A message from where it was sent to where it ended: it arrived, or was ``lost``."""
 
     message_id: int
@@ -69,7 +69,7 @@ class _Moment:
     """What a server is busy with: what has just arrived, and what its next deed goes back to."""
 
     at: float = -1.0
-    arrived: list[Passage] = field(default_factory=list)
+    arrived: list[Transmission] = field(default_factory=list)
     thread: int = 0
 
 
@@ -139,11 +139,11 @@ _BY_ITSELF = (
 class Causes:
     """The latest events with their causes, oldest first."""
 
-    deeds: list[Deed] = field(default_factory=list)
-    messages: list[Passage] = field(default_factory=list)
-    steps: list[Deed] = field(default_factory=list)
+    events: list[CausalEvent] = field(default_factory=list)
+    messages: list[Transmission] = field(default_factory=list)
+    steps: list[CausalEvent] = field(default_factory=list)
     """Those by which servers come and go, change their roles, and leaders append and commit."""
-    _under_way: dict[int, Passage] = field(default_factory=dict)
+    _under_way: dict[int, Transmission] = field(default_factory=dict)
     _moments: dict[ServerId, _Moment] = field(default_factory=dict)
     _answers: dict[tuple[ServerId, ServerId], int] = field(default_factory=dict)
     """What the first server did last because of a request of the second one."""
@@ -181,41 +181,43 @@ class Causes:
                 cause = self._why_did(server, event, view)
             case _:
                 cause, server = 0, self._of_lab(event)
-        deed = Deed(event.sequence, event.virtual_time, server, what, text, cause)
-        self.deeds.append(deed)
+        deed = CausalEvent(event.sequence, event.virtual_time, server, what, text, cause)
+        self.events.append(deed)
         if isinstance(what, _STEPS) or self._of_leader(deed):
             self.steps.append(deed)
             if len(self.steps) > 2 * KEPT_STEPS:
                 del self.steps[:KEPT_STEPS]
-        if len(self.deeds) > 2 * KEPT:
-            del self.deeds[:KEPT]
+        if len(self.events) > 2 * KEPT:
+            del self.events[:KEPT]
 
-    def _of_leader(self, deed: Deed) -> bool:
+    def _of_leader(self, deed: CausalEvent) -> bool:
         """Tell whether a leader appended or committed something."""
         leads = deed.event in (self._committed, self._appended.get(deed.server, (0, 0))[1])
         return leads and self._leaders.get(deed.server) == deed.server
 
     # --- Looking back ------------------------------------------------------------------------
 
-    def deed(self, event: int) -> Deed | None:
+    def find(self, event: int) -> CausalEvent | None:
         """Return an event that is remembered."""
-        place = bisect_left(self.deeds, event, key=lambda deed: deed.event)
-        found = self.deeds[place] if place < len(self.deeds) else None
+        place = bisect_left(self.events, event, key=lambda deed: deed.event)
+        found = self.events[place] if place < len(self.events) else None
         return found if found is not None and found.event == event else None
 
-    def back(self, event: int) -> Iterator[Deed]:
+    def ancestors(self, event: int) -> Iterator[CausalEvent]:
         """Yield what led to an event: its cause, the cause of that, and so on."""
-        deed = self.deed(event)
+        deed = self.find(event)
         while deed is not None and deed.cause:
-            if (deed := self.deed(deed.cause)) is not None:
+            if (deed := self.find(deed.cause)) is not None:
                 yield deed
 
-    def onwards(self, event: int) -> Iterator[Deed]:
+    def effects(self, event: int) -> Iterator[CausalEvent]:
         """Yield what came of an event, as far as to the next messages that were sent for it."""
-        place = bisect_left(self.deeds, event, key=lambda deed: deed.event)
-        is_message = place < len(self.deeds) and isinstance(self.deeds[place].what, ev.MessageSent)
+        place = bisect_left(self.events, event, key=lambda deed: deed.event)
+        is_message = place < len(self.events) and isinstance(
+            self.events[place].what, ev.MessageSent
+        )
         reached = {event}
-        for deed in self.deeds[place + 1 :]:
+        for deed in self.events[place + 1 :]:
             is_noted = isinstance(deed.what, core.ProgressChanged) and is_message
             if deed.cause in reached and (is_noted or not isinstance(deed.what, _ROUTINE)):
                 yield deed
@@ -229,10 +231,12 @@ class Causes:
     ) -> None:
         routine = isinstance(message, msg.AppendEntries) and not message.entries
         if isinstance(message, msg.AppendEntriesReply):
-            answered = self.deed(cause)
+            answered = self.find(cause)
             routine = answered is None or isinstance(answered.what, ev.MessageSent)
             routine &= isinstance(message.outcome, msg.Appended)
-        passage = Passage(number, message, text, routine, event.sequence, event.virtual_time, due)
+        passage = Transmission(
+            number, message, text, routine, event.sequence, event.virtual_time, due
+        )
         self._under_way[number] = passage
         self.messages.append(passage)
         if len(self.messages) > 2 * KEPT_MESSAGES:
@@ -275,7 +279,7 @@ class Causes:
 
     def _why_did(self, server: ServerId, event: ev.Event, view: ClusterView) -> int:
         what = event.what
-        slack = TOGETHER if view.began.real_time else 0.0
+        slack = TOGETHER if view.settings.real_time else 0.0
         moment = self._moment(server, event.virtual_time, slack)
         brought = _which(what, moment.arrived)
         if isinstance(what, core.MessageIgnored):
@@ -304,7 +308,7 @@ class Causes:
 
     def _adopt(self, server: ServerId, event: ev.Event) -> None:
         """Let what a server told just before go back to its election: it enters a term for it."""
-        for deed in self.deeds[-3:]:
+        for deed in self.events[-3:]:
             if (deed.server, deed.at, deed.cause) == (server, event.virtual_time, 0):
                 deed.cause = event.sequence
 
@@ -368,12 +372,12 @@ class Causes:
         return ServerId(0)
 
 
-def _which(what: ev.Happening, arrived: list[Passage]) -> Passage | None:
+def _which(what: ev.Payload, arrived: list[Transmission]) -> Transmission | None:
     """Return which of the messages that arrived brought a server to do something."""
     return next((one for one in arrived if _brings(one.message, what)), None)
 
 
-def _brings(message: Message, what: ev.Happening) -> bool:
+def _brings(message: Message, what: ev.Payload) -> bool:
     match what:
         case core.MessageIgnored(src, kind):
             return (message.src, type(message).__name__) == (src, kind)

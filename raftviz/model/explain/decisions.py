@@ -106,7 +106,7 @@ _RULES = {
 }
 
 
-def demand(rule: str) -> str:
+def rule_statement(rule: str) -> str:
     """Return in one sentence what a rule demands, with its section; empty if it is not known."""
     return _RULES[rule].says if rule in _RULES else ""
 

@@ -7,7 +7,7 @@ from raftviz.model.events import CommandGiven, Event, LabStarted, Verdict
 from raftviz.model.text.events import Weight, describe, weight_of
 from raftviz.model.view import ClusterView
 
-WORDS_A_SECOND = 4.0
+WORDS_PER_SECOND = 4.0
 """As a screen reader speaks."""
 MAX_WAITING = 6
 """Sentences that wait to be told. Of more, those that matter least are left out, and counted."""
@@ -33,7 +33,7 @@ class Narrator:
         """The number of the events that tell how things stand."""
         self._is_introduced = True
 
-    def hear(self, event: Event) -> None:
+    def on_event(self, event: Event) -> None:
         """Take in the next event."""
         weight = _WEIGHTS.get(type(event.what)) or weight_of(event, self._view)
         if isinstance(event.what, LabStarted):

@@ -179,7 +179,7 @@ _NEWS = (
     | core.PromisesForgotten
     | ev.ServerPaused
     | ev.ServerResumed
-    | faults.OfServer
+    | faults.ServerFault
 )
 _EVENTS = (
     core.VoteCast
@@ -208,14 +208,14 @@ def unused_programs(view: ClusterView) -> list[str]:
     """Return a sentence for each program of somebody's own whose server is not there."""
     return [
         f"there is no S{one.server}: its program starts with `add {one.server}`"
-        for one in view.began.programs
+        for one in view.settings.programs
         if one.server and one.server not in view.servers
     ]
 
 
-def program_troubles(view: ClusterView) -> list[str]:
+def program_warnings(view: ClusterView) -> list[str]:
     """Return what went wrong with such programs before any viewer could hear of it."""
-    dead = (one for one in view.servers.values() if one.ended_by_itself and not one.pid)
+    dead = (one for one in view.servers.values() if one.exited_unexpectedly and not one.pid)
     failed = [f"S{one.id} did not start: {printable(one.exit or '', LONG)}" for one in dead]
     return failed + unused_programs(view)
 
@@ -260,7 +260,7 @@ def describe(event: ev.Event, view: ClusterView | None = None) -> str:
         case ev.OperationInvoked() | ev.OperationReturned():
             return _of_client(what, view)
         case ev.ServerSpawned() | ev.ServerExited() | ev.ServerPaused() | ev.ServerResumed():
-            return _of_process(what, simulated=view.began.in_process)
+            return _of_process(what, simulated=view.settings.in_process)
         case ev.MachineKnown(server, index):
             return f"what S{server}'s state machine held at entry {index} is known"
         case ev.LabStarted() if event.virtual_time > 0:
@@ -274,9 +274,9 @@ def describe(event: ev.Event, view: ClusterView | None = None) -> str:
         case ev.StepTaught(lesson, step):
             taught = f"{printable(lesson, LONG)}, {printable(step, LONG)}"
             return f"the lesson is at {taught}" if lesson else "no lesson is taught any more"
-        case _ if isinstance(what, faults.OfServer):
+        case _ if isinstance(what, faults.ServerFault):
             return fault_text.of_server(what)
-        case _ if isinstance(what, faults.OfLab):
+        case _ if isinstance(what, faults.LabActivity):
             return fault_text.of_lab(what)
     return _of_server(what, event.source, view)
 
@@ -293,7 +293,7 @@ def _of_lab(
 ) -> str:
     match what:
         case ev.LabStarted(seed=seed):
-            chosen = ", ".join((f"seed {seed}", *switched_on(what)))
+            chosen = ", ".join((f"seed {seed}", *enabled_options(what)))
             return f"a laboratory of {_size(what)} starts ({chosen})"
         case ev.ClockChanged(virtual, _, 0) if view.clock.rate == 0:
             return f"frozen time steps to {clock_text(virtual)}"
@@ -501,7 +501,7 @@ def _entries(first_index: int, entries: Sequence[Entry]) -> str:
     return ", ".join(named)
 
 
-def switched_on(began: ev.LabStarted) -> list[str]:
+def enabled_options(began: ev.LabStarted) -> list[str]:
     """Return the names of the options that are switched on."""
     switches = {
         "pre-vote": began.pre_vote,
@@ -526,7 +526,7 @@ def settings_text(began: ev.LabStarted) -> str:
             f"election timeouts from {low} to {high}",
             f"a heartbeat every {milliseconds(began.heartbeat_interval)}",
             f"messages take {milliseconds(began.delay)} at first",
-            *(switched_on(began) or ["no pre-vote, no check-quorum"]),
+            *(enabled_options(began) or ["no pre-vote, no check-quorum"]),
         )
     )
 

@@ -11,7 +11,7 @@ from raftviz.model import faults
 LONG = 200
 
 
-def of_server(what: faults.OfServer) -> str:
+def of_server(what: faults.ServerFault) -> str:
     """Say in one line what is done to a server."""
     me = f"S{what.server}"
     match what:
@@ -59,7 +59,7 @@ def disk_mark(disk: faults.DiskChanged) -> str:
     return "disk " + " ".join(marks)
 
 
-def of_lab(what: faults.OfLab) -> str:
+def of_lab(what: faults.LabActivity) -> str:
     """Say in one line what is told of load, of chaos, or of servers that come and go."""
     match what:
         case faults.ServerAdded(server):

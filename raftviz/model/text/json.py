@@ -26,7 +26,7 @@ from raft.wire.frames import FollowerProgress
 from raftviz.model.events import Event
 from raftviz.model.key_value import command_text
 
-OF_THE_MACHINE = frozenset({"pid", "in_process"})
+HOST_FIELDS = frozenset({"pid", "in_process"})
 """The fields that differ between two runs of one seed: all others tell the story."""
 
 _ALWAYS_OF_ONE_TYPE = (Entry, FollowerProgress, RuleValue)
@@ -51,7 +51,7 @@ def event_json(
         "event": _plain(event.what),
     }
     if comparable:
-        line["event"] = {k: v for k, v in line["event"].items() if k not in OF_THE_MACHINE}
+        line["event"] = {k: v for k, v in line["event"].items() if k not in HOST_FIELDS}
     if broken:
         line["broken"] = {f"S{server}": list(rules) for server, rules in broken.items()}
     return json.dumps(line, separators=(",", ":"))

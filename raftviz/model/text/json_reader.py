@@ -15,8 +15,8 @@ from typing import Any
 
 from raft.core.messages import ServerId
 from raft.printable import printable
-from raftviz.model.events import Event, Happening
-from raftviz.model.text.json import OF_THE_MACHINE
+from raftviz.model.events import Event, Payload
+from raftviz.model.text.json import HOST_FIELDS
 
 _Reader = Callable[[Any], Any]
 """Converts a JSON value to one type. Raises ValueError."""
@@ -80,7 +80,7 @@ def _reader(hint: Any) -> _Reader:
 def _record_reader(kind: Any) -> _Reader:
     hints, readers = typing.get_type_hints(kind), []
     for field in fields(kind):
-        is_left_out = field.name in OF_THE_MACHINE and field.default is MISSING
+        is_left_out = field.name in HOST_FIELDS and field.default is MISSING
         readers.append(
             (field.name, _reader(hints[field.name]), 0 if is_left_out else field.default)
         )
@@ -162,5 +162,5 @@ _ENVELOPE: list[tuple[str, _Reader, Any]] = [
     ("time", _real, MISSING),
     ("monotonic", _real, MISSING),
     ("source", _reader(ServerId), MISSING),
-    ("event", _reader(Happening), MISSING),
+    ("event", _reader(Payload), MISSING),
 ]

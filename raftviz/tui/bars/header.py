@@ -6,15 +6,15 @@ from rich.style import Style
 
 from raft.core.events import Role
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
-from raftviz.model.checkers.safety import Property
-from raftviz.model.text.events import clock_text, rate_text, switched_on
+from raftviz.model.checkers.safety import SafetyProperty
+from raftviz.model.text.events import clock_text, enabled_options, rate_text
 from raftviz.model.text.faults import broken_text, load_text
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.widgets.panel import Panel
 
 Span = tuple[str, Style]
 GAP = 2
-FIGURE_3 = [one.value for one in Property]
+FIGURE_3 = [one.value for one in SafetyProperty]
 WIDE = 120
 """Cells from which on there is room for all words."""
 
@@ -134,7 +134,7 @@ class Header(Panel):
 
     def _settings(self) -> list[Span]:
         """Return what this laboratory was asked to do: the same commands may end otherwise."""
-        text = ", ".join(switched_on(self.state.view.began))
+        text = ", ".join(enabled_options(self.state.view.settings))
         return [(text, self.state.palette.fill_faint)] if text else []
 
     def _broken(self, width: int) -> list[Span]:

@@ -49,9 +49,9 @@ class Status(Panel):
         state = self.state
         if state.ended is not None:
             return "the laboratory ended", state.ended
-        if state.remark or state.said is None or state.said.answer is None:
-            return "", state.remark
-        return f": {state.said.text}", state.said.answer.text
+        if state.notice or state.last_command is None or state.last_command.answer is None:
+            return "", state.notice
+        return f": {state.last_command.text}", state.last_command.answer.text
 
     def draw(self, canvas: Canvas) -> None:
         """Draw what matters most now."""
@@ -100,15 +100,15 @@ class Status(Panel):
                 (f" {state.forking:.0%}", palette.text),
                 ("" if state.watching else " · Esc stops it", palette.dim),
             ]
-        if state.remark:
-            return [(state.remark, palette.text)]
-        if state.said is None:
+        if state.notice:
+            return [(state.notice, palette.text)]
+        if state.last_command is None:
             offer = f"{state.refusal} · ?" if state.watching else "press : for a command, ?"
             return [(f"{offer} for help", palette.faint)]
         return self._said()
 
     def _said(self) -> list[Span]:
-        said, palette = self.state.said, self.state.palette
+        said, palette = self.state.last_command, self.state.palette
         assert said is not None
         command: Span = (f": {said.text}  ", palette.key)
         if said.answer is None:
@@ -126,7 +126,7 @@ class Status(Panel):
         if self.state.frozen:
             return "time stands still: ␣ lets it go on"
         servers = self.state.view.servers.values()
-        if 2 * sum(server.runs for server in servers) <= len(servers):
+        if 2 * sum(server.is_running for server in servers) <= len(servers):
             return "too few servers run: there is no majority"
         return "" if self.state.view.leader else "nobody leads: the client asks again and again"
 

@@ -35,7 +35,7 @@ def sweep() -> None:
 
 
 @dataclass(slots=True)
-class Pace:
+class FrameRate:
     """Decides which ticks bring a picture, by what this process cost in the last second."""
 
     clock: Callable[[], float] = time.monotonic

@@ -27,7 +27,7 @@ def save(time: float, svg: str) -> Path:
     return path
 
 
-def still_of(app: App[Any]) -> str:
+def svg_of(app: App[Any]) -> str:
     """Return what is on the screen. It looks the same everywhere.
 
     It names no font that has to be loaded, and text cannot drift: a viewer takes glyphs that its
@@ -50,7 +50,7 @@ def _placed(found: re.Match[str]) -> str:
     )
 
 
-class PictureError(Exception):
+class ScreenshotError(Exception):
     """The picture cannot be drawn; the message says what to do."""
 
 
@@ -59,5 +59,5 @@ def png_of(svg: str) -> bytes:
     try:
         from resvg_py import svg_to_bytes
     except ImportError:
-        raise PictureError("for PNG, install the extra: pip install 'raftviz[png]'") from None
+        raise ScreenshotError("for PNG, install the extra: pip install 'raftviz[png]'") from None
     return bytes(svg_to_bytes(svg_string=svg))

@@ -59,7 +59,7 @@ def draw_sizes(canvas: Canvas, frame: Frame, groups: Groups) -> None:
     if known.outgoing:
         return  # two majorities are needed then
     for group in groups:
-        running = (server for server in group if frame.view.servers[server].runs)
+        running = (server for server in group if frame.view.servers[server].is_running)
         count = sum(server in voters for server in running)
         wins = 2 * count > len(voters)
         brief = f" {count} of {len(voters)} "

@@ -18,7 +18,7 @@ from raft.core import events as core
 from raft.core.messages import AppendEntries, EntryKind, Message, ServerId
 from raft.wire.frames import ServerState
 from raftviz.model import events as ev
-from raftviz.model.explain.causes import Deed, Passage
+from raftviz.model.explain.causes import CausalEvent, Transmission
 from raftviz.model.key_value import command_text
 from raftviz.model.text.events import MessageKind, clock_text, duration_text, kind_of
 from raftviz.model.view import ServerView
@@ -101,7 +101,10 @@ class Lanes:
     # --- Servers -----------------------------------------------------------------------------
 
     def draw_servers(
-        self, known: Mapping[ServerId, ServerView], steps: Iterable[Deed], chosen: ServerId | None
+        self,
+        known: Mapping[ServerId, ServerView],
+        steps: Iterable[CausalEvent],
+        chosen: ServerId | None,
     ) -> None:
         """Draw the times, and what each server was at every moment.
 
@@ -135,7 +138,7 @@ class Lanes:
         if y > 1 and (wait := at - self.moments[place - 1]) > LONG_WAIT:
             self.canvas.text(1, y - 1, f"+{duration_text(wait)}".rjust(9), self.palette.faint)
 
-    def draw_steps(self, steps: Iterable[Deed]) -> None:
+    def draw_steps(self, steps: Iterable[CausalEvent]) -> None:
         """Write beside the lanes what servers did; what has no room in its row is in the next."""
         ends: dict[Place, int] = {}
         for step in steps:
@@ -152,7 +155,7 @@ class Lanes:
 
     # --- Messages ----------------------------------------------------------------------------
 
-    def draw_message(self, one: Passage) -> None:
+    def draw_message(self, one: Transmission) -> None:
         """Draw where a message went, and what it says."""
         message, kind = one.message, kind_of(one.message)
         if message.src not in self.servers or message.dst not in self.servers:
@@ -227,7 +230,7 @@ class _Life:
     def __init__(self, known: ServerView) -> None:
         self.role, self.term, self.is_up = known.role, known.term, True
 
-    def take(self, what: ev.Happening) -> None:
+    def take(self, what: ev.Payload) -> None:
         """Take in what happened to it."""
         match what:
             case core.RoleChanged(role, term) | ServerState(role=role, term=term):
@@ -249,7 +252,7 @@ class _Life:
         return {core.Role.LEADER: "┃", core.Role.FOLLOWER: "│"}.get(self.role, "┆")
 
 
-def mark_of(step: Deed) -> str:
+def mark_of(step: CausalEvent) -> str:
     """Say in two words what a server did, empty if that is not seen."""
     match step.what:
         case core.RoleChanged(role=core.Role.LEADER):

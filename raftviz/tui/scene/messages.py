@@ -14,7 +14,7 @@ from raftviz.tui.draw.geometry import LANE, Point
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.links import STALLED, draw_line, middle
-from raftviz.tui.state.messages import Ended, Kind, Look, progress
+from raftviz.tui.state.messages import Ended, Look, LookKind, progress
 
 TRAIL = 0.22
 """A trail's length as a share of the way."""
@@ -27,8 +27,8 @@ WIDE_FACE, NARROW_FACE, TINY = 18, 8, 3
 they are only cards."""
 PUSH, PUSHES = 0.06, (0, 1, 2, 3, 4, 5, -1, -2, -3)
 """Where a face is tried, in steps of a share of the way: first away from the nearest server."""
-_QUIET = (Kind.BEAT, Kind.BEAT_ANSWER)
-_NO = (Kind.REFUSE, Kind.MISMATCH)
+_QUIET = (LookKind.BEAT, LookKind.BEAT_ANSWER)
+_NO = (LookKind.REFUSE, LookKind.MISMATCH)
 
 Cell = tuple[int, int]
 """(column, row)."""
@@ -196,28 +196,28 @@ def _face(look: Look, frame: Frame) -> str:
 
 def _face_style(look: Look, palette: Palette) -> Style:
     match look.kind:
-        case Kind.BEAT:
+        case LookKind.BEAT:
             return palette.term(look.term, bold=True)
-        case Kind.BEAT_ANSWER:
+        case LookKind.BEAT_ANSWER:
             return palette.dim
-        case Kind.ASK:
+        case LookKind.ASK:
             return palette.fill_ask
-        case Kind.GRANT | Kind.STORED:
+        case LookKind.GRANT | LookKind.STORED:
             return palette.fill_good
-        case Kind.REFUSE | Kind.MISMATCH:
+        case LookKind.REFUSE | LookKind.MISMATCH:
             return palette.fill_bad
     return palette.fill_term(look.term)
 
 
 def _trail_style(look: Look, palette: Palette) -> Style:
     match look.kind:
-        case Kind.GRANT | Kind.STORED:
+        case LookKind.GRANT | LookKind.STORED:
             return palette.good
-        case Kind.REFUSE | Kind.MISMATCH:
+        case LookKind.REFUSE | LookKind.MISMATCH:
             return palette.bad
-        case Kind.ASK:
+        case LookKind.ASK:
             return palette.text
-        case Kind.BEAT_ANSWER:
+        case LookKind.BEAT_ANSWER:
             return palette.faint
     return palette.term(look.term)
 

@@ -22,7 +22,7 @@ from raftviz.model.view import ServerView
 from raftviz.tui.draw.canvas import Canvas, Dots, width_of
 from raftviz.tui.draw.geometry import Box, circle, disc
 from raftviz.tui.scene.frame import Frame
-from raftviz.tui.state.messages import Kind
+from raftviz.tui.state.messages import LookKind
 
 ROLE_WORDS = {
     Role.FOLLOWER: "follower",
@@ -37,7 +37,7 @@ ROLE_MARKS = {
     Role.LEADER: "★ ",
 }
 CAMPAIGNING = (Role.PRE_CANDIDATE, Role.CANDIDATE)
-YES, NO, OPEN = Kind.GRANT.value, Kind.REFUSE.value, "·"
+YES, NO, OPEN = LookKind.GRANT.value, LookKind.REFUSE.value, "·"
 """A vote that was granted, refused, or has not been heard of."""
 DASHES = 12
 EIGHTHS = " ▏▎▍▌▋▊▉"
@@ -219,7 +219,7 @@ def _tally(frame: Frame, server: ServerView) -> FeedLine:
 
 def _remaining(frame: Frame, server: ServerView) -> FeedLine:
     """Return the time that is left, as a number where it stands still long enough to be read."""
-    runs = server.runs and server.is_armed
+    runs = server.is_running and server.is_armed
     if not runs or not frame.followable:
         return []
     return [(milliseconds(server.timer_deadline - frame.virtual), frame.palette.dim)]

@@ -36,7 +36,7 @@ class ShareScreen(ModalScreen[None]):
 
     def compose(self) -> ComposeResult:
         """Lay the code beside the words."""
-        yield Container(Static(code(self._room.place.link), id="share-code"), self._words)
+        yield Container(Static(code(self._room.endpoint.link), id="share-code"), self._words)
 
     def on_mount(self) -> None:
         """Count the guests as they come."""
@@ -46,12 +46,12 @@ class ShareScreen(ModalScreen[None]):
     def _count(self) -> None:
         room = self._room
         words = Text("Watch on your own screen, and vote:\n\n")
-        words.append(room.place.link, "bold")
+        words.append(room.endpoint.link, "bold")
         words.append(f"\n\n{room.guests} watching")
-        if room.place.tls is not None:
+        if room.endpoint.tls is not None:
             words.append("\n\nYour browser may warn that it does not know the certificate.")
-        if room.place.only_here:
-            own, tls = own_address(), "" if room.place.tls is None else " tls"
+        if room.endpoint.is_loopback:
+            own, tls = own_address(), "" if room.endpoint.tls is None else " tls"
             words.append("\n\nOnly this machine can open it. ")
             words.append(f"For the room:\n:share {own}{tls}" if own else "It has no network.")
         words.append("\n\nEsc closes this, :share shows it again, :share off ends it.", "dim")

@@ -42,7 +42,7 @@ class TextScreen(ModalScreen[None]):
         return ()
 
     @cached_property
-    def words(self) -> str:
+    def spoken_text(self) -> str:
         """All of it, for those who cannot see it."""
         lines = (" ".join(line.plain.split()) for line in self.lines(WIDEST))
         return f"{self._title}: {'. '.join(filter(None, lines))}. Escape closes."

@@ -29,13 +29,13 @@ from raft.core.value import value
 from raftviz.model.events import (
     CommandGiven,
     Event,
-    Happening,
     LabStarted,
     LinkChanged,
     MessageDropped,
     MessageSent,
     OperationReturned,
     Outcome,
+    Payload,
     ServerExited,
     ServerPaused,
     Verdict,
@@ -163,7 +163,7 @@ class History:
         """Tell whether it only says how things stood. A verdict is news also to who comes late."""
         return event.sequence == self._began and not isinstance(event.what, Verdict)
 
-    def _is_repeated(self, what: Happening, line: FeedLine) -> bool:
+    def _is_repeated(self, what: Payload, line: FeedLine) -> bool:
         """Tell whether a server says again, or loses, what it did the last time.
 
         With every heartbeat a leader repeats what was not acknowledged: while a server is down
@@ -248,7 +248,7 @@ def _weight(line: FeedLine | None) -> Weight:
     return Weight.ROUTINE if line is None else line.weight
 
 
-def _round(what: Happening, view: ClusterView) -> Round | None:
+def _round(what: Payload, view: ClusterView) -> Round | None:
     match what:
         case MessageSent(message=message):
             return Round(message, (message.dst,))
@@ -268,7 +268,7 @@ def _add(lines: deque[FeedLine], line: FeedLine) -> None:
     lines.append(line)
 
 
-def tone_of(what: Happening) -> Tone:
+def tone_of(what: Payload) -> Tone:
     """Decide how a line about this is coloured."""
     match what:
         case RoleChanged(role=Role.LEADER) | LeaderChanged():

@@ -51,7 +51,7 @@ FACE_LIMIT = 14
 """Characters of a command that travel with its message."""
 
 
-class Kind(enum.Enum):
+class LookKind(enum.Enum):
     """What a message is to the eye."""
 
     ASK = "?"
@@ -68,7 +68,7 @@ class Kind(enum.Enum):
 class Look:
     """How a message is drawn: its kind, what stands on it, and what may stand beside it."""
 
-    kind: Kind
+    kind: LookKind
     face: str
     label: str
     term: int
@@ -78,25 +78,25 @@ def look_of(message: Message, view: ClusterView) -> Look:
     """Decide how a message looks, when it is sent."""
     match message:
         case RequestVote():
-            return Look(Kind.ASK, "?", "vote for me", message.term)
+            return Look(LookKind.ASK, "?", "vote for me", message.term)
         case RequestVoteReply(outcome=Granted()):
-            return Look(Kind.GRANT, "+", "yes", message.term)
+            return Look(LookKind.GRANT, "+", "yes", message.term)
         case RequestVoteReply(outcome=AlreadyVoted() as outcome):
-            return Look(Kind.REFUSE, "−", vote_refusal(outcome, message.src), message.term)
+            return Look(LookKind.REFUSE, "−", vote_refusal(outcome, message.src), message.term)
         case RequestVoteReply():
-            return Look(Kind.REFUSE, "−", short_vote_refusal(message.outcome), message.term)
+            return Look(LookKind.REFUSE, "−", short_vote_refusal(message.outcome), message.term)
         case AppendEntries(entries=()):
-            return Look(Kind.BEAT, "●", "", message.term)
+            return Look(LookKind.BEAT, "●", "", message.term)
         case AppendEntries():
             return _entries(message)
         case AppendEntriesReply():
             return _append_answer(message, view)
         case InstallSnapshot():
-            return Look(Kind.ENTRIES, "snapshot", f"up to {message.last_index}", message.term)
+            return Look(LookKind.ENTRIES, "snapshot", f"up to {message.last_index}", message.term)
         case InstallSnapshotReply(installed=True):
-            return Look(Kind.STORED, "✓", f"has {message.last_index}", message.term)
+            return Look(LookKind.STORED, "✓", f"has {message.last_index}", message.term)
         case InstallSnapshotReply():
-            return Look(Kind.BEAT_ANSWER, "○", "", message.term)
+            return Look(LookKind.BEAT_ANSWER, "○", "", message.term)
     return _question(message)
 
 
@@ -105,17 +105,17 @@ def _question(
 ) -> Look:
     match message:
         case RequestPreVote():
-            return Look(Kind.ASK, "?", "would you vote for me", message.term)
+            return Look(LookKind.ASK, "?", "would you vote for me", message.term)
         case RequestPreVoteReply(outcome=Granted()):
-            return Look(Kind.GRANT, "+", "I would", message.term)
+            return Look(LookKind.GRANT, "+", "I would", message.term)
         case RequestPreVoteReply():
-            return Look(Kind.REFUSE, "−", short_vote_refusal(message.outcome), message.term)
+            return Look(LookKind.REFUSE, "−", short_vote_refusal(message.outcome), message.term)
         case TimeoutNow():
-            return Look(Kind.ASK, "!", "take over", message.term)
+            return Look(LookKind.ASK, "!", "take over", message.term)
         case ReadIndex():
-            return Look(Kind.ASK, "?", "a read", message.term)
+            return Look(LookKind.ASK, "?", "a read", message.term)
         case ReadIndexReply(index=index):
-            return Look(Kind.GRANT, "+", f"up to {index}", message.term)
+            return Look(LookKind.GRANT, "+", f"up to {index}", message.term)
 
 
 def _entries(message: AppendEntries) -> Look:
@@ -124,7 +124,7 @@ def _entries(message: AppendEntries) -> Look:
     if len(message.entries) > 1:
         face = f"{face} +{len(message.entries) - 1}"
     after = f"after {message.prev_log_index}/{message.prev_log_term}"
-    return Look(Kind.ENTRIES, face, after, first.term)
+    return Look(LookKind.ENTRIES, face, after, first.term)
 
 
 def _append_answer(message: AppendEntriesReply, view: ClusterView) -> Look:
@@ -133,11 +133,11 @@ def _append_answer(message: AppendEntriesReply, view: ClusterView) -> Look:
             leader = view.servers.get(message.dst)
             known = leader.progress.get(message.src) if leader else None
             if known is not None and known.match_index >= match_index:
-                return Look(Kind.BEAT_ANSWER, "○", "", message.term)
-            return Look(Kind.STORED, "✓", f"has {match_index}", message.term)
+                return Look(LookKind.BEAT_ANSWER, "○", "", message.term)
+            return Look(LookKind.STORED, "✓", f"has {match_index}", message.term)
         case Mismatch(prev_log_index=index):
-            return Look(Kind.MISMATCH, "✗", f"no such entry {index}", message.term)
-    return Look(Kind.MISMATCH, "✗", "old term", message.term)
+            return Look(LookKind.MISMATCH, "✗", f"no such entry {index}", message.term)
+    return Look(LookKind.MISMATCH, "✗", "old term", message.term)
 
 
 @value
@@ -191,7 +191,7 @@ class MessageLooks:
 
 def afterglow(look: Look, rate: float) -> float:
     """Return for how many real seconds a message that has ended is still seen."""
-    if look.kind in (Kind.BEAT, Kind.BEAT_ANSWER):
+    if look.kind in (LookKind.BEAT, LookKind.BEAT_ANSWER):
         return BLINK
     return GLANCE if 0 < rate <= SLOW else LOOK
 
@@ -219,7 +219,7 @@ def next_due(view: ClusterView) -> tuple[float, Flight | RequestFlight | ServerI
     armed = (
         (server.timer_deadline, server.id)
         for server in view.servers.values()
-        if server.runs and server.is_armed
+        if server.is_running and server.is_armed
     )
     timer = min(armed, default=None)
     if message is not None and (timer is None or message.due <= timer[0]):

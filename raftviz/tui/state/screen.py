@@ -12,7 +12,7 @@ from raftviz.commands import language
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.explain.causes import Causes
 from raftviz.model.explain.decisions import Decisions
-from raftviz.model.text.events import program_troubles
+from raftviz.model.text.events import program_warnings
 from raftviz.model.view import ClusterView, ServerView
 from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.state.feed import Caption, History
@@ -63,13 +63,13 @@ class ScreenState:
     chosen: ServerId | None = None
     """The server that the user selected; without one the leader is."""
     aim: Aim | None = None
-    said: Said | None = None
+    last_command: Said | None = None
     typing: bool = False
     all_of_it: bool = False
     """Whether every message is shown, or only what is worth a look."""
     wanted: str = ""
     """Only what happened with all these words in it is shown."""
-    remark: str = ""
+    notice: str = ""
     """A message of the screen itself; the next command replaces it."""
     marked: str = ""
     """What to say of text that is marked with the mouse; empty without any."""
@@ -109,8 +109,8 @@ class ScreenState:
             self.chosen = self.aim = None
         self.warning = self.live.fold(events, None if is_past else now) or self.warning
         if events and self.usual is None:
-            self.usual = self.live.view.began
-            self.remark = self.remark or " · ".join(program_troubles(self.live.view))
+            self.usual = self.live.view.settings
+            self.notice = self.notice or " · ".join(program_warnings(self.live.view))
 
     # --- What is shown -----------------------------------------------------------------------
 
@@ -182,7 +182,15 @@ class ScreenState:
     @property
     def user_state(self) -> object:
         """All that the screen depends on beside events and time: above all what the user does."""
-        user = self.chosen, self.aim, self.said, self.remark, self.marked, self.typing, self.wanted
+        user = (
+            self.chosen,
+            self.aim,
+            self.last_command,
+            self.notice,
+            self.marked,
+            self.typing,
+            self.wanted,
+        )
         return (
             user,
             self.all_of_it,

@@ -14,7 +14,7 @@ from functools import cached_property
 from itertools import groupby
 
 from raftviz.api.lab import Lab, LabError, Past
-from raftviz.commands.language import only_waits
+from raftviz.commands.language import is_script_command
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import CommandBegun, CommandGiven, Event
 from raftviz.model.explain.timeline import MAX_MARKS, Mark, MarkKind, mark_of
@@ -75,7 +75,7 @@ class _Chapter:
         return bisect_right(self.events, event, key=lambda one: one.sequence)
 
 
-class Travel:
+class TimeTravel:
     """The way through time; ``state`` is what it shows.
 
     ``marks`` are those of all that is known, oldest first.
@@ -94,27 +94,27 @@ class Travel:
         """It was told only how things stand, so there is something to ``survey``."""
 
     @property
-    def away(self) -> bool:
+    def in_past(self) -> bool:
         """Whether the past is shown."""
         return self._state.past is not None
 
     @property
-    def here(self) -> int:
+    def position(self) -> int:
         """The number of the last event that is shown."""
         return self._state.view.sequence
 
     @property
     def end(self) -> int:
         """The last event of the cluster that is shown; 0: it is the one that is there now."""
-        later = (one for one in (*self._remembered, *self.marks) if one.event > self.here)
+        later = (one for one in (*self._remembered, *self.marks) if one.event > self.position)
         return min((one.event - 1 for one in later if one.kind is MarkKind.BEGINNING), default=0)
 
     async def command(self) -> int:
         """Return the number of the last command that the cluster that is shown was given; or 0."""
-        end = self.here
-        while self.away and (past := await self._recall(end)) is not None:
+        end = self.position
+        while self.in_past and (past := await self._recall(end)) is not None:
             for what in (event.what for event in reversed(past.events) if event.sequence <= end):
-                if isinstance(what, _COMMANDS) and what.number and not only_waits(what.text):
+                if isinstance(what, _COMMANDS) and what.number and not is_script_command(what.text):
                     return what.number
             kinds = MarkKind.COMMAND, MarkKind.BEGINNING
             before = [one for one in self.marks if one.event < past.first and one.kind in kinds]
@@ -159,7 +159,7 @@ class Travel:
 
     # --- To a moment -------------------------------------------------------------------------
 
-    async def go(self, event: int) -> None:
+    async def seek(self, event: int) -> None:
         """Show the cluster right after an event, or the oldest that is remembered."""
         past = await self._recall(event)
         if past is None:
@@ -181,10 +181,10 @@ class Travel:
         try:
             past = await self.lab.recall(event)
         except LabError as error:
-            self._state.remark = str(error)
+            self._state.notice = str(error)
             return None
         if not past.events:
-            self._state.remark = NO_PAST
+            self._state.notice = NO_PAST
             return None
         self._past = _Chapter(past.events)
         self._learn(past, asked)
@@ -212,23 +212,23 @@ class Travel:
 
     async def earlier(self) -> None:
         """Show the moment before the last thing that mattered."""
-        end = here = self.here
+        end = here = self.position
         while (past := await self._recall(end)) is not None:
             if before := past.stops[: bisect_left(past.stops, here)]:
-                await self.go(before[-1])
+                await self.seek(before[-1])
                 return
             if past.first > end:  # there is no older chapter
-                self._state.remark = NO_PAST
+                self._state.notice = NO_PAST
                 return
             end = past.first - 1
 
     async def later(self) -> None:
         """Show the next thing that mattered; after the last one, the present."""
-        here, first = self.here, -1
+        here, first = self.position, -1
         past = await self._recall(here + 1)
-        while past is not None and self.away:
+        while past is not None and self.in_past:
             if after := past.stops[bisect_right(past.stops, here) :]:
-                await self.go(after[0])
+                await self.seek(after[0])
                 return
             if past.first == first:  # the newest chapter, which still grows
                 self.leave()
@@ -240,16 +240,16 @@ class Travel:
         """Go to the next election, fault or violation (1), or to the one before (-1)."""
         places = [mark.event for mark in self.marks if mark.kind in _STOPS]
         if step > 0:
-            ahead = [event for event in places if event > self.here]
-            if ahead and self.away:
-                await self.go(ahead[0])
+            ahead = [event for event in places if event > self.position]
+            if ahead and self.in_past:
+                await self.seek(ahead[0])
             else:
                 self.leave()
             return
-        if behind := [event for event in places if event < self.here]:
-            await self.go(behind[-1])
+        if behind := [event for event in places if event < self.position]:
+            await self.seek(behind[-1])
         else:
-            self._state.remark = NO_PAST
+            self._state.notice = NO_PAST
 
     async def until(self, condition: Condition) -> None:
         """Go back to the last moment at which a condition held."""
@@ -258,17 +258,17 @@ class Travel:
             hint = ""
         except ConditionError as error:  # it may name a server that has gone since
             hint = f" ({error.reason})"
-        end = self.here
+        end = self.position
         while (past := await self._recall(end - 1)) is not None:
             if found := _last(condition, past.events, end):
-                self._state.remark = ""
-                await self.go(found)
+                self._state.notice = ""
+                await self.seek(found)
                 return
             if past.first >= end:
-                self._state.remark = f"it never held in what is remembered: {condition.text}{hint}"
+                self._state.notice = f"it never held in what is remembered: {condition.text}{hint}"
                 return
             end, time = past.first, clock_text(past.events[0].virtual_time)
-            self._state.remark = f"it has not held since {time}; looking further back (Esc stops)"
+            self._state.notice = f"it has not held since {time}; looking further back (Esc stops)"
             await asyncio.sleep(0)
 
 

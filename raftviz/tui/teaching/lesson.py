@@ -17,7 +17,7 @@ from raft.printable import abridged, printable
 from raftviz.api.lab import Lab
 from raftviz.commands.language import Teach
 from raftviz.lesson import Lesson, LessonRun, Outline, SceneError, Step, after
-from raftviz.lesson.progress import Progress, Reading
+from raftviz.lesson.progress import LessonProgress, ProgressStore
 from raftviz.share.poll import Poll
 from raftviz.tui.draw.canvas import Span
 from raftviz.tui.state.screen import ScreenState
@@ -55,7 +55,7 @@ class LessonPanel(Vertical):
             self.name = name
 
     def __init__(
-        self, state: ScreenState, lesson: Lesson, progress: Progress | None, *, id: str
+        self, state: ScreenState, lesson: Lesson, progress: ProgressStore | None, *, id: str
     ) -> None:
         super().__init__(id=id)
         self._progress = progress
@@ -104,7 +104,7 @@ class LessonPanel(Vertical):
         return self._head.changes() + self._foot.changes()
 
     @property
-    def words(self) -> list[str]:
+    def spoken_lines(self) -> list[str]:
         """All that is shown now, paragraph by paragraph, for those who cannot see it."""
         run = self._run
         if run is None:
@@ -128,7 +128,7 @@ class LessonPanel(Vertical):
         if self._run is None:
             view, usual = self._state.live.view, self._state.usual
             self._run = self._head.run = LessonRun(self._lesson, lab, view, usual=usual)
-            known = self._progress.of(self._lesson.name) if self._progress else Reading()
+            known = self._progress.load(self._lesson.name) if self._progress else LessonProgress()
             self._lab = lab
             last = self._run.resume(known)
             first = min(self.opens_at, len(self._lesson.steps)) - 1 if self.opens_at else last
@@ -136,7 +136,7 @@ class LessonPanel(Vertical):
             self._go(first)
 
     @property
-    def place(self) -> tuple[str, int]:
+    def position(self) -> tuple[str, int]:
         """The name of the lesson, and the step that the reader is on, from 1."""
         return self._lesson.name, self.opens_at if self._run is None else self._run.index + 1
 
@@ -178,11 +178,11 @@ class LessonPanel(Vertical):
     def _finish(self, run: LessonRun) -> None:
         """Say that the lesson is over, and which one comes next. It will begin anew."""
         self._finished, self._next = True, after(self._lesson.name)
-        self._keep(Reading(done=run.reading.done))
+        self._keep(LessonProgress(done=run.reading.done))
 
-    def _keep(self, reading: Reading) -> None:
+    def _keep(self, reading: LessonProgress) -> None:
         if self._progress is not None:
-            self._progress.keep(self._lesson.name, reading)
+            self._progress.save(self._lesson.name, reading)
 
     def again(self) -> None:
         """Set this step's scene once more, and let it be read and answered anew."""
@@ -207,7 +207,7 @@ class LessonPanel(Vertical):
             self._go(place)
 
     def _go(self, place: int) -> None:
-        self._state.said, self._state.remark = None, ""  # they speak of the step before
+        self._state.last_command, self._state.notice = None, ""  # they speak of the step before
         self._hint, self._finished = None, False
         self.run_worker(self._set_scene(place), group="scene")
 
@@ -234,10 +234,10 @@ class LessonPanel(Vertical):
         if self._run is None:
             return
         if self._run.asks:
-            self._state.remark = "the question comes first: answer it with a letter, or press n"
+            self._state.notice = "the question comes first: answer it with a letter, or press n"
             return
         if not self._run.ready:
-            self._state.remark = "the scene is still being set"
+            self._state.notice = "the scene is still being set"
             return
         try:
             helping = self._run.hints()
@@ -245,9 +245,9 @@ class LessonPanel(Vertical):
             self._fail(error)
             return
         if not helping:
-            self._state.remark = "no hint helps now" if self._run.step.hints else "there is no hint"
+            self._state.notice = "no hint helps now" if self._run.step.hints else "there is no hint"
             return
-        self._state.remark = ""
+        self._state.notice = ""
         place = helping.index(self._hint) + 1 if self._hint in helping else 0
         self._hint = helping[place % len(helping)]
 

@@ -13,7 +13,7 @@ from textual.widgets.option_list import Option
 
 from raft.printable import printable
 from raftviz.lesson import Outline, outlines
-from raftviz.lesson.progress import Progress
+from raftviz.lesson.progress import ProgressStore
 
 
 class LessonsScreen(ModalScreen[str | None]):
@@ -22,7 +22,7 @@ class LessonsScreen(ModalScreen[str | None]):
     AUTO_FOCUS = "OptionList"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,L", "dismiss", "close")]
 
-    def __init__(self, progress: Progress | None, *, is_open: bool) -> None:
+    def __init__(self, progress: ProgressStore | None, *, is_open: bool) -> None:
         super().__init__()
         self._progress = progress
         self._is_open = is_open
@@ -41,7 +41,7 @@ class LessonsScreen(ModalScreen[str | None]):
         yield choices
 
     def _mark(self, one: Outline) -> str:
-        return self._progress.of(one.name).mark(one.steps) if self._progress else ""
+        return self._progress.load(one.name).mark(one.steps) if self._progress else ""
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
         """Open the chosen lesson."""

@@ -23,7 +23,7 @@ class NotesPanel(Panel):
             canvas.text(0, y, row, style)
 
     def _rows(self, width: int) -> Iterator[tuple[str, Style]]:
-        palette, taught = self.state.palette, self.state.live.view.taught
+        palette, taught = self.state.palette, self.state.live.view.lesson_step
         if taught is None:
             return
         notes = ((line, palette.text) for line in taught.notes.splitlines())

@@ -45,23 +45,23 @@ class WalkthroughPanel(Panel):
         if self._run is None:
             self._run = WalkthroughRun(self._story, lab)
             if self.opens_at:
-                self._do(self._run.go(min(self.opens_at, len(self._story.lines))))
+                self._do(self._run.seek(min(self.opens_at, len(self._story.lines))))
 
     @property
-    def place(self) -> tuple[str, int]:
+    def position(self) -> tuple[str, int]:
         """No name of a lesson, and how many lines have been played."""
-        return "", self.opens_at if self._run is None else self._run.place
+        return "", self.opens_at if self._run is None else self._run.position
 
     def view_changed(self) -> None:
         """Judge nothing: the laboratory does."""
 
     @property
-    def words(self) -> list[str]:
+    def spoken_lines(self) -> list[str]:
         """The caption, and the line that was played last, for those who cannot see them."""
-        if self._run is None or not self._run.place:
+        if self._run is None or not self._run.position:
             return [printable(self._story.title)]
-        scene, first = self._story.scene_of(self._run.place - 1)
-        line = scene.lines[self._run.place - 1 - first]
+        scene, first = self._story.scene_of(self._run.position - 1)
+        line = scene.lines[self._run.position - 1 - first]
         return [printable(scene.caption or self._story.title), printable(line.text)]
 
     # --- From line to line -------------------------------------------------------------------
@@ -79,21 +79,21 @@ class WalkthroughPanel(Panel):
     def again(self) -> None:
         """Begin again."""
         if self._run is not None:
-            self._do(self._run.go(0))
+            self._do(self._run.seek(0))
 
     def jump(self) -> None:
         """Play the rest of the scene at once."""
         if self._run is not None and not self._run.over:
-            scene, first = self._story.scene_of(self._run.place)
-            self._do(self._run.go(first + len(scene.lines)))
+            scene, first = self._story.scene_of(self._run.position)
+            self._do(self._run.seek(first + len(scene.lines)))
 
     def _do(self, work: Coroutine[Any, Any, None]) -> None:
-        self.state.said, self.state.remark = None, ""  # they speak of the line before
+        self.state.last_command, self.state.notice = None, ""  # they speak of the line before
         self.run_worker(work, group="story")
 
     def hint(self) -> None:
         """Say that there are none."""
-        self.state.remark = "a story has no hints: n plays the next line, j the rest of its scene"
+        self.state.notice = "a story has no hints: n plays the next line, j the rest of its scene"
 
     def answer(self, choice: int) -> None:
         """Nothing is asked."""
@@ -115,8 +115,8 @@ class WalkthroughPanel(Panel):
         if self._run is None:
             canvas.text(0, 0, "the servers start …", palette.faint)
             return
-        place = self._run.place
-        here = place - 1 if self._run.plays or self._run.over else place
+        place = self._run.position
+        here = place - 1 if self._run.is_playing or self._run.over else place
         scene, first = self._story.scene_of(here)
         y = 0
         for row in _rows(scene.caption or self._story.title, canvas.width):
@@ -150,7 +150,7 @@ class WalkthroughPanel(Panel):
     def _mark(self, place: int, played: int) -> tuple[str, Style]:
         assert self._run is not None
         palette = self.state.palette
-        if place == played - 1 and self._run.plays:
+        if place == played - 1 and self._run.is_playing:
             return "▶", palette.key
         if place == played - 1 and self._run.failed:
             return "✗", palette.bad

@@ -19,7 +19,7 @@ from textual.geometry import Offset
 from raft.core.messages import Entry, ServerId
 from raft.printable import printable
 from raftviz.model import events as ev
-from raftviz.model.explain.causes import Deed, Passage
+from raftviz.model.explain.causes import CausalEvent, Transmission
 from raftviz.model.key_value import command_text
 from raftviz.model.text.events import clock_text
 from raftviz.tui.draw.canvas import Canvas
@@ -51,7 +51,7 @@ class Diagram(Panel):
         self._places: dict[tuple[int, int], int] = {}
         """Which event is drawn at a cell."""
         self._looked: object = None
-        self._found: list[Passage] = []
+        self._found: list[Transmission] = []
         """The messages that are shown, and for which events and wishes they were chosen."""
 
     # --- Selecting ---------------------------------------------------------------------------
@@ -79,7 +79,7 @@ class Diagram(Panel):
         if not self._selected:
             return
         causes = self.state.causes
-        way = causes.back(self._selected) if step < 0 else causes.onwards(self._selected)
+        way = causes.ancestors(self._selected) if step < 0 else causes.effects(self._selected)
         last = 0
         for deed in way:
             last = deed.event
@@ -101,7 +101,7 @@ class Diagram(Panel):
         """Look at what is newer."""
         self.scroll(-1)
 
-    def _passages(self) -> list[Passage]:
+    def _passages(self) -> list[Transmission]:
         """Return the messages that are shown, as many as can be seen around the selected event."""
         state = self.state
         messages, newest = state.causes.messages, state.view.sequence
@@ -115,7 +115,7 @@ class Diagram(Panel):
             self._looked = looked
         return self._found
 
-    def _is_shown(self, one: Passage) -> bool:
+    def _is_shown(self, one: Transmission) -> bool:
         is_told = self.state.all_of_it or not one.routine or one.sent == self._selected
         return is_told and self._is_wanted(one.text, one.message.src, one.message.dst)
 
@@ -131,9 +131,9 @@ class Diagram(Panel):
     def draw(self, canvas: Canvas) -> None:
         """Draw lanes and arrows, and below them what is known of the selected event."""
         causes = self.state.causes
-        deed = causes.deed(self._selected)
-        before = [*causes.back(deed.event)] if deed else []
-        after = [*causes.onwards(deed.event)] if deed else []
+        deed = causes.find(self._selected)
+        before = [*causes.ancestors(deed.event)] if deed else []
+        after = [*causes.effects(deed.event)] if deed else []
         most = min(canvas.height // 2, MOST_TOLD)
         told = [*self._details(deed, before, after, canvas.width, most)][:most] if deed else []
         steps = [s for s in causes.steps if mark_of(s) and self._is_wanted(s.text, s.server)]
@@ -159,7 +159,9 @@ class Diagram(Panel):
             return f"nothing has these words: {self.state.wanted}"
         return "nothing but heartbeats: v shows them, too"
 
-    def _lanes(self, canvas: Canvas, bottom: int, steps: list[Deed], deed: Deed | None) -> Lanes:
+    def _lanes(
+        self, canvas: Canvas, bottom: int, steps: list[CausalEvent], deed: CausalEvent | None
+    ) -> Lanes:
         """Choose the moments that are seen: the latest, or those around the selected event."""
         state, passages = self.state, self._passages()
         times = {step.at for step in steps} | {one.left for one in passages}
@@ -175,7 +177,12 @@ class Diagram(Panel):
         return Lanes(*sheet, self._selected)
 
     def _details(
-        self, deed: Deed, before: list[Deed], after: list[Deed], width: int, most: int
+        self,
+        deed: CausalEvent,
+        before: list[CausalEvent],
+        after: list[CausalEvent],
+        width: int,
+        most: int,
     ) -> Iterator[tuple[str, Style]]:
         """Yield ``most`` lines: all fields of a message, what led to it, and what came of it."""
         palette = self.state.palette

@@ -82,7 +82,7 @@ class ServerPanel(Panel):
     def _headline(self, server: ServerView) -> list[Span]:
         palette = self.state.palette
         style = palette.term(server.term, bold=True) if server.alive else palette.bad
-        simulated = self.state.view.began.in_process
+        simulated = self.state.view.settings.in_process
         process = "" if simulated else f"pid {server.pid} · "
         where = f"{process}{server.address}" if server.pid else "no process yet"
         how = f" · {exit_text(server.exit, simulated=simulated)}" if server.exit else ""
@@ -213,8 +213,8 @@ class ServerPanel(Panel):
             ]
             for key, value in sorted(server.kv.items())
         ]
-        if server.hidden:
-            note = f"what entries up to {server.hidden} said is not known"
+        if server.unknown_through:
+            note = f"what entries up to {server.unknown_through} said is not known"
             return [[(note, palette.faint)], *pairs]
         return pairs or [[("empty", palette.faint)]]
 

@@ -9,7 +9,7 @@ from textual.message import Message
 from raftviz.model.explain.timeline import Mark, MarkKind
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import Travel
+from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.panel import Panel
 
 SIGNS = {
@@ -33,7 +33,7 @@ class Timeline(Panel):
             super().__init__()
             self.event = event
 
-    def __init__(self, state: ScreenState, travel: Travel, *, id: str) -> None:
+    def __init__(self, state: ScreenState, travel: TimeTravel, *, id: str) -> None:
         super().__init__(state, id=id)
         self._travel = travel
 
@@ -72,5 +72,5 @@ class Timeline(Panel):
         own = {MarkKind.FAULT: palette.bad, MarkKind.VIOLATION: palette.fill_bad}
         for x, mark in shown.items():
             canvas.text(x, 0, SIGNS[mark.kind], own.get(mark.kind, styles[x]))
-        if self._travel.away:
-            canvas.text(self._column(self._travel.here), 0, "◆", palette.fill_key)
+        if self._travel.in_past:
+            canvas.text(self._column(self._travel.position), 0, "◆", palette.fill_key)

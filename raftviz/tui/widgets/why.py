@@ -10,7 +10,7 @@ from rich.style import Style
 from raft.core.events import RuleApplied
 from raft.core.messages import ServerId
 from raft.printable import printable
-from raftviz.model.explain.decisions import Decision, demand
+from raftviz.model.explain.decisions import Decision, rule_statement
 from raftviz.model.text.events import clock_text
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
@@ -76,7 +76,7 @@ class WhyPanel(Panel):
         return f"{f'S{chosen}' if chosen else 'no server'} has decided nothing since you came"
 
     def _is_foreign(self, server: ServerId) -> bool:
-        programs = self.state.view.began.programs
+        programs = self.state.view.settings.programs
         return any(program.server in (0, server) for program in programs)
 
     def _rows(self, decision: Decision, width: int) -> Iterator[Row]:
@@ -87,7 +87,7 @@ class WhyPanel(Panel):
         rule = text_of_rule(reason.rule)
         broken = text_of_rule(reason.rule, reason.broken) if reason.broken else None
         known = broken or rule
-        about = demand(reason.rule) or (known.about.split("\n\n")[0] if known else "")
+        about = rule_statement(reason.rule) or (known.about.split("\n\n")[0] if known else "")
         yield from _wrapped(about, width, palette.text)
         if self._is_foreign(decision.server):
             foreign = f"S{decision.server} runs a program of its own; raft's servers do it so:"

@@ -33,7 +33,7 @@ from raft.storage.disk import RealDisk
 from raft.storage.founders import read_founders
 from raft.storage.log_file import used_bytes
 from raft.storage.wal import Wal
-from tests.cluster import PATIENCE, RealCluster, eventually, run
+from tests.cluster import TIMEOUT, RealCluster, eventually, run
 
 ONE = ServerId(1)
 
@@ -186,14 +186,14 @@ def test_a_new_cluster_does_not_go_into_the_old_directory(
 async def test_a_state_machine_that_fails_ends_its_server_at_every_start(tmp_path: Path) -> None:
     """49: it names the entry, which is not skipped, and says what to do."""
     async with RealCluster(tmp_path, 1, program="tests.raft.server.journal") as cluster:
-        await cluster.raft.propose(b"good", PATIENCE)
+        await cluster.raft.propose(b"good", TIMEOUT)
         process = cluster.processes[ONE]
         with pytest.raises(OutcomeUnknownError):
-            await cluster.raft.propose(b"poison", PATIENCE, ONE)
+            await cluster.raft.propose(b"poison", TIMEOUT, ONE)
         for start in range(2):
             if start:
                 process = await cluster.start(ONE)
-            assert await asyncio.wait_for(process.wait(), PATIENCE) == 1
+            assert await asyncio.wait_for(process.wait(), TIMEOUT) == 1
             named = re.findall(r"CRITICAL server 1 cannot go on: (.*?)\\n", cluster.log(ONE))
             assert len(named) == start + 1
             assert re.fullmatch(
@@ -210,7 +210,7 @@ async def test_servers_that_are_too_far_from_each_other_say_so(tmp_path: Path) -
     async with RealCluster(tmp_path, program="tests.raft.server.far_away") as cluster:
 
         async def is_told() -> bool:
-            await cluster.raft.propose(encode_command(Put(b"x", b"1")), PATIENCE)
+            await cluster.raft.propose(encode_command(Put(b"x", b"1")), TIMEOUT)
             return any("election timeouts from 150 ms are too" in log for log in logs())
 
         def logs() -> list[str]:
@@ -262,7 +262,7 @@ async def test_foreign_bytes_reach_a_pipe_as_they_are_and_a_terminal_made_visibl
         stdout=terminal,
         env={**os.environ, **alone.environment},
     )
-    assert await asyncio.wait_for(process.wait(), PATIENCE) == 0
+    assert await asyncio.wait_for(process.wait(), TIMEOUT) == 0
     os.close(terminal)
     shown = os.read(master, 4096)
     os.close(master)
@@ -290,7 +290,7 @@ async def test_the_reader_of_our_output_may_leave(alone: RealCluster) -> None:
         env={**os.environ, **alone.environment},
     )
     os.close(write_end)
-    _, err = await asyncio.wait_for(process.communicate(), PATIENCE)
+    _, err = await asyncio.wait_for(process.communicate(), TIMEOUT)
     assert (process.returncode, err) == (1, b"")
 
 
@@ -311,7 +311,7 @@ async def test_output_that_cannot_be_written_is_named(buffered: str) -> None:
 def without(streams: str, *command: str) -> subprocess.CompletedProcess[str]:
     """Run a command with some of its standard streams closed."""
     script = ["sh", "-c", f'exec "$@" {streams}', "sh", *command]
-    return subprocess.run(script, capture_output=True, text=True, timeout=PATIENCE, check=False)
+    return subprocess.run(script, capture_output=True, text=True, timeout=TIMEOUT, check=False)
 
 
 def test_standard_streams_may_be_closed(tmp_path: Path) -> None:
@@ -358,7 +358,7 @@ async def serving(directory: Path, *more: str) -> AsyncIterator[Process]:
     )
     try:
         assert process.stdout is not None
-        announced = json.loads(await asyncio.wait_for(process.stdout.readline(), PATIENCE))
+        announced = json.loads(await asyncio.wait_for(process.stdout.readline(), TIMEOUT))
         assert re.fullmatch(r"127\.0\.0\.1:\d+", announced.pop("address"))
         assert announced == {"server": 1, "pid": process.pid}
         yield process
@@ -369,7 +369,7 @@ async def serving(directory: Path, *more: str) -> AsyncIterator[Process]:
 
 
 async def ended(process: Process) -> tuple[int | None, str]:
-    _, err = await asyncio.wait_for(process.communicate(), PATIENCE)
+    _, err = await asyncio.wait_for(process.communicate(), TIMEOUT)
     return process.returncode, err.decode()
 
 
@@ -412,7 +412,7 @@ async def refusal(directory: Path, *more: str) -> tuple[int | None, str]:
     process = await asyncio.create_subprocess_exec(
         *serve_command(directory, *more), stdin=PIPE, stdout=PIPE, stderr=PIPE
     )
-    out, err = await asyncio.wait_for(process.communicate(), PATIENCE)
+    out, err = await asyncio.wait_for(process.communicate(), TIMEOUT)
     assert out == b""
     lines = err.decode().splitlines()
     assert "Traceback" not in err.decode()

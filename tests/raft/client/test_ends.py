@@ -11,7 +11,7 @@ import pytest
 from raft import AddVoter, Raft
 from raft.core.events import LeaderChanged
 from raft.core.messages import ServerId, Term
-from raft.deterministic.loop import at_rest, simulate
+from raft.deterministic.loop import simulate, until_idle
 from raft.errors import (
     DeclinedError,
     NoLeaderError,
@@ -185,7 +185,7 @@ def test_when_all_have_given_up_nobody_is_asked_any_more(call: str) -> None:
         async with Raft({ONE: "127.0.0.1:9"}, CLUSTER, SECRET) as raft:
             with pytest.raises(NoLeaderError):
                 await getattr(raft, call)(b"x", timeout=0.5)
-            await at_rest()
+            await until_idle()
             assert asyncio.all_tasks() == {asyncio.current_task()}
 
     simulate(main())

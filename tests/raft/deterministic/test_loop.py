@@ -6,22 +6,22 @@ import asyncio
 from contextlib import AsyncExitStack
 
 from raft import Config, Member, MemoryStore, Register, ServerConfig, ServerId
-from raft.clock import simulated_machine
-from raft.deterministic.loop import at_rest, simulate
+from raft.clock import simulated_host
+from raft.deterministic.loop import simulate, until_idle
 
 
 def test_work_of_several_threads_ends_for_each() -> None:
     """Three servers in one loop store something at the same moment."""
 
     async def main() -> None:
-        machine = simulated_machine()
+        machine = simulated_host()
         assert machine is not None
         ended: list[int] = []
         for number in range(3):
-            machine.run_aside(lambda: None, lambda number=number: ended.append(number))  # type: ignore[misc]
+            machine.run_in_background(lambda: None, lambda number=number: ended.append(number))  # type: ignore[misc]
         assert ended == [], "threads do not end before the loop goes on"
         await asyncio.sleep(0.001)
-        await at_rest()
+        await until_idle()
         assert sorted(ended) == [0, 1, 2]
 
     simulate(main())

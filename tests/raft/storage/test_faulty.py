@@ -12,7 +12,7 @@ import pytest
 from raft.clock import VirtualClock
 from raft.core.log import HardState
 from raft.core.messages import Entry, EntryKind, ServerId
-from raft.deterministic.loop import MachineLoop, simulate
+from raft.deterministic.loop import DeterministicLoop, simulate
 from raft.storage.base import StorageError
 from raft.storage.disk import put_file, write_all
 from raft.storage.faulty import FaultyDisk
@@ -157,11 +157,11 @@ def test_a_slow_disk_is_slow_by_the_clusters_time(
 
     async def sync() -> float:
         machine = asyncio.get_running_loop()
-        assert isinstance(machine, MachineLoop)
+        assert isinstance(machine, DeterministicLoop)
         done = asyncio.Event()
         disk.follow(VirtualClock(rate=rate))
         disk.rig(3600.0, full=False, fail_sync=False, tear=False)
-        machine.run_aside(lambda: disk.sync(file), done.set)
+        machine.run_in_background(lambda: disk.sync(file), done.set)
         if in_order_after is not None:
             machine.call_later(in_order_after, disk.rig, 0.0, False, False, False)
         await done.wait()
@@ -178,11 +178,11 @@ def test_a_power_cut_takes_back_what_a_slow_disk_is_at_work_on(
 
     async def sync() -> None:
         machine = asyncio.get_running_loop()
-        assert isinstance(machine, MachineLoop)
+        assert isinstance(machine, DeterministicLoop)
         disk.follow(VirtualClock())
         disk.rig(10.0, full=False, fail_sync=False, tear=False)
         write_all(disk, file, b"67", 5)
-        machine.run_aside(lambda: disk.sync(file), lambda: None)
+        machine.run_in_background(lambda: disk.sync(file), lambda: None)
         await asyncio.sleep(after)
 
     simulate(sync())

@@ -26,16 +26,16 @@ from raftviz.api.frames import (
     encode_frame,
 )
 from raftviz.api.lab import Answer, LabError
-from raftviz.api.options import LabOptions, beginning
+from raftviz.api.options import LabOptions, started_event
 from raftviz.api.trust import Trusted
 from raftviz.commands.syntax.reader import MAX_LENGTH
 from raftviz.lab.backends.base import ServerStartError
-from raftviz.lab.backends.in_process import InProcess
+from raftviz.lab.backends.in_process import InProcessBackend
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.laboratory import LabHandle
 from raftviz.lab.launch import viewers as viewers_module
-from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lab.launch.viewers import Lag, Viewers
 from raftviz.lab.run import ClusterRun
 from raftviz.model.events import (
@@ -161,10 +161,10 @@ OTHERWISE = {
 
 def test_two_laboratories_that_were_asked_for_different_things_begin_with_different_events():
     plain = LabOptions(seed=1)
-    told = {name: beginning(replace(plain, **{name: it})) for name, it in OTHERWISE.items()}
+    told = {name: started_event(replace(plain, **{name: it})) for name, it in OTHERWISE.items()}
     own = {"programs": OTHERWISE["programs"]}
-    told["real_time"] = beginning(replace(plain, **own, real_time=True))
-    assert len({beginning(plain), *told.values()}) == len(told) + 1
+    told["real_time"] = started_event(replace(plain, **own, real_time=True))
+    assert len({started_event(plain), *told.values()}) == len(told) + 1
     untold = {field.name for field in fields(LabOptions)} - told.keys()
     assert untold == {"directory", "record", "simulation"}, "none changes what happens"
 
@@ -233,14 +233,14 @@ class Room:
 
     def __init__(self, tasks, path):
         self.stream = Stream(VirtualClock(rate=0.0))
-        self.stream.tell(LabStarted("c", (1, 2, 3), 0.15, 0.3, 0.05, 1))
+        self.stream.emit(LabStarted("c", (1, 2, 3), 0.15, 0.3, 0.05, 1))
         self.abandoned = asyncio.Event()
         self.gate = asyncio.Event()
         self.path = path
         self.times_late = 0
         self.viewers = Viewers(self.abandoned.set)
-        desk = LabHandle(self.carry_out, self.stream, tasks, self.late)
-        self.viewers.show(desk, tasks, lambda: CLOCK)
+        handle = LabHandle(self.carry_out, self.stream, tasks, self.late)
+        self.viewers.switch_to(handle, tasks, lambda: CLOCK)
 
     def late(self):
         self.times_late += 1
@@ -248,7 +248,7 @@ class Room:
     async def carry_out(self, text):
         if text == "wait":
             await self.gate.wait()
-        self.stream.tell(Warned(f"did {text}"))
+        self.stream.emit(Warned(f"did {text}"))
         return Answer(True, text.upper())
 
 
@@ -401,11 +401,11 @@ async def test_a_viewer_that_falls_behind_is_reported_once_until_it_has_caught_u
 
 def test_the_lag_is_the_age_of_the_oldest_byte_that_waits():
     lag = Lag()
-    assert lag.note(100, unsent=0, now=1.0) == 0.0
-    assert lag.note(100, unsent=50, now=2.0) == 0.0
-    assert lag.note(100, unsent=150, now=5.0) == 3.0
-    assert lag.note(100, unsent=150, now=6.0) == 1.0, "the write of 2 s has left"
-    assert lag.note(100, unsent=0, now=9.0) == 0.0
+    assert lag.record_write(100, unsent=0, now=1.0) == 0.0
+    assert lag.record_write(100, unsent=50, now=2.0) == 0.0
+    assert lag.record_write(100, unsent=150, now=5.0) == 3.0
+    assert lag.record_write(100, unsent=150, now=6.0) == 1.0, "the write of 2 s has left"
+    assert lag.record_write(100, unsent=0, now=9.0) == 0.0
 
 
 async def test_a_viewer_that_is_behind_brings_fast_time_back_to_real_time():
@@ -425,7 +425,7 @@ async def test_a_viewer_that_is_behind_brings_fast_time_back_to_real_time():
     assert warned == Warned("a viewer is seconds behind what happens")
     paces.clear()
     lab.time.run(0.5)
-    with lab.time.hurried():
+    with lab.time.full_speed():
         lab.slow_down()
         lab.slow_down()
     assert paces == [0.5, math.inf, 0.5, 0.5]
@@ -503,9 +503,9 @@ async def test_a_laboratory_in_one_process_whose_server_does_not_start_says_why(
     async def fail(self, server, *_):
         raise ServerStartError(server, "no room")
 
-    monkeypatch.setattr(InProcess, "start", fail)
+    monkeypatch.setattr(InProcessBackend, "start", fail)
     with pytest.raises(LabError, match="S1 did not start: no room"):
-        await PacedLab().start(LabOptions(servers=1))
+        await EmbeddedLab().start(LabOptions(servers=1))
 
 
 @pytest.mark.processes

@@ -14,16 +14,16 @@ from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
-from raftviz.lab.launch.batch import run_here
-from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.batch import run_batch
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import CommandBegun, CommandGiven, LabStarted, Program
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.recording.chapters import Recorder, happened, open_recording
+from raftviz.recording.chapters import Recorder, open_recording, recorded_events
 from raftviz.share.commands import GuestCommands
 from raftviz.tui import app
 from raftviz.tui.output import screenshot
-from raftviz.web.address import AddressError, opened
+from raftviz.web.address import AddressError, parse_link
 from raftviz.web.lab import PageLab
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.harness import explorer, lab_of
@@ -105,8 +105,8 @@ def events(tmp_path_factory):
         await lab.command("".join("heal all\n" for _ in COMMANDS) + "wait 1ms\n")
 
     path = tmp_path_factory.mktemp("trust") / "run"
-    asyncio.run(run_here(LabOptions(1, seed=1, in_process=True, record=Trusted(path)), play))
-    return list(happened(open_recording(path)))
+    asyncio.run(run_batch(LabOptions(1, seed=1, in_process=True, record=Trusted(path)), play))
+    return list(recorded_events(open_recording(path)))
 
 
 def forged(events, asks):
@@ -130,7 +130,7 @@ def write_input(path, events):
         recorder, view = Recorder(path.open("wb")), ClusterView()
         for event in forged(events, path.stem):
             view.apply(event)
-            recorder.take(event, view)
+            recorder.add(event, view)
         recorder.close()
 
 
@@ -172,7 +172,7 @@ def without_screen(monkeypatch):
     async def draw(past, at):
         return "<svg/>"
 
-    monkeypatch.setattr("raftviz.cli.main.can_draw", lambda: True)
+    monkeypatch.setattr("raftviz.cli.main.has_terminal", lambda: True)
     monkeypatch.setattr(app, "show", lambda lab: asyncio.run(fork(lab)))
     monkeypatch.setattr(app, "run", lambda options, _, start, **__: app.show(start(options)))
     monkeypatch.setattr(screenshot, "draw", draw)
@@ -201,20 +201,20 @@ def test_no_subcommand_lets_a_file_have_an_effect(
 def test_no_option_in_a_link_has_an_effect(flag, value):
     link = f"?{flag.removeprefix('--')}={quote(value)}"
     if flag == "--share":
-        assert opened(link).unknown == ("share",)
+        assert parse_link(link).unknown == ("share",)
     else:
         with pytest.raises(AddressError, match=f"{flag} needs a computer of your own"):
-            opened(link)
+            parse_link(link)
 
 
 @pytest.mark.parametrize("command", COMMANDS.values(), ids=COMMANDS)
 async def test_no_command_of_a_link_or_a_guest_has_an_effect(command, no_effects):
-    link = opened(f"?servers=1&do={quote(command)}")
+    link = parse_link(f"?servers=1&do={quote(command)}")
     with pytest.raises(LabError):
         await PageLab().open(link.options, link.commands)
-    lab, guests = await PacedLab().start(link.options), GuestCommands()
-    guests.obey = lab.command
-    assert not (await guests.carry_out(command)).ok
+    lab, guests = await EmbeddedLab().start(link.options), GuestCommands()
+    guests.handler = lab.command
+    assert not (await guests.execute(command)).ok
     await lab.close()
     no_effects()
 
@@ -222,8 +222,8 @@ async def test_no_command_of_a_link_or_a_guest_has_an_effect(command, no_effects
 async def test_the_explorer_saves_and_shares_only_by_typed_commands(no_effects):
     async with explorer(lab_of(replication())) as pilot:
         for command in (COMMANDS["save"], COMMANDS["share"]):
-            pilot.app.actions.give(command)
-            assert "must be typed" in pilot.app.state.said.answer.text
+            pilot.app.actions.run(command)
+            assert "must be typed" in pilot.app.state.last_command.answer.text
     no_effects()
 
 

@@ -52,4 +52,4 @@ def test_every_mistake_in_a_scenario_is_told_in_words(name: str, mistakes: list[
         options(raw)
         read_script(raw, 5)
     except ScriptError as error:
-        assert max(map(len, error.shown(name).split("\n"))) < 1000  # noqa: PT017
+        assert max(map(len, error.format(name).split("\n"))) < 1000  # noqa: PT017

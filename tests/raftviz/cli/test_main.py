@@ -13,7 +13,7 @@ from raftviz.api.trust import Trusted
 from raftviz.cli.main import main
 from raftviz.commands.language import TABLE
 from raftviz.lesson import outlines
-from raftviz.lesson.progress import Progress, Reading
+from raftviz.lesson.progress import LessonProgress, ProgressStore
 
 
 def raftviz(*arguments: str, given: str | None = None) -> Result:
@@ -147,8 +147,8 @@ def test_a_room_sees_the_explorer_if_it_is_asked_to(
 @pytest.mark.parametrize("command", ["lesson", "lessons"])
 def test_lessons_are_listed_in_their_order(command: str, monkeypatch: pytest.MonkeyPatch) -> None:
     way = outlines()
-    known = {way[1].name: Reading(done=frozenset(way[1].steps[:3]))}
-    monkeypatch.setattr(Progress, "of", lambda _, name: known.get(name, Reading()))
+    known = {way[1].name: LessonProgress(done=frozenset(way[1].steps[:3]))}
+    monkeypatch.setattr(ProgressStore, "of", lambda _, name: known.get(name, LessonProgress()))
     listed = raftviz(command)
     assert listed.exit_code == 0
     rows = listed.output.splitlines()
@@ -197,13 +197,13 @@ def test_without_a_terminal_it_says_what_works_there(arguments: list[str]) -> No
 
 
 def test_a_dumb_terminal_is_none(monkeypatch: pytest.MonkeyPatch) -> None:
-    from raftviz.cli.console import can_draw
+    from raftviz.cli.console import has_terminal
 
     monkeypatch.setattr("os.isatty", lambda descriptor: True)
     monkeypatch.setenv("TERM", "xterm-256color")
-    assert can_draw()
+    assert has_terminal()
     monkeypatch.setenv("TERM", "dumb")
-    assert not can_draw()
+    assert not has_terminal()
 
 
 def test_the_language_is_listed_and_explained() -> None:
@@ -251,10 +251,10 @@ def test_version() -> None:
 
 
 def test_an_unusable_script_starts_nothing(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    async def run_here(options: LabOptions, *rest: object) -> None:
+    async def run_batch(options: LabOptions, *rest: object) -> None:
         pytest.fail("something was started")
 
-    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_here)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_batch)
     file = tmp_path / "demo.raft"
     file.write_text("kill 1\nkil 2\nexpect lead == 1\n")
     found = raftviz("run", str(file))
@@ -268,10 +268,10 @@ def test_an_unusable_script_starts_nothing(monkeypatch: pytest.MonkeyPatch, tmp_
 
 
 def test_a_laboratory_that_does_not_start_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
-    async def run_here(options: LabOptions, *rest: object) -> None:
+    async def run_batch(options: LabOptions, *rest: object) -> None:
         raise LabError("no \x1bspace left")
 
-    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_here)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_batch)
     found = raftviz("run", "-", given="kill 1")
     assert found.exit_code == 1
     assert found.stderr == "no \\x1bspace left\n"
@@ -309,11 +309,11 @@ def test_a_script_says_how_it_is_run_unless_one_says_otherwise(
 ) -> None:
     asked = []
 
-    async def run_here(given: LabOptions, *rest: object) -> None:
+    async def run_batch(given: LabOptions, *rest: object) -> None:
         asked.append(given)
         raise LabError("seen enough")
 
-    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_here)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_batch)
     for head in (HEAD, "\ufeff" + HEAD):  # some editors write a byte-order mark first
         raftviz(*arguments, given=head)
         assert asked.pop() == options
@@ -382,7 +382,7 @@ def test_a_shell_completes_words(
     line: str, words: set[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     labs = {"one": Path("/tmp/one"), "two": Path("/tmp/two")}
-    monkeypatch.setattr("raftviz.lab.backends.run_directory.running", lambda: labs)
+    monkeypatch.setattr("raftviz.lab.backends.run_directory.running_labs", lambda: labs)
     asked = {"COMP_WORDS": line, "COMP_CWORD": str(len(line.split(" ")) - 1)}
     asked["_RAFTVIZ_COMPLETE"] = "bash_complete"
     run = CliRunner().invoke(main, env=asked, prog_name="raftviz")
@@ -393,7 +393,7 @@ def test_a_laboratory_that_runs_is_opened_or_watched(
     screen: Screen, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     labs: dict[str, Path] = {}
-    monkeypatch.setattr("raftviz.lab.backends.run_directory.running", lambda: labs)
+    monkeypatch.setattr("raftviz.lab.backends.run_directory.running_labs", lambda: labs)
     nothing = raftviz("attach")
     assert (nothing.exit_code, nothing.stderr) == (
         2,

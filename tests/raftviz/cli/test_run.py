@@ -15,7 +15,7 @@ import pytest
 
 from tests.cases import few
 from tests.paths import ROOT
-from tests.processes import all_end, of_run
+from tests.processes import assert_all_exit, of_run
 
 COMMAND = [sys.executable, "-m", "raftviz", "run"]
 
@@ -239,7 +239,7 @@ def test_what_a_program_has_started_ends_when_the_laboratory_is_killed(tmp_path:
         assert any("line 1" in row for row in process.stdout)
         assert "sleep" in [one.name() for one in of_run(tmp_path)]
         process.kill()
-    all_end(tmp_path)
+    assert_all_exit(tmp_path)
 
 
 KILLED_AT_START = """

@@ -16,9 +16,9 @@ from raftviz.commands.language import (
     CommandError,
     Expect,
     Scope,
+    Selector,
     Servers,
     Wait,
-    Who,
     complete,
     format_command,
     help_text,
@@ -42,7 +42,7 @@ def ids(*numbers: int) -> Servers:
     return tuple(map(ServerId, numbers))
 
 
-ALL = Who.ALL
+ALL = Selector.ALL
 EVERYWHERE = everywhere()
 ONE_WAY = cmd.Links(ids(1), ids(2), both_ways=False)
 
@@ -51,15 +51,15 @@ READ: list[tuple[str, cmd.Command]] = [
     ("  kill   S2  ", cmd.Kill(ids(2))),
     ("kill 1 2 3", cmd.Kill(ids(1, 2, 3))),
     ("kill 1,2, 3", cmd.Kill(ids(1, 2, 3))),
-    ("KILL Leader", cmd.Kill(Who.LEADER)),
+    ("KILL Leader", cmd.Kill(Selector.LEADER)),
     ("restart all", cmd.Restart(ALL)),
-    ("pause candidate", cmd.Pause(Who.CANDIDATE)),
-    ("resume followers", cmd.Resume(Who.FOLLOWERS)),
-    ("isolate leader", cmd.Isolate(Who.LEADER)),
+    ("pause candidate", cmd.Pause(Selector.CANDIDATE)),
+    ("resume followers", cmd.Resume(Selector.FOLLOWERS)),
+    ("isolate leader", cmd.Isolate(Selector.LEADER)),
     ("cut 1 2", cmd.Cut(cmd.Links(ids(1), ids(2), both_ways=True))),
     ("cut 1 -> 2", cmd.Cut(cmd.Links(ids(1), ids(2), both_ways=False))),
     ("cut 1→2", cmd.Cut(cmd.Links(ids(1), ids(2), both_ways=False))),
-    ("cut leader -> 1 2", cmd.Cut(cmd.Links(Who.LEADER, ids(1, 2), both_ways=False))),
+    ("cut leader -> 1 2", cmd.Cut(cmd.Links(Selector.LEADER, ids(1, 2), both_ways=False))),
     ("cut 1,2 3,4", cmd.Cut(cmd.Links(ids(1, 2), ids(3, 4), both_ways=True))),
     ("cut 1 2 # not -> this", cmd.Cut(cmd.Links(ids(1), ids(2), both_ways=True))),
     ("heal", cmd.Heal(cmd.Links(ALL, ALL, both_ways=True))),
@@ -69,7 +69,7 @@ READ: list[tuple[str, cmd.Command]] = [
     ("heal 1 -> 2", cmd.Heal(cmd.Links(ids(1), ids(2), both_ways=False))),
     ("partition 1 2 | 3 4 5", cmd.Partition((ids(1, 2), ids(3, 4, 5)))),
     ("partition 1,2|3", cmd.Partition((ids(1, 2), ids(3)))),
-    ("partition leader | followers", cmd.Partition((Who.LEADER, Who.FOLLOWERS))),
+    ("partition leader | followers", cmd.Partition((Selector.LEADER, Selector.FOLLOWERS))),
     ("partition 4", cmd.Partition((ids(4),))),
     ("delay 20ms", cmd.Delay(EVERYWHERE, 0.020)),
     ("delay 1.5s", cmd.Delay(EVERYWHERE, 1.5)),
@@ -86,7 +86,7 @@ READ: list[tuple[str, cmd.Command]] = [
     ("loss all 10%", cmd.Loss(EVERYWHERE, 0.1)),
     ("loss 1 -> 2 12.5%", cmd.Loss(ONE_WAY, 0.125)),
     ("loss 3 100%", cmd.Loss(cmd.Links(ids(3), ALL, True), 1.0)),
-    ("loss leader 1%", cmd.Loss(cmd.Links(Who.LEADER, ALL, True), 0.01)),
+    ("loss leader 1%", cmd.Loss(cmd.Links(Selector.LEADER, ALL, True), 0.01)),
     ("loss requestvote 10%", cmd.Loss(everywhere("RequestVote"), 0.1)),
     (
         "loss appendentries 2 -> 3,4 50%",
@@ -121,21 +121,21 @@ READ: list[tuple[str, cmd.Command]] = [
     ("hold #1,#2", cmd.Hold(cmd.Numbered((1, 2)))),
     ("hold AppendEntries 1 2", cmd.Hold(cmd.Links(ids(1), ids(2), True, "AppendEntries"))),
     ("release all", cmd.Release(EVERYWHERE)),
-    ("release leader -> 2", cmd.Release(cmd.Links(Who.LEADER, ids(2), False))),
+    ("release leader -> 2", cmd.Release(cmd.Links(Selector.LEADER, ids(2), False))),
     ("step message", cmd.StepCommand(1, cmd.Due.MESSAGE)),
     ("step timer 3", cmd.StepCommand(3, cmd.Due.TIMER)),
     ("step event", cmd.StepCommand(1, cmd.Due.EVENT)),
     ("step server 3", cmd.StepCommand(servers=ids(3))),
-    ("step server leader message 2", cmd.StepCommand(2, cmd.Due.MESSAGE, Who.LEADER)),
+    ("step server leader message 2", cmd.StepCommand(2, cmd.Due.MESSAGE, Selector.LEADER)),
     ("step until leader != 0  # and no further", cmd.StepUntil("leader != 0")),
     ("advance 50ms", cmd.Advance(0.05)),
     ("run until leader != 0", cmd.RunUntil("leader != 0", 30.0)),
     ("run until leader != 0 within 2s", cmd.RunUntil("leader != 0", 2.0)),
-    ("fire leader", cmd.Fire(Who.LEADER)),
+    ("fire leader", cmd.Fire(Selector.LEADER)),
     ("rate 1/1000", cmd.Rate(1 / 1000)),
     ("put x 1", cmd.Put(b"x", b"1", None)),
     ("put x 1 @2", cmd.Put(b"x", b"1", ids(2))),
-    ("put x 1 @leader", cmd.Put(b"x", b"1", Who.LEADER)),
+    ("put x 1 @leader", cmd.Put(b"x", b"1", Selector.LEADER)),
     ("put once once once", cmd.Put(b"once", b"once", once=True)),
     ("put 'a b' \"it's\"", cmd.Put(b"a b", b"it's", None)),
     ("put x '@2'", cmd.Put(b"x", b"@2", None)),
@@ -152,11 +152,11 @@ READ: list[tuple[str, cmd.Command]] = [
     ("timeout 3", cmd.Timeout(ids(3))),
     ("time out 3", cmd.Timeout(ids(3))),
     ("Time  Out 3", cmd.Timeout(ids(3))),
-    ("stop leader", cmd.Stop(Who.LEADER)),
+    ("stop leader", cmd.Stop(Selector.LEADER)),
     ("power 1,2", cmd.Power(ids(1, 2))),
     ("disk 3 slow 50ms", cmd.Disk(ids(3), cmd.Slow(0.05))),
     ("disk 3 4 FULL", cmd.Disk(ids(3, 4), cmd.DiskFault.FULL)),
-    ("disk leader failsync", cmd.Disk(Who.LEADER, cmd.DiskFault.FAIL_SYNC)),
+    ("disk leader failsync", cmd.Disk(Selector.LEADER, cmd.DiskFault.FAIL_SYNC)),
     ("disk all ok", cmd.Disk(ALL, cmd.DiskFault.NONE)),
     ("disk 3 flip log", cmd.Disk(ids(3), cmd.Flip("log", None))),
     ("disk 3 flip vote #120", cmd.Disk(ids(3), cmd.Flip("vote", 120))),
@@ -165,18 +165,18 @@ READ: list[tuple[str, cmd.Command]] = [
     ("clock all ok", cmd.Clock(ALL, 1.0)),
     ("break vote-twice", cmd.Break("vote-twice", ALL)),
     ("break vote_twice in 2 3", cmd.Break("vote-twice", ids(2, 3))),
-    ("break fsync-skipped in leader", cmd.Break("fsync-skipped", Who.LEADER)),
+    ("break fsync-skipped in leader", cmd.Break("fsync-skipped", Selector.LEADER)),
     ("mend", cmd.Mend(None, ALL)),
     ("mend in 2", cmd.Mend(None, ids(2))),
     ("mend vote-twice in 2", cmd.Mend("vote-twice", ids(2))),
     ("add 6", cmd.Add(6)),
     ("add s6 as learner", cmd.Add(6, learner=True)),
     ("promote 6", cmd.Promote(ids(6))),
-    ("demote leader", cmd.Demote(Who.LEADER)),
+    ("demote leader", cmd.Demote(Selector.LEADER)),
     ("remove 3", cmd.Remove(ids(3))),
-    ("remove leader by force", cmd.Remove(Who.LEADER, force=True)),
+    ("remove leader by force", cmd.Remove(Selector.LEADER, force=True)),
     ("replace 3 6", cmd.Replace(ids(3), 6)),
-    ("replace leader 6", cmd.Replace(Who.LEADER, 6)),
+    ("replace leader 6", cmd.Replace(Selector.LEADER, 6)),
     ("transfer 4", cmd.Transfer(ids(4))),
     ("load 200/s", cmd.Load(rate=200.0)),
     ("load 0.5/s put 100%", cmd.Load(rate=0.5, mix=cmd.Mix(100, 0, 0))),
@@ -202,7 +202,7 @@ READ: list[tuple[str, cmd.Command]] = [
     ("step", cmd.StepCommand(1)),
     ("step 5", cmd.StepCommand(5)),
     ("select 2", cmd.Select(ids(2))),
-    ("select leader", cmd.Select(Who.LEADER)),
+    ("select leader", cmd.Select(Selector.LEADER)),
     ("help", cmd.Help("")),
     ("help cut", cmd.Help("cut")),
     ("? cut", cmd.Help("cut")),
@@ -364,15 +364,15 @@ def outcome(text: str) -> tuple[cmd.Command | None, CommandError | None]:
 
 numbers = st.integers(1, 9).map(ServerId)
 groups = st.lists(numbers, min_size=1, max_size=5, unique=True).map(tuple)
-servers = groups | st.sampled_from(Who)
-some_server = numbers.map(lambda n: (n,)) | st.sampled_from([Who.LEADER, Who.CANDIDATE])
+servers = groups | st.sampled_from(Selector)
+some_server = numbers.map(lambda n: (n,)) | st.sampled_from([Selector.LEADER, Selector.CANDIDATE])
 one_server = st.none() | some_server
 keys = st.binary(max_size=12) | st.text(max_size=12).map(str.encode)
 durations = st.floats(0, MAX_DURATION).filter(lambda s: s == 0 or s > 1e-9)
 ends = servers | groups.map(lambda group: (CLIENT, *group)) | st.just((CLIENT,))
 links = st.builds(
     cmd.Links, ends, ends, st.booleans(), st.sampled_from(["", *MESSAGE_KINDS])
-).filter(lambda link: link.a != link.b or isinstance(link.a, Who) or len(link.a) > 1)
+).filter(lambda link: link.a != link.b or isinstance(link.a, Selector) or len(link.a) > 1)
 plain_links = links.filter(lambda link: not link.kind)
 one_kind = links | st.sampled_from(MESSAGE_KINDS).map(everywhere)
 messages = one_kind | st.lists(st.integers(0, 10**15 - 1), min_size=1, unique=True, max_size=9).map(

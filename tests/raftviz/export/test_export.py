@@ -13,16 +13,16 @@ import pytest
 from raft.core.events import CommitAdvanced, EntriesAppended
 from raft.core.messages import Index
 from raftviz.api.lab import RecordingError
-from raftviz.api.options import LabOptions, beginning
+from raftviz.api.options import LabOptions, started_event
 from raftviz.api.trust import Trusted
 from raftviz.export.lesson import lesson as as_lesson
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import load
 from raftviz.lesson.run import LessonRun
 from raftviz.model.events import Program
 from raftviz.model.explain.summary import RunSummary
 from raftviz.model.view import ClusterView
-from raftviz.recording.chapters import happened, last_cluster, open_recording
+from raftviz.recording.chapters import last_cluster, open_recording, recorded_events
 from tests.fake_lab import Stream, cluster
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.scenes import put
@@ -41,7 +41,7 @@ def record(path, *scripts, **options):
     chosen = LabOptions(
         **{"servers": 3, "seed": 2, "in_process": True, "record": Trusted(path)} | options
     )
-    asyncio.run(run_here(chosen, main))
+    asyncio.run(run_batch(chosen, main))
     return path
 
 
@@ -167,7 +167,7 @@ async def session(lab):
 def test_a_session_can_be_played_again_as_a_scenario(tmp_path):
     first, again, script = (tmp_path / name for name in ("first", "again", "script.txt"))
     options = LabOptions(servers=3, seed=5, in_process=True, record=Trusted(first), pre_vote=True)
-    asyncio.run(run_here(options, session))
+    asyncio.run(run_batch(options, session))
     export(first, "scenario", "--output", str(script))
     played = raftviz("run", str(script), "--record", str(again))
     assert played.exit_code == 0, played.stdout
@@ -292,15 +292,15 @@ def test_a_lesson_opens_exactly_as_it_was(tmp_path, script, at, options):
     recording = record(tmp_path / "run.raftviz", f"begin\n{script}", **options)
     export(recording, "lesson", "--at", f"{at}s", "--output", str(file))
     lesson = load(str(file))
-    asyncio.run(run_here(LabOptions(servers=lesson.servers, in_process=True), opened))
-    for event in happened(last_cluster(open_recording(recording))):
+    asyncio.run(run_batch(LabOptions(servers=lesson.servers, in_process=True), opened))
+    for event in recorded_events(last_cluster(open_recording(recording))):
         if event.virtual_time <= at:
             was.apply(event)
     assert state(view) == state(was)
 
 
 def test_no_lesson_pretends_to_be_a_run_with_other_programs():
-    began = beginning(LabOptions(seed=1, programs=Trusted((Program(3, "./mine"),))))
+    began = started_event(LabOptions(seed=1, programs=Trusted((Program(3, "./mine"),))))
     with pytest.raises(RecordingError, match="--program"):
         list(as_lesson(Stream().events(began)))
 
@@ -313,7 +313,7 @@ def test_a_command_that_fails_in_one_run_only_is_named(tmp_path):
     files = [tmp_path / "kept", tmp_path / "killed"]
     for kills, file in enumerate(files):  # noqa: B007 - main reads it
         asyncio.run(
-            run_here(LabOptions(servers=3, seed=1, in_process=True, record=Trusted(file)), main)
+            run_batch(LabOptions(servers=3, seed=1, in_process=True, record=Trusted(file)), main)
         )
     assert raftviz("compare", *map(str, files)).stdout.endswith("kept: `restart 2` failed\n")
 

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import example, given, settings
 
 from raftviz.api.lab import RecordingError
-from raftviz.api.options import LabOptions, beginning
+from raftviz.api.options import LabOptions, started_event
 from raftviz.commands.language import Put, Until, parse
 from raftviz.export.lesson import lesson
 from raftviz.export.scenario import scenario
@@ -15,7 +15,7 @@ from tests.raftviz.commands.test_conventions import DATA
 
 
 def run_of(*commands, at=0.0):
-    began = Event(1, 0.0, 0.0, 0, beginning(LabOptions(servers=3, seed=1)))
+    began = Event(1, 0.0, 0.0, 0, started_event(LabOptions(servers=3, seed=1)))
     return [began, *(Event(n, at, at, 0, CommandBegun(n, c)) for n, c in enumerate(commands, 2))]
 
 

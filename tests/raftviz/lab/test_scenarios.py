@@ -33,9 +33,9 @@ def outcome_of(view, key):
 @shared
 @pytest.mark.parametrize("time", few(range(10), 2))
 async def test_a_killed_leader_is_replaced_in_a_higher_term_and_follows_when_it_is_back(
-    orderly, time
+    reset_lab, time
 ):
-    lab = orderly
+    lab = reset_lab
     first = lab.view.leader
     assert list(roles(lab.view).values()).count(Role.LEADER) == 1
     term, before = lab.view.term, len(commands(lab.view.servers[first]))
@@ -83,8 +83,8 @@ async def test_a_minority_acknowledges_nothing_and_takes_over_what_the_majority_
 
 
 @shared
-async def test_a_leader_that_nobody_hears_is_replaced_though_it_hears_everybody(orderly):
-    lab = orderly
+async def test_a_leader_that_nobody_hears_is_replaced_though_it_hears_everybody(reset_lab):
+    lab = reset_lab
     deaf_to = lab.view.leader
     term = lab.view.term
     others = [server for server in lab.view.servers if server != deaf_to]
@@ -99,8 +99,8 @@ async def test_a_leader_that_nobody_hears_is_replaced_though_it_hears_everybody(
 
 
 @shared
-async def test_a_paused_leader_comes_back_to_another_term_and_steps_down(orderly):
-    lab = orderly
+async def test_a_paused_leader_comes_back_to_another_term_and_steps_down(reset_lab):
+    lab = reset_lab
     await lab.do("run until leader != 0")  # and time stands still: it leads when it is paused
     paused = lab.view.leader
     others = [server for server in lab.view.servers if server != paused]
@@ -115,8 +115,8 @@ async def test_a_paused_leader_comes_back_to_another_term_and_steps_down(orderly
 
 
 @shared
-async def test_all_killed_and_restarted_still_have_every_acknowledged_write(orderly):
-    lab = orderly
+async def test_all_killed_and_restarted_still_have_every_acknowledged_write(reset_lab):
+    lab = reset_lab
     for number in range(10):
         await lab.do(f"put k{number} {number}")
     await lab.do("kill all")

@@ -12,7 +12,7 @@ from raftviz.cli.main import main
 from raftviz.commands.rules import rule_names
 from raftviz.export.from_lab import clusters_of
 from raftviz.export.scenario import scenario
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import ServerExited, Verdict
 from raftviz.model.explain.timeline import MarkKind
 from raftviz.model.view import ClusterView
@@ -179,7 +179,7 @@ def found(settings, scene):
         stops = [STOPS for one in told if isinstance(one, ServerExited) and "status 1" in one.how]
         return [one.promise for one in told if isinstance(one, Verdict)] + stops
 
-    return asyncio.run(run_here(LabOptions(servers=3, seed=1, in_process=True), main))
+    return asyncio.run(run_batch(LabOptions(servers=3, seed=1, in_process=True), main))
 
 
 def test_every_rule_is_accounted_for():
@@ -248,6 +248,6 @@ def test_a_server_that_stops_says_why_in_one_line(in_process):
         ]
 
     options = LabOptions(servers=1, broken=("term-not-raised",), in_process=in_process)
-    assert asyncio.run(run_here(options, main)) == [
+    assert asyncio.run(run_batch(options, main)) == [
         "exit status 1: terms only grow, but 0 follows 0"
     ]

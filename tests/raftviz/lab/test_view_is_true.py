@@ -7,8 +7,8 @@ from dataclasses import replace
 import pytest
 
 from raft.core.events import Role
-from raftviz.lab.launch.batch import run_here
-from raftviz.model.checkers.safety import Invariants
+from raftviz.lab.launch.batch import run_batch
+from raftviz.model.checkers.safety import SafetyChecker
 from raftviz.model.view import ClusterView
 from tests.cases import few
 from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, any_command
@@ -22,7 +22,7 @@ class Judged:
 
     def __init__(self, lab):
         self.lab = lab
-        self.view, self.invariants = ClusterView(), Invariants()
+        self.view, self.invariants = ClusterView(), SafetyChecker()
         self.cluster = lab._desk.carry_out.__self__._run.dispatcher.result()._servers._cluster
 
     async def do(self, text):
@@ -73,4 +73,4 @@ def test_the_view_shows_each_server_as_it_is(seed):
                 await judged.do("thaw")
         assert judged.invariants.broken == {}
 
-    asyncio.run(run_here(replace(OPTIONS, seed=seed), play))
+    asyncio.run(run_batch(replace(OPTIONS, seed=seed), play))

@@ -5,17 +5,17 @@ from pathlib import Path
 
 import pytest
 
-from raftviz.lesson.progress import MAX_BYTES, Progress, Reading
+from raftviz.lesson.progress import MAX_BYTES, LessonProgress, ProgressStore
 
-HALF = Reading("Two", frozenset({"One", "Two"}), {"One": 1})
+HALF = LessonProgress("Two", frozenset({"One", "Two"}), {"One": 1})
 
 
 def test_what_was_kept_is_found_again(tmp_path: Path) -> None:
     file = tmp_path / "new folder" / "lessons.json"
-    Progress(file).keep("a", HALF)
-    Progress(file).keep("b", Reading("Three"))
-    assert Progress(file).of("a") == HALF
-    assert Progress(file).of("c") == Reading()
+    ProgressStore(file).save("a", HALF)
+    ProgressStore(file).save("b", LessonProgress("Three"))
+    assert ProgressStore(file).load("a") == HALF
+    assert ProgressStore(file).load("c") == LessonProgress()
     assert [one.name for one in file.parent.iterdir()] == ["lessons.json"]
 
 
@@ -29,8 +29,8 @@ def test_unknown_entries_and_fields_survive_a_save(tmp_path: Path) -> None:
     file = tmp_path / "lessons.json"
     other = {"version": 2, "b": {"at": "One", "done": [], "answers": {}, "seconds": 12.5}}
     file.write_text(json.dumps(other | {"a": {"done": ["Removed"], "note": "ask"}}))
-    assert Progress(file).of("b") == Reading("One")
-    Progress(file).keep("a", HALF)
+    assert ProgressStore(file).load("b") == LessonProgress("One")
+    ProgressStore(file).save("a", HALF)
     entry = {"at": "Two", "done": ["One", "Removed", "Two"], "answers": {"One": 1}, "note": "ask"}
     assert json.loads(file.read_text()) == other | {"a": entry}
     assert list(tmp_path.iterdir()) == [file]
@@ -41,8 +41,8 @@ def test_a_file_saved_by_an_editor_is_read(encoding: str, tmp_path: Path) -> Non
     file = tmp_path / "lessons.json"
     text = json.dumps({"b": {"at": "Café", "done": ["One"]}}, indent=2, ensure_ascii=False)
     file.write_text(text + "\n", encoding, newline="\r\n")
-    Progress(file).keep("a", HALF)
-    assert Progress(file).of("b") == Reading("Café", frozenset({"One"}))
+    ProgressStore(file).save("a", HALF)
+    assert ProgressStore(file).load("b") == LessonProgress("Café", frozenset({"One"}))
 
 
 UNUSABLE = {
@@ -66,22 +66,25 @@ def test_content_that_a_save_cannot_keep_is_backed_up(content: bytes, tmp_path: 
     file, earlier = tmp_path / "lessons.json", tmp_path / "lessons.json.1.bak"
     file.write_bytes(content)
     earlier.write_text("earlier")
-    assert Progress(file).of("a") == Reading()
-    Progress(file).keep("a", HALF)
-    Progress(file).keep("c", HALF)
-    assert Progress(file).of("a") == HALF
+    assert ProgressStore(file).load("a") == LessonProgress()
+    ProgressStore(file).save("a", HALF)
+    ProgressStore(file).save("c", HALF)
+    assert ProgressStore(file).load("a") == HALF
     backups = {path.name: path.read_bytes() for path in tmp_path.iterdir() if path != file}
     assert backups == {earlier.name: b"earlier", "lessons.json.2.bak": content}
 
 
 def test_the_oldest_lessons_move_to_a_backup_at_the_size_limit(tmp_path: Path) -> None:
-    progress, large = Progress(tmp_path / "lessons.json"), Reading("x" * (MAX_BYTES // 3))
+    progress, large = (
+        ProgressStore(tmp_path / "lessons.json"),
+        LessonProgress("x" * (MAX_BYTES // 3)),
+    )
     for name in "abc":
-        progress.keep(name, large)
+        progress.save(name, large)
     assert (tmp_path / "lessons.json").stat().st_size <= MAX_BYTES
-    assert (progress.of("a"), progress.of("c")) == (Reading(), large)
-    backup = Progress(tmp_path / "lessons.json.1.bak")
-    assert backup.of("a") == backup.of("b") == large
+    assert (progress.load("a"), progress.load("c")) == (LessonProgress(), large)
+    backup = ProgressStore(tmp_path / "lessons.json.1.bak")
+    assert backup.load("a") == backup.load("b") == large
 
 
 @pytest.mark.parametrize("failing_mode", ["rb", "w"])
@@ -95,7 +98,7 @@ def test_an_io_error_leaves_the_file_unchanged(failing_mode, tmp_path, monkeypat
         return real_open(path, mode, *args, **kwargs)
 
     monkeypatch.setattr(Path, "open", failing_open)
-    Progress(file).keep("a", HALF)
+    ProgressStore(file).save("a", HALF)
     assert file.read_text() == '{"a": 1, "b": {"at": "One"}}'
     assert list(tmp_path.iterdir()) == [file]
 
@@ -103,13 +106,13 @@ def test_an_io_error_leaves_the_file_unchanged(failing_mode, tmp_path, monkeypat
 def test_a_save_follows_a_symbolic_link(tmp_path: Path) -> None:
     link, target = tmp_path / "lessons.json", tmp_path / "synced.json"
     link.symlink_to(target)
-    Progress(link).keep("a", HALF)
+    ProgressStore(link).save("a", HALF)
     assert link.is_symlink()
-    assert Progress(target).of("a") == HALF
+    assert ProgressStore(target).load("a") == HALF
 
 
 def test_nothing_is_kept_where_nothing_can_be_written(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    progress = Progress(tmp_path / "file" / "lessons.json")
-    progress.keep("a", HALF)
-    assert progress.of("a") == Reading()
+    progress = ProgressStore(tmp_path / "file" / "lessons.json")
+    progress.save("a", HALF)
+    assert progress.load("a") == LessonProgress()

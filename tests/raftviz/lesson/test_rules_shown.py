@@ -8,7 +8,7 @@ from raft.core.messages import AppendEntriesReply, Mismatch
 from raftviz import lesson
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import LessonRun
 from raftviz.model.events import Event, MessageSent
 from raftviz.model.view import ClusterView
@@ -41,7 +41,7 @@ async def play(lab: Lab, name: str, title: str, broken: str) -> list[Event]:
 def test_one_refusal_is_enough_as_the_lesson_says(broken: str, is_enough: bool) -> None:
     title = "One refusal for a whole term"
     options = LabOptions(servers=5, seed=1, in_process=True)
-    events = asyncio.run(run_here(options, lambda lab: play(lab, "replication", title, broken)))
+    events = asyncio.run(run_batch(options, lambda lab: play(lab, "replication", title, broken)))
     replies = [event.what.message for event in events if isinstance(event.what, MessageSent)]
     refused = {
         (reply.outcome.prev_log_index, reply.outcome.first_index)

@@ -13,7 +13,16 @@ from raftviz.model.events import (
     ServerExited,
 )
 from raftviz.model.view import ClusterView
-from tests.fake_lab import FakeLab, Stream, Told, cluster, entries, server_state, spawned, started
+from tests.fake_lab import (
+    Emitted,
+    FakeLab,
+    Stream,
+    cluster,
+    entries,
+    server_state,
+    spawned,
+    started,
+)
 
 WHOLE = ["begin seed 1", "rate 1/10", "wait settled && size(messages) == 0 within 10s"]
 """What is done before a scene."""
@@ -34,12 +43,12 @@ def exited(server: int) -> ServerExited:
     return ServerExited(ServerId(server), 80 + server, "killed (SIGKILL)", expected=True)
 
 
-def restarted(server: int) -> list[Told]:
+def restarted(server: int) -> list[Emitted]:
     follows = server_state(server, term=1, leader=1, log=LOG, commit=1)
     return [spawned(server), (server, follows)]
 
 
-def states(*, leader: int, term: int) -> list[Told]:
+def states(*, leader: int, term: int) -> list[Emitted]:
     """All servers follow that leader, whose empty entry they have."""
     told = cluster(3, leader=leader, term=term, log=entries(1, term))
     return [one for one in told if isinstance(one, tuple)]
@@ -74,7 +83,7 @@ class Stage:
         for _ in range(100):
             await asyncio.sleep(0)
 
-    async def tell(self, *told: Told) -> None:
+    async def tell(self, *told: Emitted) -> None:
         """Let these happen, and wait until they are seen."""
         self.lab.feed(*told)
         await self.until(lambda: self.view.sequence == self.lab.sequence)

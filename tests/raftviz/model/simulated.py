@@ -31,7 +31,7 @@ from raftviz.model.events import (
     ServerPaused,
     ServerResumed,
 )
-from tests.fake_lab import Stream, Told, spawned, started
+from tests.fake_lab import Emitted, Stream, spawned, started
 
 
 class NoJudge:
@@ -228,5 +228,5 @@ class SimulatedLab:
     def _id(self, flight: Packet) -> int:
         return self._ids[id(flight)]
 
-    def _tell(self, *told: Told) -> None:
+    def _tell(self, *told: Emitted) -> None:
         self.events += self._stream.events(*told, at=self.network.now)

@@ -14,7 +14,7 @@ from raftviz.model.text.events import describe, noteworthy
 from raftviz.model.text.faults import broken_text, disk_mark
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView, LinkView
-from tests.fake_lab import Stream, Told, cluster, spawned, started
+from tests.fake_lab import Emitted, Stream, cluster, spawned, started
 
 S2, S3, S6 = map(ServerId, (2, 3, 6))
 SLOW = ev.DiskChanged(S3, delay=0.05)
@@ -22,7 +22,7 @@ WORST = ev.DiskChanged(S3, delay=0.05, full=True, fails_sync=True, tears=True)
 MEASURED = ev.LoadMeasured(2.0, 400, 3, 1, 5, 0.010, 0.020, 0.0994)
 
 
-def folded(*told: Told) -> ClusterView:
+def folded(*told: Emitted) -> ClusterView:
     view = ClusterView()
     for event in Stream().events(*told):
         view.apply(event)
@@ -37,7 +37,7 @@ def retold(view: ClusterView) -> ClusterView:
 
 
 def test_what_is_wrong_with_a_machine_outlasts_its_processes() -> None:
-    told: list[Told] = [*cluster(3), WORST, ev.RuleBroken(S3, "vote-twice")]
+    told: list[Emitted] = [*cluster(3), WORST, ev.RuleBroken(S3, "vote-twice")]
     told += [ev.ServerClockChanged(S3, 1.5), ev.ServerExited(S3, 83, "killed (SIGKILL)", True)]
     view = folded(*told)
     server = view.servers[S3]
@@ -107,10 +107,10 @@ def test_load_and_chaos_go_on_until_they_are_off() -> None:
 def test_a_lesson_is_taught_until_it_is_off_or_another_cluster_begins() -> None:
     taught = ev.StepTaught("Elections", "step 1 of 8", "Ask first.")
     view = folded(*cluster(3), taught)
-    assert view.taught == taught
+    assert view.lesson_step == taught
     assert retold(view) == view
-    assert folded(*cluster(3), taught, ev.StepTaught("", "", "")).taught is None
-    assert folded(*cluster(3), taught, *cluster(3)).taught is None
+    assert folded(*cluster(3), taught, ev.StepTaught("", "", "")).lesson_step is None
+    assert folded(*cluster(3), taught, *cluster(3)).lesson_step is None
 
 
 def test_what_befalls_a_stranger_changes_nothing() -> None:
@@ -119,7 +119,7 @@ def test_what_befalls_a_stranger_changes_nothing() -> None:
         assert folded(*cluster(3), what).servers == before.servers
 
 
-WORDS: list[tuple[ev.Happening, str]] = [
+WORDS: list[tuple[ev.Payload, str]] = [
     (SLOW, "the disk of S3 takes 50 ms longer for each fsync"),
     (ev.DiskChanged(S3), "the disk of S3 is in order"),
     (
@@ -156,7 +156,7 @@ WORDS: list[tuple[ev.Happening, str]] = [
 
 
 @pytest.mark.parametrize(("what", "line"), WORDS)
-def test_it_is_told_in_words(what: ev.Happening, line: str) -> None:
+def test_it_is_told_in_words(what: ev.Payload, line: str) -> None:
     event = Stream().event(what)
     assert describe(event) == line
     assert noteworthy(event) != isinstance(what, ev.LoadMeasured | ev.StepTaught)

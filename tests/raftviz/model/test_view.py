@@ -80,7 +80,7 @@ from raftviz.model.view import (
     Flight,
     LinkView,
 )
-from tests.fake_lab import Stream, Told, cluster, entries, server_state, spawned, started
+from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 from tests.raftviz.model.simulated import SimulatedLab
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)
@@ -93,7 +93,7 @@ def fold(events: list[Event]) -> ClusterView:
     return view
 
 
-def folded(*told: Told) -> ClusterView:
+def folded(*told: Emitted) -> ClusterView:
     return fold(Stream().events(*told))
 
 
@@ -160,9 +160,13 @@ def test_a_server_is_exactly_what_its_events_say(
         # A whole state does not tell what a snapshot stands for; who saw it all knows.
         assert known.known_from == max(known.first_index - kept, 1)
         committed = lab.network.safety.committed
-        if kept == 1000 or not known.hidden:
+        if kept == 1000 or not known.unknown_through:
             assert known.kv == machine_after(committed[: known.last_applied])
-        told.machine, told.hidden, told.past = known.machine, known.hidden, known.past
+        told.machine, told.unknown_through, told.compacted = (
+            known.machine,
+            known.unknown_through,
+            known.compacted,
+        )
         told.snapshot, told.transferee = known.snapshot, known.transferee
         assert known == told
     assert view.leader == lab.network.leader
@@ -304,7 +308,7 @@ def test_a_vote_that_comes_when_the_election_is_won_is_late() -> None:
         *((3, VoteReceived(Term(2), voter, Granted())) for voter in (S3, S1, S2)),
         (3, RoleChanged(Role.LEADER, Term(2), RoleReason.WON_ELECTION)),
     ]
-    comes: list[Told] = []
+    comes: list[Emitted] = []
     for number, (voter, term, outcome) in enumerate(
         [(4, 2, Granted()), (5, 1, Granted()), (5, 2, LogBehind(Index(4), Term(1)))]
     ):
@@ -394,7 +398,7 @@ def test_the_machine_is_the_fold_of_what_is_applied() -> None:
 
 def test_what_is_remembered_of_a_long_load_has_a_bound_and_all_keys_are_known() -> None:
     """Also to a viewer that comes late, and of a server that gets the state as a snapshot."""
-    told: list[Told] = [*cluster(3, leader=1, term=1)]
+    told: list[Emitted] = [*cluster(3, leader=1, term=1)]
     for first in range(1, 501, 10):
         numbers = range(first, first + 10)
         some = tuple(put(b"%d" % (n % 7 or n), b"%d" % n) for n in numbers)
@@ -416,7 +420,7 @@ def test_what_is_remembered_of_a_long_load_has_a_bound_and_all_keys_are_known() 
         assert len(view.servers[server].known) == 21
         assert view.servers[server].entry(500) is view.servers[S1].entry(500), "it is there once"
     assert view.servers[S3].kv[b"490"] == b"490"
-    assert (view.servers[S3].hidden, len(view.servers[S3].known)) == (0, 16)
+    assert (view.servers[S3].unknown_through, len(view.servers[S3].known)) == (0, 16)
 
 
 def test_logs_are_equal_to_conditions_although_one_was_compacted_long_before_the_other() -> None:

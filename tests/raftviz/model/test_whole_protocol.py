@@ -42,14 +42,14 @@ from raft.core.messages import (
 )
 from raft.core.words import message_line
 from raft.machine.kv import Put, encode_command
-from raftviz.model.checkers.safety import Invariants, Property, Violation
+from raftviz.model.checkers.safety import SafetyChecker, SafetyProperty, Violation
 from raftviz.model.conditions.variables import server_values
 from raftviz.model.events import Event, MessageSent, ServerExited
 from raftviz.model.key_value import command_text
 from raftviz.model.text.events import describe, noteworthy
 from raftviz.model.view import ClusterView
-from raftviz.tui.state.messages import Kind, look_of
-from tests.fake_lab import Stream, Told, cluster, entries, server_state, spawned
+from raftviz.tui.state.messages import LookKind, look_of
+from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)
 T1, T3, T4 = Term(1), Term(3), Term(4)
@@ -63,7 +63,7 @@ LOG = (*entries(1), put(b"x", b"1"), put(b"y", b"2"), put(b"x", b"3"))
 THREE = cluster(3, leader=2, term=1, log=LOG)
 
 
-def folded(*told: Told) -> ClusterView:
+def folded(*told: Emitted) -> ClusterView:
     view = ClusterView()
     for event in Stream().events(*told):
         view.apply(event)
@@ -124,7 +124,7 @@ def test_what_nobody_told_before_the_snapshot_stays_unknown() -> None:
     state = server_state(1, term=1, log=LOG[3:], commit=4, behind=(3, 1))
     view = folded(*THREE[:2], spawned(1), (1, state))
     server = view.servers[S1]
-    assert (server.hidden, server.kv, server.past.term_before) == (3, {b"x": b"3"}, 1)
+    assert (server.unknown_through, server.kv, server.compacted.term_before) == (3, {b"x": b"3"}, 1)
     assert (server.first_index, server.known_from, server.last_index) == (4, 4, 4)
     assert told_again(view) == view
 
@@ -135,7 +135,7 @@ def test_a_prefix_that_does_not_lead_to_the_snapshot_is_forgotten() -> None:
     state = server_state(1, term=3, log=(), commit=3, behind=(3, 3))
     view = folded(*cluster(3, term=1, log=wrong, commit=0), dies, spawned(1), (1, state))
     server = view.servers[S1]
-    assert (server.past.entries, server.kv, server.hidden) == ([], {}, 3)
+    assert (server.compacted.entries, server.kv, server.unknown_through) == ([], {}, 3)
 
 
 def test_an_installed_snapshot_is_filled_in_from_the_logs_of_others() -> None:
@@ -143,12 +143,12 @@ def test_an_installed_snapshot_is_filled_in_from_the_logs_of_others() -> None:
     view = folded(*THREE, (3, stale), installed(3, 3))
     server = view.servers[S3]
     assert (server.log, server.first_index, server.commit_index) == ([], 4, 3)
-    assert server.past.entries == list(LOG[:3])
+    assert server.compacted.entries == list(LOG[:3])
     assert (server.last_applied, server.kv) == (1, {}), "it is restored, and only then applied"
     for event in Stream().events((3, Applied(Index(3))), (3, EntriesAppended(Index(4), LOG[3:]))):
         view.apply(event)
     assert server.kv == {b"x": b"1", b"y": b"2"}
-    assert (server.hidden, server.last_index) == (0, 4)
+    assert (server.unknown_through, server.last_index) == (0, 4)
     assert told_again(view) == view
 
 
@@ -157,7 +157,12 @@ def test_an_installed_snapshot_that_nobody_knows() -> None:
     snapshot = SnapshotInstalled(Index(90), T3, False)
     view = folded(*THREE, (3, stale), (3, snapshot), (3, Applied(Index(90))))
     server = view.servers[S3]
-    assert (server.first_index, server.past.entries, server.hidden, server.kv) == (91, [], 90, {})
+    assert (server.first_index, server.compacted.entries, server.unknown_through, server.kv) == (
+        91,
+        [],
+        90,
+        {},
+    )
     assert told_again(view) == view
 
 
@@ -205,8 +210,8 @@ def test_a_pre_candidate_counts_answers_and_gives_no_vote() -> None:
 # --- What Raft promises ----------------------------------------------------------------------
 
 
-def judged(*told: Told) -> list[Violation]:
-    view, invariants = ClusterView(), Invariants()
+def judged(*told: Emitted) -> list[Violation]:
+    view, invariants = ClusterView(), SafetyChecker()
     found = []
     for event in Stream().events(*told):
         found += invariants.apply(event, view)
@@ -220,9 +225,9 @@ def test_what_follows_an_installed_snapshot_is_judged() -> None:
     assert judged(*THREE, behind, installed(3, 3), (3, Applied(Index(3))), good) == []
     bad = (3, EntriesAppended(Index(4), (put(b"q", b"7"),)))
     [violation] = judged(*THREE, behind, installed(3, 3), bad)
-    assert violation.property is Property.LOG_MATCHING
+    assert violation.property is SafetyProperty.LOG_MATCHING
     machine = judged(*THREE, behind, installed(3, 3), bad, (3, CommitAdvanced(Index(4))), apply4())
-    assert Property.STATE_MACHINE_SAFETY in {one.property for one in machine}
+    assert SafetyProperty.STATE_MACHINE_SAFETY in {one.property for one in machine}
 
 
 def apply4() -> tuple[int, Applied]:
@@ -234,7 +239,7 @@ def test_a_leader_whose_snapshot_has_what_is_committed_is_complete() -> None:
     wins = (3, RoleChanged(Role.LEADER, Term(2), RoleReason.WON_ELECTION))
     assert judged(*THREE, behind, installed(3, 4), wins) == []
     [violation] = judged(*THREE, behind, installed(3, 3), wins)
-    assert violation.property is Property.LEADER_COMPLETENESS
+    assert violation.property is SafetyProperty.LEADER_COMPLETENESS
 
 
 def test_of_a_log_that_nobody_told_nothing_is_said() -> None:
@@ -256,11 +261,11 @@ def answer(outcome: VoteOutcome) -> RequestPreVoteReply:
     return RequestPreVoteReply(S1, S3, T3, T4, outcome)
 
 
-MESSAGES: list[tuple[Message, str, Kind, str, str]] = [
+MESSAGES: list[tuple[Message, str, LookKind, str, str]] = [
     (
         ASKS,
         "RequestPreVote  term 4, could it win? its log ends at 5/3",
-        Kind.ASK,
+        LookKind.ASK,
         "?",
         "would you vote for me",
     ),
@@ -268,52 +273,57 @@ MESSAGES: list[tuple[Message, str, Kind, str, str]] = [
         RequestPreVote(S3, S1, T4, Index(0), Term(0)),
         *(
             "RequestPreVote  term 4, could it win? its log is empty",
-            Kind.ASK,
+            LookKind.ASK,
             "?",
             "would you vote for me",
         ),
     ),
     (
         answer(Granted()),
-        *("RequestPreVoteReply  term 3, it would vote in term 4", Kind.GRANT, "+", "I would"),
+        *("RequestPreVoteReply  term 3, it would vote in term 4", LookKind.GRANT, "+", "I would"),
     ),
     (
         answer(LeaderAlive(S2)),
         "RequestPreVoteReply  term 3, it would not vote in term 4: it hears from the leader S2",
-        *(Kind.REFUSE, "−", "has a leader"),
+        *(LookKind.REFUSE, "−", "has a leader"),
     ),
     (
         answer(LeaderAlive(S1)),
         "RequestPreVoteReply  term 3, it would not vote in term 4: it leads",
-        *(Kind.REFUSE, "−", "has a leader"),
+        *(LookKind.REFUSE, "−", "has a leader"),
     ),
     (
         TimeoutNow(S2, S3, T3),
-        *("TimeoutNow  term 3, start an election now", Kind.ASK, "!", "take over"),
+        *("TimeoutNow  term 3, start an election now", LookKind.ASK, "!", "take over"),
     ),
     (
         PIECE,
         "InstallSnapshot  term 3, snapshot up to 90/3, bytes 64 to 128 of 200",
-        *(Kind.ENTRIES, "snapshot", "up to 90"),
+        *(LookKind.ENTRIES, "snapshot", "up to 90"),
     ),
     (
         HAS_PIECE,
         "InstallSnapshotReply  term 3, wants the snapshot up to 90 from byte 128 on",
-        *(Kind.BEAT_ANSWER, "○", ""),
+        *(LookKind.BEAT_ANSWER, "○", ""),
     ),
     (
         HAS_ALL,
-        *("InstallSnapshotReply  term 3, has the snapshot up to 90", Kind.STORED, "✓", "has 90"),
+        *(
+            "InstallSnapshotReply  term 3, has the snapshot up to 90",
+            LookKind.STORED,
+            "✓",
+            "has 90",
+        ),
     ),
     (
         ReadIndex(S3, S2, T3, 7),
-        *("ReadIndex  term 3, from where on may read 7 be answered?", Kind.ASK, "?", "a read"),
+        *("ReadIndex  term 3, from where on may read 7 be answered?", LookKind.ASK, "?", "a read"),
     ),
     (
         ReadIndexReply(S2, S3, T3, 7, Index(4)),
         *(
             "ReadIndexReply  term 3, read 7 may be answered from entry 4 on",
-            Kind.GRANT,
+            LookKind.GRANT,
             "+",
             "up to 4",
         ),
@@ -323,7 +333,7 @@ MESSAGES: list[tuple[Message, str, Kind, str, str]] = [
 
 @pytest.mark.parametrize(("message", "line", "kind", "face", "label"), MESSAGES)
 def test_a_message_in_words_and_in_the_picture(
-    message: Message, line: str, kind: Kind, face: str, label: str
+    message: Message, line: str, kind: LookKind, face: str, label: str
 ) -> None:
     assert message_line(message) == f"S{message.src} → S{message.dst}  {line}"
     look = look_of(message, folded(*THREE))
@@ -338,7 +348,7 @@ def becomes(role: Role, reason: RoleReason) -> tuple[int, RoleChanged]:
     return 3, RoleChanged(role, T4, reason)
 
 
-STORY: list[tuple[Told, str]] = [
+STORY: list[tuple[Emitted, str]] = [
     (
         pre_candidate(),
         "S3 asks whether it could win an election in term 4: it heard from no leader",
@@ -399,7 +409,7 @@ STORY: list[tuple[Told, str]] = [
         "S2 → S3  TimeoutNow  term 3, start an election now",
     ),
 ]
-ROUTINE: list[tuple[Told, str]] = [
+ROUTINE: list[tuple[Emitted, str]] = [
     ((3, PreVoteReceived(T4, S3, Granted())), "S3 would vote for itself in term 4"),
     ((3, PreVoteReceived(T4, S1, Granted())), "S3 would get the vote of S1"),
     (
@@ -421,13 +431,13 @@ ROUTINE: list[tuple[Told, str]] = [
     ("what", "line", "is_story"),
     [*((*told, True) for told in STORY), *((*told, False) for told in ROUTINE)],
 )
-def test_an_event_in_words(what: Told, line: str, is_story: bool) -> None:
+def test_an_event_in_words(what: Emitted, line: str, is_story: bool) -> None:
     event = Stream().event(what)
     assert describe(event) == line
     assert noteworthy(event) == is_story
 
 
-def after(before: list[Told], what: Told) -> Event:
+def after(before: list[Emitted], what: Emitted) -> Event:
     return Stream().events(*before, what)[-1]
 
 

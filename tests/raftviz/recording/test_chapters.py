@@ -18,7 +18,7 @@ from raftviz.api.trust import Trusted
 from raftviz.export.from_lab import clusters_of
 from raftviz.export.scenario import scenario
 from raftviz.lab.launch import batch, playback
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.events import Warned
 from raftviz.model.explain.timeline import MarkKind
@@ -32,11 +32,11 @@ from raftviz.recording.chapters import (
     MAGIC,
     WITHOUT_CHECKSUMS,
     Recorder,
-    happened,
     last_cluster,
     open_recording,
     read,
     record,
+    recorded_events,
 )
 
 
@@ -58,7 +58,7 @@ def recorded(tmp_path_factory):
         return events + await lab.next_events()
 
     options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
-    return path, asyncio.run(run_here(options, main))
+    return path, asyncio.run(run_batch(options, main))
 
 
 async def test_any_moment_can_be_seen_again(recorded):
@@ -82,7 +82,7 @@ def test_all_that_happened_is_there_once(recorded):
     chapters = read(io.BytesIO(path.read_bytes()))
     assert len(chapters) > 2
     assert last_cluster(chapters) == chapters, "there was only one"
-    again = list(happened(chapters))
+    again = list(recorded_events(chapters))
     assert [event.sequence for event in again] == list(range(1, len(again) + 1))
     told = [event for event in events if event.sequence > events[0].sequence]
     assert again[told[0].sequence - 1 :][: len(told)] == told
@@ -92,7 +92,7 @@ async def test_a_viewer_can_save_all_that_was_done_if_its_beginning_is_remembere
     chapters = open_recording(recorded[0])
     (events,) = await clusters_of(RecordedLab(chapters, ()))
     told = list(scenario(events))
-    assert told == list(scenario(happened(chapters)))
+    assert told == list(scenario(recorded_events(chapters)))
     assert [line for line in told[3:] if "wait until" not in line] == [
         "load 200/s",
         "kill leader",
@@ -164,11 +164,11 @@ def test_long_logs_are_kept_once_and_every_chapter_begins_exactly(tmp_path, monk
     options = LabOptions(
         servers=3, seed=1, in_process=True, snapshot_entries=40, record=Trusted(path)
     )
-    recalled = asyncio.run(run_here(options, main))
+    recalled = asyncio.run(run_batch(options, main))
     chapters, view = open_recording(path), ClusterView()
     assert recalled.events in [tuple(chapter.events()) for chapter in chapters]
     for chapter, after in pairwise(chapters):
-        for event in happened([chapter]):
+        for event in recorded_events([chapter]):
             view.apply(event)
         assert folded(one for one in after.events() if one.sequence == after.first) == view
     told = sum(len(part.packed) * len(part.servers) for one in chapters for part in one.logs)
@@ -179,7 +179,7 @@ def test_memory_has_a_bound_and_forgets_the_oldest(recorded):
     recorder, view = Recorder(limit=60_000), ClusterView()
     for event in recorded[1]:
         view.apply(event)
-        recorder.take(event, view)
+        recorder.add(event, view)
     assert recorder.chapters[0].first > 0
     assert sum(chapter.size for chapter in list(recorder.chapters)[:-1]) <= 60_000
 
@@ -230,7 +230,7 @@ def test_a_laboratory_outlives_its_full_disk_and_says_where_the_recording_ends(m
 
     monkeypatch.setattr(batch, "recorder_for", lambda options: Recorder(FullDisk()))
     options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(Path("full")))
-    warned = asyncio.run(run_here(options, main))
+    warned = asyncio.run(run_batch(options, main))
     assert warned == ["the recording ends here: No space left on device"]
 
 
@@ -296,7 +296,7 @@ def test_a_cluster_that_is_too_large_for_processes_goes_on_without(tmp_path, mon
     monkeypatch.setattr(playback, "MAX_SERVERS", 3)
     path = tmp_path / "grown.raftviz"
     options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
-    asyncio.run(run_here(options, lambda lab: lab.command("wait settled\nadd 4")))
+    asyncio.run(run_batch(options, lambda lab: lab.command("wait settled\nadd 4")))
     assert asyncio.run(fork()) == (True, 4)
 
 
@@ -305,9 +305,9 @@ def test_a_recorder_can_go_on_in_the_file_of_another(recorded, tmp_path):
     first, second = Recorder(path.open("wb")), Recorder()
     for recorder in (first, second):
         view = ClusterView()
-        for event in happened(open_recording(recorded[0])):
+        for event in recorded_events(open_recording(recorded[0])):
             view.apply(event)
-            recorder.take(event, view)
+            recorder.add(event, view)
     second.follow(first)
     second.close()
     chapters = open_recording(path)

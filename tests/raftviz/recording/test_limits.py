@@ -90,7 +90,7 @@ def test_a_recorder_ends_its_file_while_it_can_still_be_opened(tmp_path, monkeyp
     recorder, warnings = Recorder((tmp_path / "run").open("wb")), []
     recorder.warn = warnings.append
     for number in range(1, 20):
-        recorder.take(ev.Event(number, 0.0, 0.0, 0, STARTED), ClusterView())
+        recorder.add(ev.Event(number, 0.0, 0.0, 0, STARTED), ClusterView())
     recorder.close()
     assert warnings == ["the recording ends here: a larger one could not be opened"]
     assert 1 < len(chapters.open_recording(tmp_path / "run")) < 19

@@ -11,10 +11,10 @@ from raft.core.rules import Rules
 from raftviz import __version__
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.trace import trace_of
-from raftviz.recording.chapters import happened, open_recording
+from raftviz.recording.chapters import open_recording, recorded_events
 from raftviz.recording.verification import RecordedTrace, Verifier
 from tests.raftviz.cli.test_main import raftviz
 
@@ -32,7 +32,7 @@ def record(path, election_timeout=Rules.election_timeout):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr("raftviz.lab.run.__version__", "0.0.1")
         patch.setattr(Rules, "election_timeout", election_timeout)
-        asyncio.run(run_here(options, lambda lab: lab.command(SCRIPT)))
+        asyncio.run(run_batch(options, lambda lab: lab.command(SCRIPT)))
     return path
 
 
@@ -82,7 +82,7 @@ async def test_a_fork_that_diverges_is_refused_and_says_where(diverging, command
 
 @pytest.mark.parametrize("change", ["", "with pre-vote"])
 async def test_a_later_fork_into_the_recording_is_checked_too(diverging, change):
-    end = list(happened(open_recording(diverging)))[-1].sequence
+    end = list(recorded_events(open_recording(diverging)))[-1].sequence
     answer, _ = await fork(diverging, "fork 100ms", f"fork event {end} {change}")
     assert not answer.ok
     assert re.fullmatch(DIVERGES, answer.text), answer.text
@@ -90,10 +90,10 @@ async def test_a_later_fork_into_the_recording_is_checked_too(diverging, change)
 
 def test_a_checkpoint_cluster_is_a_prefix_only_of_its_own_trace(faithful, diverging):
     def recorded(path):
-        return RecordedTrace(tuple(trace_of(happened(open_recording(path)))), 1.0, "")
+        return RecordedTrace(tuple(trace_of(recorded_events(open_recording(path)))), 1.0, "")
 
     verifier = Verifier()
-    for event in happened(open_recording(faithful)):
+    for event in recorded_events(open_recording(faithful)):
         if event.virtual_time < 0.3:
             verifier.on_event(event)
     assert verifier.is_prefix_of(recorded(faithful))
@@ -151,7 +151,7 @@ def test_runs_do_not_differ_by_version_wording_or_numbering(faithful, tmp_path, 
 def test_runs_of_two_releases_differ_if_their_traces_do(diverging, tmp_path):
     new = tmp_path / "new.raftviz"
     options = LabOptions(servers=3, seed=2, in_process=True, record=Trusted(new))
-    asyncio.run(run_here(options, lambda lab: lab.command(SCRIPT)))
+    asyncio.run(run_batch(options, lambda lab: lab.command(SCRIPT)))
     result = raftviz("compare", str(diverging), str(new))
     assert result.exit_code == 1
     assert result.stdout.count("enters term 1") == 2

@@ -24,7 +24,7 @@ def test_reads_lines_comments_and_conditions() -> None:
         (4, "expect leader != 0 within 5s"),
         (5, "wait 1s"),
     ]
-    assert lines[0] == Line(3, "kill leader  # at once", cmd.Kill(cmd.Who.LEADER))
+    assert lines[0] == Line(3, "kill leader  # at once", cmd.Kill(cmd.Selector.LEADER))
     assert lines[1].command == cmd.Expect("leader != 0", 5.0)
     assert str(lines[1].condition) == "leader != 0"
     assert lines[2].command == cmd.Wait(1.0)
@@ -74,7 +74,7 @@ def test_a_condition_that_only_later_makes_sense_is_no_mistake() -> None:
 def test_a_problem_is_shown_with_its_place() -> None:
     with pytest.raises(ScriptError) as caught:
         read_script(b"# title\r\n  kil\t leader\r\n", 5)
-    assert caught.value.shown("demo.raft").split("\n") == [
+    assert caught.value.format("demo.raft").split("\n") == [
         'demo.raft:2:3: expected a command, found "kil"',
         r"      kil\t leader",
         "      ^",
@@ -85,7 +85,7 @@ def test_a_problem_is_shown_with_its_place() -> None:
 def test_of_a_long_line_what_is_around_the_place_is_shown() -> None:
     with pytest.raises(ScriptError) as caught:
         read_script(f"put {'k' * 900} v {'x' * 900}".encode(), 5)
-    reason, line, mark, nearest = caught.value.shown("x").split("\n")
+    reason, line, mark, nearest = caught.value.format("x").split("\n")
     assert "column" not in reason
     assert max(map(len, (reason, line, mark, nearest))) < 330
     assert line.startswith("    …kkk")
@@ -96,7 +96,7 @@ def test_of_a_long_line_what_is_around_the_place_is_shown() -> None:
 def test_many_problems_are_cut_short() -> None:
     with pytest.raises(ScriptError) as caught:
         read_script(b"kil 1\n" * 50, 5)
-    shown = caught.value.shown("x").split("\n")
+    shown = caught.value.format("x").split("\n")
     assert shown[-1] == "and 40 more"
     assert len(shown) == 41
 
@@ -106,4 +106,4 @@ def test_no_script_does_harm(raw: bytes) -> None:
     try:
         read_script(raw, 3)
     except ScriptError as error:
-        assert all(printable(row) == row for row in error.shown("x\x1b[2J").split("\n"))  # noqa: PT017
+        assert all(printable(row) == row for row in error.format("x\x1b[2J").split("\n"))  # noqa: PT017

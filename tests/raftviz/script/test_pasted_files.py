@@ -9,7 +9,7 @@ from raftviz.lesson.library import read
 from raftviz.lesson.parser import MAX_TEXT
 from raftviz.script.parser import MAX_CHECKED, ScriptError, options, read_script
 from raftviz.script.text_file import text_of
-from raftviz.script.walkthrough import tell
+from raftviz.script.walkthrough import parse_walkthrough
 from tests.raftviz.lesson.test_parser import WHOLE
 
 SCRIPT = """\
@@ -42,7 +42,7 @@ SCRIPTS = {name: save(SCRIPT) for name, save in SAVED.items()} | {
 
 
 def meaning(raw):
-    story = tell(text_of(raw), read_script(raw, 3))
+    story = parse_walkthrough(text_of(raw), read_script(raw, 3))
     return options(raw), story.title, [line.command for line in story.lines]
 
 

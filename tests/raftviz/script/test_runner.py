@@ -9,7 +9,7 @@ import sys
 
 import pytest
 
-from raft.clock import machine_time
+from raft.clock import host_time
 from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Index, ServerId, Term
 from raft.deterministic.loop import simulate
@@ -25,13 +25,13 @@ from raftviz.model.events import (
     Warned,
 )
 from raftviz.script.parser import read_script
-from raftviz.script.runner import Headless, Transcript
-from tests.fake_lab import FakeLab, Told, cluster, entries, server_state
+from raftviz.script.runner import ScriptRunner, Transcript
+from tests.fake_lab import Emitted, FakeLab, cluster, entries, server_state
 
 FIVE = cluster(5, leader=2, term=3)
 
 
-def leads(server: int, term: int) -> Told:
+def leads(server: int, term: int) -> Emitted:
     return server, server_state(server, role=Role.LEADER, term=term)
 
 
@@ -42,12 +42,12 @@ def killed(server: int) -> ServerExited:
 class Play:
     """A script on a fake laboratory, and what came of it."""
 
-    def __init__(self, script: str, *told: Told) -> None:
+    def __init__(self, script: str, *told: Emitted) -> None:
         self.lab = FakeLab(*(told or FIVE))
         self.words = io.StringIO()
         self.events = io.StringIO()
         transcript = Transcript(self.words, self.events)
-        self.headless = Headless(self.lab, read_script(script.encode(), 5), transcript)
+        self.headless = ScriptRunner(self.lab, read_script(script.encode(), 5), transcript)
 
     async def run(self) -> int:
         return await self.headless.play()
@@ -182,10 +182,10 @@ def test_an_hour_passes_however_fast_people_see_time_run(rate: float) -> None:
     """While the cluster's time stands still that of its machine counts: no script hangs."""
 
     async def main() -> tuple[int, str]:
-        clock = ClockChanged(0.0, machine_time(), rate)
+        clock = ClockChanged(0.0, host_time(), rate)
         play = Play("wait 3600s\nexpect leader == 4 within 3600s", *FIVE, clock)
         status = await play.run()
-        assert machine_time() == pytest.approx(7200.0)
+        assert host_time() == pytest.approx(7200.0)
         return status, play.rows[0]
 
     assert simulate(main()) == (FAILED, "line 1  wait 3600s")
@@ -261,7 +261,7 @@ async def test_a_reader_that_went_away_ends_the_play() -> None:
             raise BrokenPipeError
 
     lab = FakeLab(*FIVE)
-    headless = Headless(lab, read_script(b"wait 3600s", 5), Transcript(io.StringIO(), Gone()))
+    headless = ScriptRunner(lab, read_script(b"wait 3600s", 5), Transcript(io.StringIO(), Gone()))
     with pytest.raises(BrokenPipeError):
         await headless.play()
 

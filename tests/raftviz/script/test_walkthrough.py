@@ -6,10 +6,10 @@ import pytest
 
 from raftviz import scenarios
 from raftviz.api.options import LabOptions
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import read_script
-from raftviz.script.walkthrough import WalkthroughRun, tell
+from raftviz.script.walkthrough import WalkthroughRun, parse_walkthrough
 
 TEXT = """\
 #!/usr/bin/env -S raftviz run --rate 0
@@ -28,7 +28,7 @@ expect leader == 1
 
 
 def story_of(text):
-    return tell(text, read_script(text.encode(), 5))
+    return parse_walkthrough(text, read_script(text.encode(), 5))
 
 
 def test_comments_are_captions():
@@ -62,18 +62,18 @@ def test_back_is_where_one_was():
         assert (await told())[0] == 1
         await run.back()
         assert await told() == before
-        assert run.place == 2
+        assert run.position == 2
         await run.next()
         await run.next()
         assert run.over
         assert not run.failed
 
-    asyncio.run(run_here(LabOptions(seed=3, rate=0.0, in_process=True), main))
+    asyncio.run(run_batch(LabOptions(seed=3, rate=0.0, in_process=True), main))
 
 
 @pytest.mark.parametrize("name", scenarios.names())
 def test_every_scenario_is_a_story(name):
     raw = scenarios.path(name).read_bytes()
-    story = tell(raw.decode(), read_script(raw, 25))
+    story = parse_walkthrough(raw.decode(), read_script(raw, 25))
     assert story.title == scenarios.title(name)
     assert all(scene.caption for scene in story.scenes)

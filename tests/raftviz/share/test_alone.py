@@ -22,8 +22,8 @@ from raftviz.model.events import StepTaught
 from raftviz.model.view import ClusterView
 from raftviz.share import files
 from raftviz.share.endpoint import ShareEndpoint, ShareError, listen
-from raftviz.share.files import NEEDED, Files
-from raftviz.share.server import ALONE, ShareServer
+from raftviz.share.files import REQUIRED, PageFiles
+from raftviz.share.server import EXPLORER_PATH, ShareServer
 from raftviz.tui import sharing
 from raftviz.web import watched
 from raftviz.web.watched import WatchedLab
@@ -36,14 +36,14 @@ TEXT = "what a page has in it, " * 40_000
 
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
-    for name in NEEDED:
+    for name in REQUIRED:
         (tmp_path / name).write_text(f"{name}: {TEXT}")
     return tmp_path
 
 
 @pytest.fixture
 async def room(folder: Path) -> AsyncIterator[ShareServer]:
-    room = await ShareServer.open(listen("127.0.0.1"), Files(folder))
+    room = await ShareServer.open(listen("127.0.0.1"), PageFiles(folder))
     yield room
     await room.close()
 
@@ -58,7 +58,7 @@ async def until_led(pilot: Pilot[None], line, lab: WatchedLab, leader: int) -> C
                 data = await asyncio.wait_for(line.recv(), 0.1)
                 if isinstance(data, bytes):
                     assert b"Let them guess." not in zlib.decompress(data)
-                    assert lab.hear(data)
+                    assert lab.receive(data)
                     while lab._waiting:
                         for event in await lab.next_events():
                             view.apply(event)
@@ -78,7 +78,7 @@ async def test_a_guest_looks_around_alone_in_the_same_cluster(
         lab.feed((4, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
         await show(pilot)
         heard = WatchedLab()
-        async with line_to(room.place, ALONE) as line:
+        async with line_to(room.place, EXPLORER_PATH) as line:
             seen = await until_led(pilot, line, heard, 4)
             assert seen.servers == pilot.app.state.view.servers
             past = await heard.recall(before)  # when the guest was not there yet
@@ -86,11 +86,11 @@ async def test_a_guest_looks_around_alone_in_the_same_cluster(
         for term in (5, 6):
             lab.feed((1, RoleChanged(Role.LEADER, Term(term), RoleReason.WON_ELECTION)))
             await show(pilot)
-        async with line_to(room.place, ALONE) as line:  # the network was lost for a moment
+        async with line_to(room.place, EXPLORER_PATH) as line:  # the network was lost for a moment
             again = await until_led(pilot, line, heard, 1)
             assert again.servers == pilot.app.state.view.servers
         assert not (await heard.command("kill 1")).ok
-        assert ALONE in await link_in(await pilot.app.sharing.begin("127.0.0.1"))
+        assert EXPLORER_PATH in await link_in(await pilot.app.sharing.begin("127.0.0.1"))
 
 
 def test_time_stands_still_when_the_teacher_has_gone(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -98,18 +98,18 @@ def test_time_stands_still_when_the_teacher_has_gone(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(watched, "time", real)
     heard, told = WatchedLab(), Stream().events(*cluster(3))
     packed = zlib.compress(b"".join(map(encode_event, told)))
-    heard.hear(packed)
-    heard.lose()
+    heard.receive(packed)
+    heard.disconnect()
     real.monotonic = lambda: 60.0
     assert heard.now() == told[-1].monotonic_time
-    heard.hear(packed)  # the line is back
+    heard.receive(packed)  # the line is back
     real.monotonic = lambda: 120.0
     assert heard.now() > told[-1].monotonic_time
 
 
 async def link_in(room: ShareServer) -> str:
     """Return what the light page has behind its link."""
-    _, page = await fetch(room.place, f"/{room.place.secret}")
+    _, page = await fetch(room.endpoint, f"/{room.endpoint.secret}")
     return page.decode().partition('id="alone" ')[2].partition(">")[0]
 
 
@@ -123,25 +123,33 @@ async def fetch(place: ShareEndpoint, path: str) -> tuple[bytes, bytes]:
 
 
 async def test_the_explorer_comes_from_the_room_itself(room: ShareServer) -> None:
-    secret = room.place.secret
-    assert f'href="/{secret}/{ALONE}?watch"' in await link_in(room)
-    for path, name in ((f"{ALONE}?watch", "index.html"), (f"{ALONE}python.zip", "python.zip")):
-        head, body = await fetch(room.place, f"/{secret}/{path}")
+    secret = room.endpoint.secret
+    assert f'href="/{secret}/{EXPLORER_PATH}?watch"' in await link_in(room)
+    for path, name in (
+        (f"{EXPLORER_PATH}?watch", "index.html"),
+        (f"{EXPLORER_PATH}python.zip", "python.zip"),
+    ):
+        head, body = await fetch(room.endpoint, f"/{secret}/{path}")
         assert gzip.decompress(body).decode() == f"{name}: {TEXT}"
         assert b"Content-Encoding: gzip" in head
-    for path in (f"/{ALONE}", f"/{secret}/{ALONE}../x", f"/{secret}/{ALONE}x", f"/{secret}/x"):
-        head, _ = await fetch(room.place, path)
+    for path in (
+        f"/{EXPLORER_PATH}",
+        f"/{secret}/{EXPLORER_PATH}../x",
+        f"/{secret}/{EXPLORER_PATH}x",
+        f"/{secret}/x",
+    ):
+        head, _ = await fetch(room.endpoint, path)
         assert b" 404 " in head
 
 
 async def test_a_file_that_was_away_for_a_moment_can_be_had_again(
     room: ShareServer, folder: Path
 ) -> None:
-    path, file = f"/{room.place.secret}/{ALONE}page.mjs", folder / "page.mjs"
+    path, file = f"/{room.endpoint.secret}/{EXPLORER_PATH}page.mjs", folder / "page.mjs"
     file.rename(folder / "away")
-    assert b" 500 " in (await fetch(room.place, path))[0]
+    assert b" 500 " in (await fetch(room.endpoint, path))[0]
     (folder / "away").rename(file)
-    assert b" 200 " in (await fetch(room.place, path))[0]
+    assert b" 200 " in (await fetch(room.endpoint, path))[0]
 
 
 async def test_who_does_not_take_a_file_keeps_nobody_from_it(
@@ -149,12 +157,12 @@ async def test_who_does_not_take_a_file_keeps_nobody_from_it(
 ) -> None:
     monkeypatch.setattr(files, "PATIENCE", 0.05)
     monkeypatch.setattr(files, "_pack", lambda path: b"x" * 10_000_000)
-    host = parse_address(room.place.address)
+    host = parse_address(room.endpoint.address)
     lines = [await asyncio.open_connection(*host, limit=1) for _ in range(2 * files.AT_ONCE)]
-    ask = f"GET /{room.place.secret}/{ALONE} HTTP/1.1\r\nHost: {room.place.address}\r\n\r\n"
+    ask = f"GET /{room.endpoint.secret}/{EXPLORER_PATH} HTTP/1.1\r\nHost: {room.endpoint.address}\r\n\r\n"
     for _, writer in lines:
         writer.write(ask.encode())
-    _, body = await fetch(room.place, f"/{room.place.secret}/{ALONE}")
+    _, body = await fetch(room.endpoint, f"/{room.endpoint.secret}/{EXPLORER_PATH}")
     for _, writer in lines:
         writer.transport.abort()
     assert body == b""  # there is no head in what was sent
@@ -162,14 +170,14 @@ async def test_who_does_not_take_a_file_keeps_nobody_from_it(
 
 def test_a_folder_without_the_page_is_told_with_what_makes_it(tmp_path: Path) -> None:
     with pytest.raises(ShareError, match=r"the explorer's page is not in .*; raftviz page"):
-        Files(tmp_path)
+        PageFiles(tmp_path)
     with pytest.raises(ShareError, match=r"cannot read .*: No such file"):
-        Files(tmp_path / "x")
+        PageFiles(tmp_path / "x")
 
 
 async def test_without_the_page_nobody_is_led_to_it() -> None:
     room = await ShareServer.open(listen("127.0.0.1"))
     assert "hidden" in await link_in(room)
     with pytest.raises(InvalidStatus, match="404"):
-        await line_to(room.place, ALONE)
+        await line_to(room.endpoint, EXPLORER_PATH)
     await room.close()

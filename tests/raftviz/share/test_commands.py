@@ -40,27 +40,27 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
     async with explorer(lab) as pilot:
         app = pilot.app
         await app.sharing.begin("127.0.0.1")
-        app.actions.give_typed(Trusted("share commands"))
-        assert "need an encrypted room" in app.state.said.answer.text
+        app.actions.run_typed(Trusted("share commands"))
+        assert "need an encrypted room" in app.state.last_command.answer.text
         room = await app.sharing.begin("127.0.0.1", tls="")
         assert room.place.link.startswith("https://")
         async with line_to(room.place) as line:
             assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
-            app.actions.give_typed(Trusted("share commands"))
+            app.actions.run_typed(Trusted("share commands"))
             await show(pilot)
             assert "commands on" in text_of(pilot)
             assert await give(line, "kill 2") == "done"
             for text in ("quit", "save x", "begin", "fork now", "share off", "rate max", "add 9"):
                 assert "for the teacher" in await give(line, text)
             assert await give(line, "kill 3\nbegin") == "expected one line of text"
-            app.actions.give_typed(Trusted("share commands off"))
+            app.actions.run_typed(Trusted("share commands off"))
             assert await give(line, "kill 3") == commands.NOT_HANDED_OVER
     assert lab.commands == ["kill 2"]
 
 
 async def test_without_tls_a_command_ends_the_connection(room):
     lab = FakeLab()
-    room.commands.obey = lab.command
+    room.commands.handler = lab.command
     async with line_to(room.place) as line:
         with suppress(ConnectionClosed):
             assert await give(line, "kill 1") is None
@@ -69,7 +69,7 @@ async def test_without_tls_a_command_ends_the_connection(room):
 
 async def test_a_room_gives_one_command_at_a_time(encrypted, monkeypatch):
     monkeypatch.setattr(commands, "PAUSE", 3600)
-    encrypted.commands.obey = FakeLab().command
+    encrypted.commands.handler = FakeLab().command
     async with line_to(encrypted.place) as one, line_to(encrypted.place) as other:
         assert await give(one, "kill 1") == "done"
         assert "somebody else was faster" in await give(other, "kill 2")
@@ -109,7 +109,7 @@ async def test_a_browser_gives_a_command(encrypted, tmp_path):
             page.until("answered.textContent === '✓ done'")
 
     lab = FakeLab()
-    encrypted.commands.obey = lab.command
+    encrypted.commands.handler = lab.command
     visiting = asyncio.create_task(asyncio.to_thread(visit))
     while not visiting.done():
         encrypted.show(lambda: RED, "")

@@ -51,9 +51,9 @@ def visit(link: str, profile: Path) -> tuple[Any, list[str]]:
 @pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")
 async def test_a_browser_shows_the_picture_and_votes(room: ShareServer, tmp_path: Path) -> None:
     room.ballot.ask(POLL)
-    visiting = asyncio.create_task(asyncio.to_thread(visit, room.place.link, tmp_path))
+    visiting = asyncio.create_task(asyncio.to_thread(visit, room.endpoint.link, tmp_path))
     while not visiting.done():
-        room.show(lambda: RED, "")
+        room.send_screen(lambda: RED, "")
         await asyncio.wait({visiting}, timeout=0.1)
     assert visiting.result() == ([[0, 0, 0], [255, 0, 0]], [])
     assert room.ballot.votes == (0, 1, 0)

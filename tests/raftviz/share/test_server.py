@@ -11,9 +11,9 @@ import pytest
 from websockets.exceptions import InvalidStatus
 
 from raft.transport import parse_address
-from raftviz.share.arrivals import AT_ONCE, MAX_ADDRESSES, Arrivals
+from raftviz.share.arrivals import BURST, MAX_ADDRESSES, ConnectionLimiter
 from raftviz.share.endpoint import ShareEndpoint, ShareError, listen
-from raftviz.share.guests import MAX_HEARD
+from raftviz.share.guests import MAX_RECEIVED
 from raftviz.share.poll import Poll
 from raftviz.share.server import ShareServer
 from tests.raftviz.share.guest import Guest, guest, line_to
@@ -46,11 +46,11 @@ async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: ShareSe
     cookies = ["guest=" + digit * 16 for digit in "123"]
     async with AsyncExitStack() as stack:
         guests = [
-            await stack.enter_async_context(guest(room.place, cookie))
+            await stack.enter_async_context(guest(room.endpoint, cookie))
             for cookie in [*cookies, cookies[0]]  # the first one has opened the link twice
         ]
         await until(lambda: room.guests == 4)
-        room.show(lambda: picture("abcd"), None)
+        room.send_screen(lambda: picture("abcd"), None)
         for one in guests:
             await one.hear()
             await one.hear()
@@ -63,7 +63,7 @@ async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: ShareSe
 
         room.ballot.ask(replace(POLL, answer=1))
         await guests[2].vote(1)  # too late
-        room.show(lambda: picture("abcd"), "")
+        room.send_screen(lambda: picture("abcd"), "")
         await guests[0].hear()
         assert guests[0].ask["votes"] == [1, 1, 1]
         assert guests[0].ask["answer"] == 1
@@ -75,9 +75,9 @@ async def test_each_guest_has_one_vote_and_sees_how_the_room_voted(room: ShareSe
 async def test_a_class_of_two_hundred_votes(room: ShareServer) -> None:
     room.ballot.ask(POLL)
     async with AsyncExitStack() as stack:
-        guests = [await stack.enter_async_context(guest(room.place)) for _ in range(200)]
+        guests = [await stack.enter_async_context(guest(room.endpoint)) for _ in range(200)]
         await until(lambda: room.guests == 200)
-        room.show(lambda: picture("abcd"), None)
+        room.send_screen(lambda: picture("abcd"), None)
         for number, one in enumerate(guests):
             await one.hear()
             await one.hear()
@@ -91,11 +91,11 @@ async def test_who_votes_under_ever_new_names_keeps_nobody_from_voting(
     monkeypatch.setattr("raftviz.share.poll.MAX_GUESTS", 3)
     room.ballot.ask(POLL)
     for count, choice in enumerate((2, 1, 1), 1):
-        async with line_to(room.place) as line:
+        async with line_to(room.endpoint) as line:
             await line.send(f"1 {choice}")
             await until(lambda count=count: sum(room.ballot.votes) == count)
     await until(lambda: room.guests == 0)
-    async with line_to(room.place) as line:
+    async with line_to(room.endpoint) as line:
         await line.send("1 0")
         await until(lambda: room.ballot.votes[0] == 1)
     assert room.ballot.votes == (1, 1, 1), "the early vote of somebody who has left stays"
@@ -109,7 +109,7 @@ async def test_strangers_are_refused(room: ShareServer) -> None:
         writer.close()
         return answer
 
-    place = room.place
+    place = room.endpoint
     port = int(place.address.rpartition(":")[2])
     assert b" 200 " in (page := await ask(f"/{place.secret}", place.address))
     assert len(page) < 50_000
@@ -127,17 +127,17 @@ async def test_strangers_are_refused(room: ShareServer) -> None:
 async def test_who_does_not_read_misses_pictures_and_nobody_waits_for_it(room: ShareServer) -> None:
     chance = random.Random(1)
     pictures = [chance.randbytes(30_000).hex() for _ in range(30)]
-    async with guest(room.place, max_queue=1) as slow, guest(room.place) as quick:
+    async with guest(room.endpoint, max_queue=1) as slow, guest(room.endpoint) as quick:
         await until(lambda: room.guests == 2)
-        room.show(lambda: picture(pictures[0]), None)
+        room.send_screen(lambda: picture(pictures[0]), None)
         await quick.hear()
         await quick.hear()
         for text in pictures:
-            room.show(lambda text=text: picture(text), change(text))  # type: ignore[misc]
+            room.send_screen(lambda text=text: picture(text), change(text))  # type: ignore[misc]
             await quick.hear()
             assert quick.text == text
         while slow.text != pictures[-1]:
-            room.show(lambda: picture(pictures[-1]), "")
+            room.send_screen(lambda: picture(pictures[-1]), "")
             with suppress(TimeoutError):
                 await asyncio.wait_for(slow.hear(), 0.01)
         assert (quick.pictures, slow.pictures) == (1, 2)
@@ -148,11 +148,11 @@ async def test_who_says_nothing_makes_room_for_a_guest(
     room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("raftviz.share.server.MAX_CONNECTIONS", 10)
-    async with guest(room.place):
+    async with guest(room.endpoint):
         silent = [
-            await asyncio.open_connection(*parse_address(room.place.address)) for _ in "x" * 30
+            await asyncio.open_connection(*parse_address(room.endpoint.address)) for _ in "x" * 30
         ]
-        async with guest(room.place):
+        async with guest(room.endpoint):
             await until(lambda: room.guests == 2)
         for reader, _ in silent[:20]:
             assert await reader.read() == b""
@@ -161,9 +161,9 @@ async def test_who_says_nothing_makes_room_for_a_guest(
 
 
 def test_a_flood_from_one_address_keeps_nobody_else_out() -> None:
-    arrivals = Arrivals()
-    allowed = [arrivals.allow("192.0.2.1") for _ in range(5 * AT_ONCE)]
-    assert all(allowed[:AT_ONCE])
+    arrivals = ConnectionLimiter()
+    allowed = [arrivals.allow("192.0.2.1") for _ in range(5 * BURST)]
+    assert all(allowed[:BURST])
     assert not all(allowed)
     assert arrivals.allow("192.0.2.2")
     for number in range(2 * MAX_ADDRESSES):
@@ -186,7 +186,7 @@ GARBAGE = (
     ENTER + b"\x81\x85\0\0\0\x009 \xff9\n",  # text that is none
     ENTER + b"\x81\x83\0\0\0\x001 9",  # a choice that there is not
     ENTER + b"\x81\xff\x7f\xff\xff\xff\xff\xff\xff\xff" + b"x" * 100,
-    ENTER + b"\x89\x80\0\0\0\0" * (MAX_HEARD // 3),  # pings without an end
+    ENTER + b"\x89\x80\0\0\0\0" * (MAX_RECEIVED // 3),  # pings without an end
 )
 
 
@@ -212,17 +212,17 @@ async def test_garbage_leaves_everything_running(
 ) -> None:
     chance = random.Random(count)
     room.ballot.ask(POLL)
-    async with guest(room.place) as watching:
+    async with guest(room.endpoint) as watching:
         await until(lambda: room.guests == 1)
         last = f"{count - 20:06}"
         watches = asyncio.create_task(hear_until(watching, last))
         for at in range(0, count, 20):
             await asyncio.gather(
-                *(send(room.place, _spoiled(chance.choice(GARBAGE), chance)) for _ in range(20))
+                *(send(room.endpoint, _spoiled(chance.choice(GARBAGE), chance)) for _ in range(20))
             )
-            room.show(lambda: picture("000000"), change(f"{at:06}"))
+            room.send_screen(lambda: picture("000000"), change(f"{at:06}"))
         while not watches.done():
-            room.show(lambda: picture(last), change(last))
+            room.send_screen(lambda: picture(last), change(last))
             await asyncio.wait({watches}, timeout=0.1)
         await watches
         await watching.vote(1)

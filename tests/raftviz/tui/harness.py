@@ -9,7 +9,7 @@ from textual.pilot import Pilot
 
 from raftviz.api.lab import Lab
 from raftviz.lesson import Lesson
-from raftviz.lesson.progress import Progress
+from raftviz.lesson.progress import ProgressStore
 from raftviz.script.walkthrough import Walkthrough
 from raftviz.tui.explorer import Explorer
 from tests.fake_lab import FakeLab
@@ -35,7 +35,7 @@ async def explorer(
     lab: FakeLab,
     size: tuple[int, int] = WIDE,
     lesson: Lesson | Walkthrough | None = None,
-    progress: Progress | None = None,
+    progress: ProgressStore | None = None,
     *,
     in_class: bool = False,
 ) -> AsyncIterator[Pilot[None]]:

@@ -16,8 +16,8 @@ from raft.core.messages import AppendEntries
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.output.frame_rate import Pace
-from raftviz.tui.output.screenshot import still_of
+from raftviz.tui.output.frame_rate import FrameRate
+from raftviz.tui.output.screenshot import svg_of
 from raftviz.tui.state.messages import progress
 
 FILE = Path(__file__).with_name("screen.svg")
@@ -39,7 +39,7 @@ def under_way(app: Explorer) -> bool:
 async def take() -> str:
     """Let five servers replicate, then let two of them ask for votes at once, in slow motion."""
     lab = asyncio.create_task(LabClient.spawn(LabOptions(seed=4)))
-    app = Explorer(lab, pace=Pace())
+    app = Explorer(lab, pace=FrameRate())
     async with app.run_test(size=SIZE) as pilot:
         view = app.state.view
 
@@ -61,7 +61,7 @@ async def take() -> str:
         await until(lambda: view.leader is not None and under_way(app))
         app.frame()
         await pilot.pause()
-        picture = still_of(app)
+        picture = svg_of(app)
     await (await lab).close()
     return picture
 

@@ -44,7 +44,7 @@ from raftviz.model.events import (
     ServerExited,
     ServerPaused,
 )
-from tests.fake_lab import Told, cluster, server_state
+from tests.fake_lab import Emitted, cluster, server_state
 
 AT = 12.340
 """The moment of every scene, in virtual seconds; the machine's clock stands at 0."""
@@ -75,13 +75,15 @@ def clock(rate: float, at: float = AT) -> ClockChanged:
     return ClockChanged(at, 0.0, rate)
 
 
-def timer(server: int, left: float, interval: float, kind: TimerKind = TimerKind.ELECTION) -> Told:
+def timer(
+    server: int, left: float, interval: float, kind: TimerKind = TimerKind.ELECTION
+) -> Emitted:
     return server, TimerArmed(kind, AT + left, interval)
 
 
 def sent(
     number: int, message: Message, share: float, delay: float = 0.010
-) -> list[tuple[float, Told]]:
+) -> list[tuple[float, Emitted]]:
     """A message that is ``share`` of its way at the scene's moment, with the time it left."""
     left = AT - share * delay
     return [(left, MessageSent(number, message, left + delay))]
@@ -128,7 +130,7 @@ def follower(
     voted: int | None,
     leader: int | None,
     commit: int = COMMITTED,
-) -> Told:
+) -> Emitted:
     state = server_state(
         server,
         term=term,
@@ -147,7 +149,7 @@ def leading(
     matches: dict[int, int],
     length: int = len(LOG),
     commit: int = COMMITTED,
-) -> list[Told]:
+) -> list[Emitted]:
     state = server_state(
         server,
         role=Role.LEADER,
@@ -166,11 +168,11 @@ def leading(
     return [(server, state), *progress]
 
 
-Moment = tuple[float, Told]
+Moment = tuple[float, Emitted]
 """Something told, with its virtual time."""
 
 
-def _at(told: Iterable[Told], at: float = AT) -> list[Moment]:
+def _at(told: Iterable[Emitted], at: float = AT) -> list[Moment]:
     return [(at, one) for one in told]
 
 

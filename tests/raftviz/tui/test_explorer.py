@@ -15,7 +15,7 @@ from raft.core.messages import Term
 from raftviz.api.lab import Lab, LabError
 from raftviz.model.events import Verdict, Warned
 from raftviz.tui.explorer import EVENTS_AT_ONCE, Explorer
-from raftviz.tui.output.frame_rate import Pace
+from raftviz.tui.output.frame_rate import FrameRate
 from tests.fake_lab import FakeLab, cluster, started
 from tests.raftviz.tui.harness import WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import frozen, replication
@@ -132,7 +132,7 @@ async def test_frames_come_by_themselves_with_a_pace() -> None:
     async def promise() -> Lab:
         return lab
 
-    screen = Explorer(promise(), pace=Pace())
+    screen = Explorer(promise(), pace=FrameRate())
     drawn = []
     async with screen.run_test(size=WIDE) as pilot, asyncio.timeout(20):
         while "★ leader S2" not in text_of(pilot):

@@ -18,7 +18,7 @@ from raftviz.tui.output import terminal
 from raftviz.tui.output.terminal import Output
 from tests.bench.terminal import Explorer
 from tests.cases import few
-from tests.processes import all_end
+from tests.processes import assert_all_exit
 
 LEAVES_ITS_SCREEN = b"\x1b[?1049l"
 MOMENTS: dict[str, Callable[[Explorer], object]] = {
@@ -67,7 +67,7 @@ def test_nothing_is_left(tmp_path: Path, moment: str, way: str) -> None:
     WAYS[way](explorer)
     while not is_gone(explorer):
         pass
-    all_end(tmp_path)
+    assert_all_exit(tmp_path)
     assert list(tmp_path.iterdir()) == []
     assert explorer.process.returncode == 0 or moment != "while all runs"
     assert termios.tcgetattr(explorer.terminal) == settings
@@ -85,7 +85,7 @@ def test_nothing_is_left_when_the_terminal_is_closed(
     explorer.until(lambda: "1/1 alive" in explorer.shown)
     os.close(explorer.terminal)
     send(*signals)(explorer)
-    all_end(tmp_path)
+    assert_all_exit(tmp_path)
     # Whoever notices first ends it: the signal's handler in order, or the thread that watches.
     assert explorer.process.wait() in (0, terminal.HUNG_UP)
     assert list(tmp_path.iterdir()) == []
@@ -95,7 +95,7 @@ def test_nothing_is_left_when_the_explorer_is_killed(tmp_path: Path) -> None:
     explorer = start(tmp_path)
     explorer.until(lambda: "1/1 alive" in explorer.shown)
     explorer.process.kill()
-    all_end(tmp_path)
+    assert_all_exit(tmp_path)
     assert explorer.process.wait() == -signal.SIGKILL
     assert list(tmp_path.iterdir()) == []
     os.close(explorer.terminal)
@@ -107,7 +107,7 @@ def test_a_terminal_that_does_not_read_keeps_nobody(tmp_path: Path, way: str) ->
     explorer.until(lambda: "1/1 alive" in explorer.shown)
     explorer.fill()
     WAYS[way](explorer)
-    all_end(tmp_path)
+    assert_all_exit(tmp_path)
     assert explorer.process.wait() == 0
     later = b""
     with suppress(OSError):  # nobody has the other side open any more

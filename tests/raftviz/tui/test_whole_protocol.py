@@ -25,20 +25,20 @@ from raft.core.messages import (
     Term,
 )
 from raftviz.model.events import MessageSent
-from tests.fake_lab import FakeLab, Told, cluster, entries, server_state
+from tests.fake_lab import Emitted, FakeLab, cluster, entries, server_state
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, show, text_of
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)
 MEMBERS = Entry(Term(1), EntryKind.CONFIGURATION, Configuration((S1, S2, S3)).encode())
 LOG = (*entries(1), MEMBERS, *entries(1, 1))
 
-ASKS: list[Told] = [
+ASKS: list[Emitted] = [
     (1, RoleChanged(Role.PRE_CANDIDATE, Term(1), RoleReason.ELECTION_TIMEOUT)),
     (1, PreVoteReceived(Term(2), S1, Granted())),
     (1, PreVoteReceived(Term(2), S3, LeaderAlive(S2))),
     MessageSent(7, RequestPreVote(S1, S3, Term(2), Index(4), Term(1)), 1.0),
 ]
-SENDS_SNAPSHOT: list[Told] = [
+SENDS_SNAPSHOT: list[Emitted] = [
     (2, LogCompacted(Index(3), Term(1), Index(4))),
     (2, TransferChanged(S3)),
     MessageSent(8, InstallSnapshot(S2, S3, Term(1), Index(3), Term(1), b"", 9, 0, 0, b"x"), 1.0),

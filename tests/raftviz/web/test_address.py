@@ -8,7 +8,7 @@ from raftviz.lesson import Lesson
 from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView
 from raftviz.script.walkthrough import Walkthrough
-from raftviz.web.address import AddressError, at_step, opened
+from raftviz.web.address import AddressError, at_step, parse_link
 from raftviz.web.lab import PageLab
 
 FIRST = "wait until 400ms\nkill leader\nwait until 1s\nput x 1\nfreeze"
@@ -26,8 +26,8 @@ FIRST = "wait until 400ms\nkill leader\nwait until 1s\nput x 1\nfreeze"
     ],
 )
 def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) -> None:
-    found = opened(address)
-    assert type(found.told) is kind
+    found = parse_link(address)
+    assert type(found.guide) is kind
     assert {name: getattr(found.options, name) for name in settings} == settings
     assert found.options.in_process
 
@@ -48,7 +48,7 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
 )
 def test_what_cannot_be_opened_is_said(address: str, why: str) -> None:
     with pytest.raises(AddressError) as caught:
-        opened(address)
+        parse_link(address)
     assert why in str(caught.value)
     assert "\x1b" not in str(caught.value)
 
@@ -68,7 +68,7 @@ def test_what_cannot_be_opened_is_said(address: str, why: str) -> None:
 )
 def test_a_link_leads_to_a_step(address: str, lesson: str, link: str) -> None:
     assert at_step(address, 3, lesson) == link
-    assert opened(link).step == 3
+    assert parse_link(link).step == 3
 
 
 @pytest.mark.parametrize("first", ["", "begin servers 3\n"])
@@ -91,7 +91,7 @@ async def test_a_shared_address_opens_the_same_moment(then: str) -> None:
     lab = await PageLab().open(LabOptions(seed=7, in_process=True), FIRST)
     assert (await lab.command(then)).ok
     first = await seen(lab)
-    asked = opened(lab.address())
+    asked = parse_link(lab.address())
     await lab.close()
     again = await PageLab().open(asked.options, asked.commands)
     second = await seen(again)
@@ -103,19 +103,19 @@ async def test_a_shared_address_opens_the_same_moment(then: str) -> None:
 async def test_an_address_leads_to_the_past_that_is_shown() -> None:
     lab = await PageLab().open(LabOptions(seed=7, in_process=True), FIRST)
     killed = next(one for one in await lab.next_events() if isinstance(one.what, ServerExited))
-    asked = opened(lab.address(killed.sequence))
+    asked = parse_link(lab.address(killed.sequence))
     await lab.close()
     assert asked.commands == "wait until 400ms\nkill leader\nfreeze"
 
 
 def test_a_link_beyond_the_limits_is_refused() -> None:
     with pytest.raises(AddressError, match="24,000,004 characters; the limit is 2,097,152"):
-        opened("?do=" + "%41" * 8_000_000)
+        parse_link("?do=" + "%41" * 8_000_000)
     with pytest.raises(AddressError, match="201 parameters; the limit is 200"):
-        opened("?" + "&".join(f"p{number}" for number in range(201)))
+        parse_link("?" + "&".join(f"p{number}" for number in range(201)))
     with pytest.raises(AddressError, match="name is over the limit of 60 characters"):
-        opened("?lesson=" + "x" * 300)
+        parse_link("?lesson=" + "x" * 300)
 
 
 def test_the_longest_script_fits_into_a_link() -> None:
-    assert len(opened("?do=" + "%0A" * MAX_SCRIPT).commands) == MAX_SCRIPT
+    assert len(parse_link("?do=" + "%0A" * MAX_SCRIPT).commands) == MAX_SCRIPT

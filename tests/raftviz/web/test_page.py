@@ -17,7 +17,7 @@ import pytest
 from raftviz import lesson
 from raftviz.api.frames import encode_event
 from raftviz.share.endpoint import listen
-from raftviz.share.files import Files
+from raftviz.share.files import PageFiles
 from raftviz.share.poll import Poll
 from raftviz.share.server import ShareServer
 from raftviz.web.build import build
@@ -256,12 +256,12 @@ async def test_a_guest_of_a_class_sees_the_teachers_cluster_there(
             page.until("document.getElementById('class').textContent === 'Vote: Who leads then?'")
             return page.errors
 
-    room = await ShareServer.open(listen("127.0.0.1"), Files(folder))
+    room = await ShareServer.open(listen("127.0.0.1"), PageFiles(folder))
     room.ballot.ask(Poll("Who leads then?", ("nobody", "another")))
     told = b"".join(map(encode_event, Stream().events(*cluster(5, leader=2, term=3))))
-    looking = asyncio.create_task(asyncio.to_thread(look, room.place.link))
+    looking = asyncio.create_task(asyncio.to_thread(look, room.endpoint.link))
     while not looking.done():
-        room.tell(lambda: told, b"")
+        room.send_events(lambda: told, b"")
         await asyncio.wait({looking}, timeout=0.1)
     await room.close()
     assert looking.result() == []

@@ -10,7 +10,7 @@ from pathlib import Path
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.web.build import gather
 
 PLAY = """
@@ -87,7 +87,9 @@ def record(path: Path) -> int:
     async def main(lab: Lab) -> int:
         return (await lab.command("wait leader != 0\nput x 1\nwait 50ms")).sequence
 
-    return asyncio.run(run_here(LabOptions(3, seed=1, in_process=True, record=Trusted(path)), main))
+    return asyncio.run(
+        run_batch(LabOptions(3, seed=1, in_process=True, record=Trusted(path)), main)
+    )
 
 
 def test_it_elects_a_leader_and_another_when_a_key_kills_that_one(tmp_path: Path) -> None:

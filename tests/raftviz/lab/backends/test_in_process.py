@@ -9,8 +9,8 @@ from click.testing import CliRunner
 from raftviz import scenarios
 from raftviz.api.options import MAX_SERVERS_IN_PROCESS, LabOptions
 from raftviz.cli.main import main
-from raftviz.lab.launch.batch import run_here
-from raftviz.model.checkers.protocol import Promise
+from raftviz.lab.launch.batch import run_batch
+from raftviz.model.checkers.protocol import ProtocolProperty
 
 SHOWS = {
     "clock-skew-against-leases": ("read-without-quorum", "Linearizability is violated"),
@@ -79,7 +79,7 @@ def test_a_scenario_fails_without_the_rule_that_it_shows(name):
     status, out, _ = play("-", "--seed", "1", text=f"{first}\nbreak {rule}\n{rest}")
     assert status == 1, out
     failed = [line for line in out.splitlines() if re.search("FAILED|REFUSED|violated", line)]
-    causes = "|".join(promise.value[0] for promise in Promise)  # they come before the harm
+    causes = "|".join(promise.value[0] for promise in ProtocolProperty)  # they come before the harm
     assert failure in next(line for line in failed if not re.search(causes, line))
 
 
@@ -103,5 +103,5 @@ def test_a_client_asks_nobody_else_because_time_stands_still():
             "expect s1.last_index == 2 && messages.all(m, m.src == 1 || m.kind == 'append_ok')"
         )
 
-    answer = asyncio.run(run_here(LabOptions(seed=1, servers=3, in_process=True), main))
+    answer = asyncio.run(run_batch(LabOptions(seed=1, servers=3, in_process=True), main))
     assert answer.ok, answer.text

@@ -13,7 +13,7 @@ from itertools import zip_longest
 import pytest
 from click.testing import CliRunner
 
-from raft.deterministic.loop import MachineLoop
+from raft.deterministic.loop import DeterministicLoop
 from raftviz import lesson, scenarios
 from raftviz.cli.main import main
 from raftviz.lab.backends import process
@@ -82,21 +82,21 @@ def test_seldom_things_are_the_same_on_processes_and_without(options, script):
 
 async def test_what_is_done_outside_comes_back_in_the_order_in_which_it_was_asked():
     """Else servers would start in the order in which the system happens to make processes."""
-    pacer, second_done, back = Scheduler(MachineLoop(), paced=False), asyncio.Event(), []
+    scheduler, second_done, back = Scheduler(DeterministicLoop(), paced=False), asyncio.Event(), []
 
     async def second():
         second_done.set()
 
     async def ask(name, work):
-        await pacer.outside(work)
+        await scheduler.call_outer(work)
         back.append(name)
 
     async def ask_both():
         await asyncio.gather(ask("first", second_done.wait()), ask("second", second()))
 
-    await pacer.call(ask_both())
-    pacer.close()
-    pacer.machine.close()
+    await scheduler.call(ask_both())
+    scheduler.close()
+    scheduler.inner_loop.close()
     assert back == ["first", "second"]
 
 

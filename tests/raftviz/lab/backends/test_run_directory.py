@@ -9,7 +9,7 @@ import sys
 import pytest
 
 from raftviz.api.trust import Trusted
-from raftviz.lab.backends.run_directory import RunDirectory, remove_stale, running
+from raftviz.lab.backends.run_directory import RunDirectory, remove_stale, running_labs
 
 
 @pytest.fixture
@@ -49,7 +49,7 @@ def test_a_folder_that_takes_no_files_is_named_with_a_way_out(temp, monkeypatch,
         monkeypatch.setenv("TMPDIR", str(temp / "missing"))
     with pytest.raises(OSError, match=rf"^{temp}.*: {reason}\. Set TMPDIR to a folder"):
         RunDirectory()
-    assert running() == {}
+    assert running_labs() == {}
 
 
 @pytest.mark.parametrize("bytes_of_files", [0, 10])
@@ -71,7 +71,7 @@ def test_what_could_not_be_removed_is_removed_later(temp, monkeypatch):
         patch.setattr(shutil, "rmtree", lambda path, ignore_errors: None)
         run.remove()
     assert not run.secret_file.exists()
-    assert running() == {}
+    assert running_labs() == {}
     assert list(temp.iterdir()) == []
 
 

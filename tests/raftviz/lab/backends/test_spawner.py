@@ -9,7 +9,7 @@ from asyncio.subprocess import PIPE
 import psutil
 import pytest
 
-from raft.deterministic.loop import MachineLoop
+from raft.deterministic.loop import DeterministicLoop
 from raft.transport import Identity, connect
 from raft.wire.frames import Caller, Campaign, CutPower, SetDisk
 from raftviz.api.options import CLUSTER, LabOptions
@@ -17,7 +17,7 @@ from raftviz.api.subprocess import StderrTail
 from raftviz.lab.backends import process as held_process
 from raftviz.lab.backends.base import Seeds, ServerStartError
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.spawner import ServerProcesses
+from raftviz.lab.backends.spawner import ProcessBackend
 from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import Scheduler
 
@@ -37,18 +37,18 @@ class Place:
 
     def __init__(self, run):
         self.run = run
-        self.pacer = Scheduler(MachineLoop(), paced=False)
-        self.servers = ServerProcesses(LabOptions(servers=3, seed=1), run, self.pacer)
+        self.scheduler = Scheduler(DeterministicLoop(), paced=False)
+        self.servers = ProcessBackend(LabOptions(servers=3, seed=1), run, self.scheduler)
         self.started = []
 
     async def start(self, *broken):
-        server = await self.pacer.call(self.servers.start(2, PEERS, broken))
+        server = await self.scheduler.call(self.servers.start(2, PEERS, broken))
         self.started.append(server)
         return server
 
     async def ended(self, server):
         async with asyncio.timeout(30):
-            return await self.pacer.call(server.ended())
+            return await self.scheduler.call(server.ended())
 
     async def send(self, server, *controls):
         """Let an observer ask a server for something."""
@@ -60,15 +60,15 @@ class Place:
             for control in controls:
                 connection.send(control)
 
-        await self.pacer.call(ask())
+        await self.scheduler.call(ask())
 
     async def close(self):
         for server in self.started:
             server.kill()
             await self.ended(server)
         self.servers.close()
-        self.pacer.close()
-        self.pacer.machine.end()
+        self.scheduler.close()
+        self.scheduler.inner_loop.shutdown()
 
 
 @pytest.fixture
@@ -160,7 +160,7 @@ async def test_a_server_breaks_the_rules_that_it_is_told_to(place):
 
 async def test_a_server_that_is_given_up_while_it_starts_is_gone(place):
     before = set(psutil.Process().children(recursive=True))
-    starting = place.pacer.begin(place.servers.start(2, PEERS))
+    starting = place.scheduler.begin(place.servers.start(2, PEERS))
     while not set(psutil.Process().children(recursive=True)) - before:
         await asyncio.sleep(0)
     starting.cancel()

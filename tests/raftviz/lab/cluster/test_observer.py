@@ -63,8 +63,8 @@ async def observing():
         rogues.append(rogue)
         address = await rogue.start()
         stream = Stream(VirtualClock())
-        stream.tell(LabStarted("test", (ONE,), 0.15, 0.3, 0.05, 1))
-        stream.tell(spawned(1))
+        stream.emit(LabStarted("test", (ONE,), 0.15, 0.3, 0.05, 1))
+        stream.emit(spawned(1))
         warnings = []
         stream.listener = lambda event: warnings.extend(
             [event.what.text] if isinstance(event.what, Warned) else []
@@ -123,7 +123,7 @@ async def a_cluster_of(rogue):
     address = await rogue.start()
     fabric = create_autospec(Fabric, instance=True, ports={ONE: address})
     stream = Stream(VirtualClock())
-    stream.tell(LabStarted("test", (ONE,), 0.15, 0.3, 0.05, 1))
+    stream.emit(LabStarted("test", (ONE,), 0.15, 0.3, 0.05, 1))
     stream.listener = lambda event: (
         warnings.put_nowait(event.what.text) if isinstance(event.what, Warned) else None
     )

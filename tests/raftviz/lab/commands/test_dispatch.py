@@ -40,17 +40,17 @@ shared = pytest.mark.asyncio(loop_scope="module")
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def lab(orderly):
+async def lab(reset_lab):
     """The module's laboratory, in which time runs and somebody leads."""
-    return orderly
+    return reset_lab
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def still(orderly):
+async def still(reset_lab):
     """The module's laboratory in frozen time: what is not commanded does not happen."""
-    await orderly.do("freeze")
-    orderly.events.clear()
-    return orderly
+    await reset_lab.do("freeze")
+    reset_lab.events.clear()
+    return reset_lab
 
 
 @pytest.fixture
@@ -329,10 +329,10 @@ async def test_a_key_that_is_too_long_is_refused(lab):
 @shared
 async def test_notes_for_whoever_teaches_stand_in_no_list_of_commands(still):
     await still.do('teach Elections "step 1" "Ask first."')
-    assert still.view.taught == StepTaught("Elections", "step 1", "Ask first.")
+    assert still.view.lesson_step == StepTaught("Elections", "step 1", "Ask first.")
     assert still.told(CommandGiven) == []
     await still.do("teach off")
-    assert still.view.taught is None
+    assert still.view.lesson_step is None
 
 
 @shared

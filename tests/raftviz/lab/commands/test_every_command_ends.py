@@ -10,7 +10,7 @@ import pytest
 from raftviz.api.options import LabOptions
 from raftviz.commands.language import TABLE, LabCommand, Load, MemberCommand, parse
 from raftviz.lab.commands.members import CHANGE_SECONDS
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandGiven
 from tests.raftviz.conftest import WatchedLab
 
@@ -36,7 +36,7 @@ def with_lab(play, options=OPTIONS):
         finally:
             await watched.close()
 
-    asyncio.run(run_here(options, watch))
+    asyncio.run(run_batch(options, watch))
 
 
 def any_command(chance):

@@ -28,8 +28,8 @@ def follower(lab):
 
 
 @shared
-async def test_a_power_cut_ends_a_server_and_loses_nothing_that_was_acknowledged(orderly):
-    lab = orderly
+async def test_a_power_cut_ends_a_server_and_loses_nothing_that_was_acknowledged(reset_lab):
+    lab = reset_lab
     await lab.do("put x 1")
     pid = lab.view.servers[2].pid
     assert await lab.do("power 1,2,3") == "the power of S1, S2 and S3 was cut"
@@ -41,8 +41,8 @@ async def test_a_power_cut_ends_a_server_and_loses_nothing_that_was_acknowledged
 
 
 @shared
-async def test_a_paused_server_is_resumed_before_its_power_can_be_cut(orderly):
-    still = orderly
+async def test_a_paused_server_is_resumed_before_its_power_can_be_cut(reset_lab):
+    still = reset_lab
     await still.do("freeze")
     await still.do("pause 2")
     assert await still.refused("power 2") == "S2 is paused"
@@ -69,8 +69,8 @@ async def test_a_log_that_does_not_sync_forgets_in_a_power_cut_and_not_in_a_kill
 
 
 @shared
-async def test_a_leader_that_is_stopped_hands_over_first(orderly):
-    lab = orderly
+async def test_a_leader_that_is_stopped_hands_over_first(reset_lab):
+    lab = reset_lab
     leader = await lab.leader()
     term = lab.view.servers[leader].term
     assert await lab.do(f"stop {leader}") == f"S{leader} stopped"
@@ -85,8 +85,8 @@ async def test_a_leader_that_is_stopped_hands_over_first(orderly):
 
 
 @shared
-async def test_a_slow_disk_holds_up_what_waits_for_it_and_is_shown(orderly):
-    lab = orderly
+async def test_a_slow_disk_holds_up_what_waits_for_it_and_is_shown(reset_lab):
+    lab = reset_lab
     await lab.do("disk leader slow 50ms")
     leader = lab.view.leader
     assert lab.view.servers[leader].disk == DiskChanged(leader, delay=0.05)
@@ -96,8 +96,8 @@ async def test_a_slow_disk_holds_up_what_waits_for_it_and_is_shown(orderly):
 
 
 @shared
-async def test_all_disks_so_slow_that_no_write_ends_in_time(orderly):
-    lab = orderly
+async def test_all_disks_so_slow_that_no_write_ends_in_time(reset_lab):
+    lab = reset_lab
     await lab.do("disk all slow 60s")
     await lab.do("rate 10")
     assert "the outcome is unknown" in await lab.do("put x late")
@@ -106,8 +106,8 @@ async def test_all_disks_so_slow_that_no_write_ends_in_time(orderly):
 
 
 @shared
-async def test_a_failed_fsync_ends_the_server_and_the_fault_with_it(orderly):
-    lab = orderly
+async def test_a_failed_fsync_ends_the_server_and_the_fault_with_it(reset_lab):
+    lab = reset_lab
     victim = follower(lab)
     await lab.do(f"disk {victim} failsync")
     assert lab.view.servers[victim].disk.fails_sync
@@ -122,8 +122,8 @@ async def test_a_failed_fsync_ends_the_server_and_the_fault_with_it(orderly):
 
 
 @shared
-async def test_a_torn_write_is_dropped_by_the_next_process(orderly):
-    lab = orderly
+async def test_a_torn_write_is_dropped_by_the_next_process(reset_lab):
+    lab = reset_lab
     victim = follower(lab)
     await lab.do(f"disk {victim} tear")
     await lab.do("put x 1")
@@ -136,8 +136,8 @@ async def test_a_torn_write_is_dropped_by_the_next_process(orderly):
 
 
 @shared
-async def test_a_fault_of_the_disk_outlasts_the_process(orderly):
-    still = orderly
+async def test_a_fault_of_the_disk_outlasts_the_process(reset_lab):
+    still = reset_lab
     await still.do("freeze")
     await still.do("disk 2 slow 20ms")
     await still.do("disk 2 full")
@@ -147,8 +147,8 @@ async def test_a_fault_of_the_disk_outlasts_the_process(orderly):
 
 
 @shared
-async def test_a_flipped_bit_and_a_wiped_disk_are_for_dead_servers(orderly):
-    lab = orderly
+async def test_a_flipped_bit_and_a_wiped_disk_are_for_dead_servers(reset_lab):
+    lab = reset_lab
     assert await lab.refused("disk 2 flip log") == "S2 is not dead"
     assert await lab.refused("disk 2 wipe") == "S2 is not dead"
     await lab.do("put x 1")
@@ -168,8 +168,8 @@ async def test_a_flipped_bit_and_a_wiped_disk_are_for_dead_servers(orderly):
 
 
 @shared
-async def test_a_full_disk_can_be_damaged_too(orderly):
-    lab = orderly
+async def test_a_full_disk_can_be_damaged_too(reset_lab):
+    lab = reset_lab
     await lab.do("freeze")
     await lab.do("disk 2 full")
     await lab.do("kill 2")
@@ -178,8 +178,8 @@ async def test_a_full_disk_can_be_damaged_too(orderly):
 
 
 @shared
-async def test_a_command_that_the_machine_refuses_ends_no_laboratory(orderly, monkeypatch):
-    lab = orderly
+async def test_a_command_that_the_machine_refuses_ends_no_laboratory(reset_lab, monkeypatch):
+    lab = reset_lab
 
     def fail(*_):
         raise OSError(errno.EACCES, os.strerror(errno.EACCES))
@@ -194,8 +194,8 @@ async def test_a_command_that_the_machine_refuses_ends_no_laboratory(orderly, mo
 
 
 @shared
-async def test_a_fast_clock_shortens_a_servers_timer_for_everybody_who_watches(orderly):
-    still = orderly
+async def test_a_fast_clock_shortens_a_servers_timer_for_everybody_who_watches(reset_lab):
+    still = reset_lab
     await still.do("freeze")
     before = still.view.servers[2]
     deadline, interval, now = before.timer_deadline, before.timer_interval, still.view.clock.virtual
@@ -224,8 +224,8 @@ async def test_a_step_fires_the_timer_of_a_fast_clock_when_it_is_due_by_the_clus
 
 
 @shared
-async def test_a_clock_that_ran_fast_runs_right_again_without_a_jump(orderly):
-    lab = orderly
+async def test_a_clock_that_ran_fast_runs_right_again_without_a_jump(reset_lab):
+    lab = reset_lab
     await lab.do("clock 3 x5")
     await lab.do("put x 1")
     await lab.do("clock 3 ok")

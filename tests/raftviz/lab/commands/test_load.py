@@ -19,12 +19,12 @@ shared = pytest.mark.asyncio(loop_scope="module")
 
 
 @pytest_asyncio.fixture(loop_scope="module")
-async def lab(orderly):
+async def lab(reset_lab):
     """A laboratory in order, in which no clients work before or after the test."""
-    yield orderly
-    await orderly.ask("thaw")
-    await orderly.ask("load off")
-    orderly.events.clear()
+    yield reset_lab
+    await reset_lab.ask("thaw")
+    await reset_lab.ask("load off")
+    reset_lab.events.clear()
 
 
 def test_percentiles_are_values_that_were_measured():

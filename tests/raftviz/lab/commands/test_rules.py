@@ -6,7 +6,7 @@ import pytest
 
 from raft.core.events import Role
 from raftviz.api.client import LabClient
-from raftviz.model.checkers.safety import Invariants
+from raftviz.model.checkers.safety import SafetyChecker
 from raftviz.model.events import RuleBroken, RuleMended
 from raftviz.model.view import ClusterView
 
@@ -14,8 +14,8 @@ shared = pytest.mark.asyncio(loop_scope="module")
 
 
 @shared
-async def test_a_broken_rule_is_a_restart_in_place_with_the_data_kept(orderly):
-    lab = orderly
+async def test_a_broken_rule_is_a_restart_in_place_with_the_data_kept(reset_lab):
+    lab = reset_lab
     await lab.do("put x 1")
     pids = {server.id: server.pid for server in lab.view.servers.values()}
     answer = await lab.do("break vote-twice in 2,3")
@@ -42,8 +42,8 @@ async def test_whoever_attaches_later_hears_of_it(start_lab):
 
 
 @shared
-async def test_a_restart_does_not_mend_it_and_mend_does(orderly):
-    lab = orderly
+async def test_a_restart_does_not_mend_it_and_mend_does(reset_lab):
+    lab = reset_lab
     await lab.do("break vote-twice in 2")
     await lab.do("break gaps-accepted in 2")
     await lab.do("kill 2")
@@ -60,8 +60,8 @@ async def test_a_restart_does_not_mend_it_and_mend_does(orderly):
 
 
 @shared
-async def test_a_dead_server_breaks_it_from_its_next_start_on(orderly):
-    lab = orderly
+async def test_a_dead_server_breaks_it_from_its_next_start_on(reset_lab):
+    lab = reset_lab
     await lab.do("kill 2")
     await lab.do("break vote-twice in 2")
     assert not lab.view.servers[2].alive
@@ -79,7 +79,7 @@ async def test_two_leaders_of_one_term_when_half_is_a_quorum(start_lab):
     await lab.do("timeout 1")
     await lab.do("timeout 3")
     await lab.do("step 4")
-    invariants, view = Invariants(), ClusterView()
+    invariants, view = SafetyChecker(), ClusterView()
     for event in lab.events:
         invariants.apply(event, view)
         view.apply(event)

@@ -27,14 +27,14 @@ def given(lab):
 
 async def test_a_script_waits_as_fast_as_it_can_and_then_time_runs_as_it_asked(start_lab):
     lab = await start_lab(seed=1, servers=3)
-    pacer = lab.client._there.place.pacer
+    scheduler = lab.client._current.place.scheduler
     # In real time this would take hours.
     said = await lab.do(script("rate 1/1000", "# a comment", "", "wait 10s", "put x 1"))
     assert said == "x = 1 is stored"
     assert lab.view.time >= 10
-    assert lab.view.clock.rate == pacer.clock.speed == 0.001
+    assert lab.view.clock.rate == scheduler.clock.speed == 0.001
     await lab.do(script("wait 1s", "rate max"))
-    assert pacer.clock.speed == math.inf
+    assert scheduler.clock.speed == math.inf
 
 
 async def test_no_time_passes_from_one_line_of_a_script_to_the_next(start_lab):
@@ -107,9 +107,9 @@ async def test_a_script_of_which_nobody_awaits_the_end_is_not_cut_off_within_a_l
     lab = await start_lab(seed=1, servers=3)
     await lab.leader()
     # On the laboratory's own machine, as a script without a screen is played.
-    there = lab.client._there
-    carried_out = there.desk.carry_out(script("kill 1", "restart 1"))
-    await there.place.pacer.call(_give_up(carried_out))
+    there = lab.client._current
+    carried_out = there.handle.carry_out(script("kill 1", "restart 1"))
+    await there.place.scheduler.call(_give_up(carried_out))
     await lab.until(lambda view: view.servers[1].pid > 1003)
     await lab.do("wait settled")
 

@@ -78,8 +78,10 @@ async def test_a_command_is_carried_out_when_it_is_given_and_not_at_the_last_eve
     lab = await start_lab(seed=1, servers=1)
     await lab.leader()
     await lab.do("rate 1/1000")  # the next heartbeat is due in a minute or so
-    pacer = lab.client._there.place.pacer
-    pacer.clock = replace(pacer.clock, monotonic=pacer.clock.monotonic - 5.0)  # five seconds pass
+    scheduler = lab.client._current.place.scheduler
+    scheduler.clock = replace(
+        scheduler.clock, monotonic=scheduler.clock.monotonic - 5.0
+    )  # five seconds pass
     seen = lab.view.clock.now(lab.client.now())
     await lab.do("freeze")
     assert lab.view.clock.virtual >= seen

@@ -21,8 +21,8 @@ from raftviz.export.from_lab import clusters_of, comparison
 from raftviz.lab.backends import in_process
 from raftviz.lab.laboratory import REPLACED
 from raftviz.lab.launch import embedded as paced_module
-from raftviz.lab.launch.batch import run_here
-from raftviz.lab.launch.embedded import PacedLab, _place
+from raftviz.lab.launch.batch import run_batch
+from raftviz.lab.launch.embedded import EmbeddedLab, _place
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, OperationReturned
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
@@ -53,7 +53,7 @@ def test_the_same_settings_tell_the_same_story_again(in_process):
         different = (pair for pair in zip_longest(first, again) if pair[0] != pair[1])
         assert next(different, None) is None
 
-    asyncio.run(run_here(LabOptions(seed=5, in_process=in_process), main))
+    asyncio.run(run_batch(LabOptions(seed=5, in_process=in_process), main))
 
 
 def counted_servers(monkeypatch):
@@ -76,7 +76,7 @@ def test_a_laboratory_that_ends_while_a_cluster_begins_leaves_no_server(monkeypa
         began = [asyncio.ensure_future(lab.command("begin")) for _ in range(2)]
         await asyncio.wait(began, timeout=0)
 
-    asyncio.run(run_here(LabOptions(servers=3, seed=5, in_process=True), main))
+    asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
     assert [loop.is_closed() for loop in loops] == [True] * 6
 
 
@@ -153,7 +153,7 @@ def test_a_fork_left_alone_goes_on_as_the_original_did(seed):
         assert next(different, None) is None
         assert len(again) > 300
 
-    asyncio.run(run_here(LabOptions(seed=seed, in_process=seed != 2), main))
+    asyncio.run(run_batch(LabOptions(seed=seed, in_process=seed != 2), main))
 
 
 @pytest.mark.parametrize("_", [0, pytest.param(1, marks=pytest.mark.processes)])
@@ -212,7 +212,7 @@ def test_a_fork_of_a_fork_repeats_that_time_stood_still():
         assert (await lab.command("fork 1600ms")).ok
         assert deadlines(await lab.next_events()) == before
 
-    asyncio.run(run_here(LabOptions(servers=3, seed=5, in_process=True), main))
+    asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
 
 
 def test_who_stops_waiting_for_a_past_leaves_no_server(monkeypatch):
@@ -226,7 +226,7 @@ def test_who_stops_waiting_for_a_past_leaves_no_server(monkeypatch):
         repeats = asyncio.Event()
         past = ReplayPlan(options, (), (), 60.0)
         running = asyncio.create_task(
-            run_here(options, main, past=past, progress=lambda share: repeats.set())
+            run_batch(options, main, past=past, progress=lambda share: repeats.set())
         )
         await repeats.wait()
         running.cancel()
@@ -245,11 +245,11 @@ def test_while_a_fork_repeats_what_was_nothing_else_is_done_and_the_laboratory_c
         await lab.close()
         assert (await forked).text == REPLACED
 
-    asyncio.run(run_here(LabOptions(servers=3, seed=5, in_process=True), main))
+    asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
 
 
 async def paced(options):
-    return await PacedLab().start(options)
+    return await EmbeddedLab().start(options)
 
 
 @pytest_asyncio.fixture(params=[pytest.param(LabClient.spawn, marks=pytest.mark.slow), paced])
@@ -291,7 +291,7 @@ async def test_a_laboratory_can_end_while_a_fork_is_being_stopped(monkeypatch):
         return places[-1]
 
     monkeypatch.setattr(paced_module, "_place", place)
-    lab = await PacedLab().start(LabOptions(servers=3, seed=5))
+    lab = await EmbeddedLab().start(LabOptions(servers=3, seed=5))
     await lab.command("\nwait 2s\nfreeze")
     forked = asyncio.ensure_future(lab.command("fork 2s"))
     await until_forking(lab)
@@ -300,7 +300,7 @@ async def test_a_laboratory_can_end_while_a_fork_is_being_stopped(monkeypatch):
     await lab.close()
     await stopped
     assert not (await forked).ok
-    assert [place.pacer.machine.is_closed() for place in places] == [True, True]
+    assert [place.scheduler.inner_loop.is_closed() for place in places] == [True, True]
 
 
 async def test_a_laboratory_can_end_while_a_script_goes_on_after_a_fork(long_lab):
@@ -340,7 +340,7 @@ def test_a_run_can_happen_once_more_with_one_thing_changed(tmp_path, change, par
         assert parted in await comparison(lab)
 
     asyncio.run(
-        run_here(
+        run_batch(
             LabOptions(servers=3, seed=5, in_process=True, record=Trusted(tmp_path / "run")), main
         )
     )
@@ -352,7 +352,7 @@ def test_one_can_begin_again_from_the_very_beginning():
         answer = await lab.command("fork event 1")
         assert answer.text == "as it was at 00:00.000; time stands still"
 
-    asyncio.run(run_here(LabOptions(servers=3, seed=5, in_process=True), main))
+    asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
 
 
 def test_a_server_that_led_when_a_command_named_it_can_be_called_the_leader(tmp_path):
@@ -364,13 +364,13 @@ def test_a_server_that_led_when_a_command_named_it_can_be_called_the_leader(tmp_
         leader = next(event.source for event in events if is_won(event.what))
         [events] = await clusters_of(lab)
         known = ReplayPlan.of(events)
-        assert len(known.changed(parse("fork now without pause leader")).orders) == 2
+        assert len(known.changed(parse("fork now without pause leader")).submissions) == 2
         answer = await lab.command("fork now without pause leader")
         assert answer.ok, answer.text
         assert f"without pause {leader}, " in await comparison(lab)
 
     asyncio.run(
-        run_here(
+        run_batch(
             LabOptions(servers=3, seed=5, in_process=True, record=Trusted(tmp_path / "run")), main
         )
     )

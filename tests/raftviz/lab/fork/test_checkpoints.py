@@ -10,12 +10,12 @@ from dataclasses import replace
 import psutil
 import pytest
 
-from raft.deterministic.loop import MachineLoop
+from raft.deterministic.loop import DeterministicLoop
 from raftviz.api.options import LabOptions
 from raftviz.export.from_lab import clusters_of
 from raftviz.lab import laboratory
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.spawner import ServerProcesses
+from raftviz.lab.backends.spawner import ProcessBackend
 from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lab.fork import checkpoints
@@ -38,9 +38,11 @@ def on_processes(monkeypatch):
     """Give the servers of a laboratory in this process a process each."""
 
     def place(options):
-        pacer = Scheduler(MachineLoop(options.seed))
+        scheduler = Scheduler(DeterministicLoop(options.seed))
         return LabEnvironment(
-            pacer, ServerProcesses(options, run.another(), pacer, forks), pacer.machine.close
+            scheduler,
+            ProcessBackend(options, run.with_new_data(), scheduler, forks),
+            scheduler.inner_loop.close,
         )
 
     run = RunDirectory()
@@ -54,7 +56,7 @@ def on_processes(monkeypatch):
 @asynccontextmanager
 async def after(*scripts, servers=3, seed=5, **options):
     """Yield a laboratory that has been through these, and the states that it has kept."""
-    lab = await embedded.PacedLab().start(
+    lab = await embedded.EmbeddedLab().start(
         LabOptions(servers=servers, seed=seed, rate=0.0, **options)
     )
     try:
@@ -66,23 +68,23 @@ async def after(*scripts, servers=3, seed=5, **options):
 
 
 async def kept(lab):
-    await lab._laboratories.standbys.rested.wait()
-    return [one.generation for one in lab._laboratories.standbys._all]
+    await lab._switchover.checkpoints.rested.wait()
+    return [one.generation for one in lab._switchover.checkpoints._all]
 
 
 async def test_in_one_process_states_reach_far_back():
     async with after("wait 10s\nfreeze", in_process=True) as (lab, states):
         assert len(states) == checkpoints.MAX_IN_PROCESS
-        oldest = states[-1].desk.stream.now
+        oldest = states[-1].handle.stream.now
         assert oldest < 0.3 * 10
         assert (await lab.command(f"fork {oldest + 0.1:.3f}s")).ok
-        assert lab._there is states[-1]
+        assert lab._current is states[-1]
 
 
 async def test_a_fork_takes_the_nearest_state_and_tells_the_whole_story():
     async with after(STORY) as (lab, states):
         assert (await lab.command("fork now")).ok
-        assert lab._there is states[0]
+        assert lab._current is states[0]
         before, again = await clusters_of(lab)
         assert without_aside(before) == without_aside(again)
         assert [one.sequence for one in before + again] == [*range(1, again[-1].sequence + 1)]
@@ -104,7 +106,7 @@ async def test_a_fork_takes_the_nearest_state_and_tells_the_whole_story():
 async def test_no_state_is_taken_that_has_gone_too_far_or_another_way(fork, is_kept):
     async with after(STORY) as (lab, states):
         assert (await lab.command(fork)).ok
-        assert (lab._there in states) == is_kept
+        assert (lab._current in states) == is_kept
 
 
 async def test_they_end_when_another_cluster_begins():
@@ -116,12 +118,12 @@ async def test_they_end_when_another_cluster_begins():
 
 async def test_one_whose_server_was_killed_is_not_taken_and_none_is_left(on_processes):
     async with after(STORY) as (lab, states):
-        stream, dead = states[0].desk.stream, asyncio.Event()
+        stream, dead = states[0].handle.stream, asyncio.Event()
         stream.listener = lambda event: dead.set()
         os.kill(stream.view.servers[1].pid, signal.SIGKILL)
         await dead.wait()
         assert (await lab.command("fork now")).ok
-        assert lab._there is states[1]
+        assert lab._current is states[1]
     assert on_processes.children() == []
 
 
@@ -155,8 +157,10 @@ async def test_how_long_one_looks_at_a_frozen_cluster_changes_nothing_of_its_sto
         async with after(servers=3) as (lab, _):
             for script in scripts:
                 await lab.command(f"thaw\n{script}\nfreeze")
-                pacer = lab._there.place.pacer
-                pacer.clock = replace(pacer.clock, monotonic=pacer.clock.monotonic - 5)  # 5 s ago
+                scheduler = lab._current.place.scheduler
+                scheduler.clock = replace(
+                    scheduler.clock, monotonic=scheduler.clock.monotonic - 5
+                )  # 5 s ago
             return without_aside((await clusters_of(lab))[0])
 
     busy = "chaos on every 100ms seed 3\nload 20/s"
@@ -187,7 +191,7 @@ async def test_a_fork_finds_its_moment_among_scripts_that_freeze(
 async def test_a_warning_of_the_laboratory_is_no_part_of_the_story():
     async with after() as (lab, _):
         for _ in range(20):
-            lab._there.desk.late()
+            lab._current.handle.late()
         await lab.command(f"thaw\n{STORY}")
         assert len(await kept(lab)) == 2
 
@@ -197,13 +201,13 @@ async def test_a_fork_can_begin_between_two_lines_of_a_script():
         (events,) = await clusters_of(lab)
         restarted = next(one for one in events if getattr(one.what, "answer", "") == "S1 restarted")
         assert (await lab.command(f"fork event {restarted.sequence}")).ok
-        assert all(server.alive for server in lab._there.desk.stream.view.servers.values())
+        assert all(server.alive for server in lab._current.handle.stream.view.servers.values())
 
 
 async def test_what_the_present_still_tells_during_a_fork_keeps_its_numbers():
     async with after(STORY) as (lab, _):
-        present = lab._there.laboratory
-        lab._laboratories.forked = lambda share: present.warn("a last word")
+        present = lab._current.laboratory
+        lab._switchover.forked = lambda share: present.warn("a last word")
         assert (await lab.command("fork now with pre-vote")).ok
         before, again = await clusters_of(lab)
         assert before[-1].what.text == "a last word"

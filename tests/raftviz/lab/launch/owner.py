@@ -6,12 +6,12 @@ import sys
 
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
-from raftviz.lab.__main__ import live_forked
+from raftviz.lab.__main__ import run_forked
 from raftviz.model.events import ServerExited, ServerSpawned
 
 
 async def main(commands):
-    lab = await LabClient.spawn(LabOptions(servers=3), forked=live_forked)  # as the explorer does
+    lab = await LabClient.spawn(LabOptions(servers=3), forked=run_forked)  # as the explorer does
     for command in commands:
         answer = await lab.command(command)
         assert answer.ok, answer.text

@@ -13,9 +13,9 @@ import pytest
 
 from raftviz.api.client import LabClient
 from raftviz.api.frames import Attach, encode_frame
-from raftviz.lab.backends.run_directory import running
+from raftviz.lab.backends.run_directory import running_labs
 from tests.cases import few
-from tests.processes import SECONDS, all_end, of_run
+from tests.processes import SECONDS, assert_all_exit, of_run
 
 OWNER = Path(__file__).parent / "owner.py"
 
@@ -60,7 +60,7 @@ class Run:
         with suppress(TimeoutError):  # asyncio first: whoever waits for a child takes its status
             async with asyncio.timeout(SECONDS):
                 await self.process.wait()
-        await asyncio.to_thread(all_end, self.temp)
+        await asyncio.to_thread(assert_all_exit, self.temp)
 
 
 @pytest.mark.parametrize("state", STATES)
@@ -81,7 +81,7 @@ async def test_when_the_lab_is_killed_its_servers_end(tmp_path, state, monkeypat
         assert await run.process.wait() == 0, "its owner sees the end of the stream"
     await run.ends()
     monkeypatch.setenv("TMPDIR", str(tmp_path))
-    assert running() == {}
+    assert running_labs() == {}
     assert list(tmp_path.iterdir()) == [], "whoever looks for it removes what it left"
 
 
@@ -123,7 +123,7 @@ async def test_a_viewer_that_leaves_before_it_is_served_ends_nothing(tmp_path, m
     run = await Run.start(tmp_path)
     await run.ready()
     monkeypatch.setenv("TMPDIR", str(tmp_path))
-    [address] = running().values()
+    [address] = running_labs().values()
     os.kill(run.lab, signal.SIGSTOP)
     with socket.socket(socket.AF_UNIX) as hasty:
         hasty.connect(str(address))

@@ -24,15 +24,15 @@ from raft.machine.kv import Put, encode_command
 from raft.printable import printable
 from raft.testing.mutants import rules
 from raftviz.model.checkers import safety
-from raftviz.model.checkers.safety import KEPT_PREFIXES, Invariants, Property, Violation
+from raftviz.model.checkers.safety import KEPT_PREFIXES, SafetyChecker, SafetyProperty, Violation
 from raftviz.model.events import Event, ServerExited
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream, Told, cluster, entries, server_state, spawned, started
+from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 from tests.raftviz.model.simulated import SimulatedLab
 
 
 def judge(events: list[Event], *, view_first: bool = False) -> list[Violation]:
-    view, invariants = ClusterView(), Invariants()
+    view, invariants = ClusterView(), SafetyChecker()
     found = []
     for event in events:
         if view_first:
@@ -41,11 +41,11 @@ def judge(events: list[Event], *, view_first: bool = False) -> list[Violation]:
         if not view_first:
             view.apply(event)
     assert {v.property: v for v in found} == invariants.broken
-    assert invariants.status == {p: invariants.broken.get(p) for p in Property}
+    assert invariants.status == {p: invariants.broken.get(p) for p in SafetyProperty}
     return found
 
 
-def judged(*told: Told) -> list[Violation]:
+def judged(*told: Emitted) -> list[Violation]:
     return judge(Stream().events(*told))
 
 
@@ -109,7 +109,7 @@ def test_a_leader_may_tell_its_state_after_it_committed() -> None:
 
 def test_two_leaders_of_one_term_break_election_safety() -> None:
     [violation] = judged(*cluster(3, leader=2, term=3), leads(3, 3))
-    assert violation.property is Property.ELECTION_SAFETY
+    assert violation.property is SafetyProperty.ELECTION_SAFETY
     assert violation.servers == (2, 3)
     assert violation.text == "S2 and S3 both lead term 3"
 
@@ -124,10 +124,10 @@ def test_a_leader_may_be_told_of_twice_and_others_lead_other_terms() -> None:
     [(2, EntriesTruncated(Index(2))), appends(2, 2, 4)],
     ids=["removes", "overwrites"],
 )
-def test_a_leader_that_changes_its_log_breaks_append_only(told: Told) -> None:
+def test_a_leader_that_changes_its_log_breaks_append_only(told: Emitted) -> None:
     log = [*entries(1), *entries(2, data=X)]
     [violation] = judged(*cluster(3, leader=2, term=4, log=log, commit=0), told)
-    assert violation.property is Property.LEADER_APPEND_ONLY
+    assert violation.property is SafetyProperty.LEADER_APPEND_ONLY
     assert (violation.servers, violation.index) == ((2,), 2)
     assert violation.text == "S2 leads term 4 and no longer has its own entry 2/2 x=1"
 
@@ -136,7 +136,7 @@ def test_a_leader_whose_whole_state_has_lost_entries_breaks_append_only() -> Non
     told = cluster(3, leader=2, term=4, log=entries(1, 2), commit=0)
     state = server_state(2, role=Role.LEADER, term=4, log=entries(1))
     [violation] = judged(*told, (2, state))
-    assert violation.property is Property.LEADER_APPEND_ONLY
+    assert violation.property is SafetyProperty.LEADER_APPEND_ONLY
 
 
 def test_others_may_change_their_logs() -> None:
@@ -157,14 +157,14 @@ def test_one_term_and_index_with_two_histories_breaks_log_matching() -> None:
         appends(2, 2, 3),
     ]
     [violation] = judged(*told)
-    assert violation.property is Property.LOG_MATCHING
+    assert violation.property is SafetyProperty.LOG_MATCHING
     assert (violation.servers, violation.index) == ((1, 2), 2)
 
 
 def test_one_term_and_index_with_two_commands_breaks_log_matching() -> None:
     told = [*cluster(3), appends(1, 1, 1, data=X), appends(3, 1, 1, data=Y)]
     [violation] = judged(*told)
-    assert violation.property is Property.LOG_MATCHING
+    assert violation.property is SafetyProperty.LOG_MATCHING
     assert (violation.servers, violation.index) == ((1, 3), 1)
 
 
@@ -181,12 +181,12 @@ def test_a_leader_without_a_committed_entry_breaks_completeness() -> None:
         leads(3, 3),
     ]
     [violation] = judged(*told)
-    assert violation.property is Property.LEADER_COMPLETENESS
+    assert violation.property is SafetyProperty.LEADER_COMPLETENESS
     assert (violation.servers, violation.index) == ((3, 2), 2)
     assert "without the entry 2/2 x=1, which S2 knew to be committed in term 2" in violation.text
 
 
-def wiped(server: int) -> list[Told]:
+def wiped(server: int) -> list[Emitted]:
     """A server dies, and comes back with an empty disk."""
     dies = ServerExited(ServerId(server), 82, "killed", expected=True)
     return [dies, spawned(server), (server, server_state(server))]
@@ -196,7 +196,7 @@ def test_a_server_that_wins_its_old_term_without_what_it_committed_breaks_comple
     told = cluster(3, leader=1, term=1, log=entries(1, 1, data=X), commit=2)
     again = [*wiped(1), leads(1, 1)]
     [violation] = judged(*told, *again)
-    assert violation.property is Property.LEADER_COMPLETENESS
+    assert violation.property is SafetyProperty.LEADER_COMPLETENESS
     assert "S1 leads term 1 without the entry 2/1 x=1" in violation.text
 
 
@@ -205,7 +205,7 @@ def test_what_is_committed_and_in_no_log_any_more_breaks_completeness() -> None:
     told = cluster(3, leader=1, term=1, log=entries(1, 1, data=X), commit=2)
     assert judged(*told, *wiped(1), *wiped(2)) == []
     [violation] = judged(*told, *wiped(1), *wiped(2), *wiped(3))
-    assert violation.property is Property.LEADER_COMPLETENESS
+    assert violation.property is SafetyProperty.LEADER_COMPLETENESS
     assert violation.text.startswith("2/1 x=1, which S1 knew to be committed in term 1, is in no")
 
 
@@ -218,7 +218,9 @@ def test_completeness_is_judged_when_the_commit_is_heard_of_late() -> None:
         appends(3, 2, 3),
     ]
     assert judged(*told) == []
-    assert [v.property for v in judged(*told, commits(2, 2))] == [Property.LEADER_COMPLETENESS]
+    assert [v.property for v in judged(*told, commits(2, 2))] == [
+        SafetyProperty.LEADER_COMPLETENESS
+    ]
 
 
 def test_a_leader_of_an_earlier_term_need_not_have_what_is_committed_later() -> None:
@@ -244,7 +246,7 @@ def test_two_entries_applied_at_one_index_break_machine_safety() -> None:
         applies(2, 1),
     ]
     [violation] = judged(*told)
-    assert violation.property is Property.STATE_MACHINE_SAFETY
+    assert violation.property is SafetyProperty.STATE_MACHINE_SAFETY
     assert (violation.servers, violation.index) == ((1, 2), 1)
     assert violation.text == "S1 applied 1/1 x=1, S2 applied 1/2 y=2"
 
@@ -254,7 +256,7 @@ def test_a_restarted_server_is_held_to_what_was_applied_before() -> None:
     told = [*cluster(3, log=entries(1, 1)), dies]
     assert judged(*told, spawned(1), (1, server_state(1, log=entries(1, 1), commit=2))) == []
     found = judged(*told, spawned(1), (1, server_state(1, log=entries(1, 2), commit=2)))
-    assert [v.property for v in found] == [Property.STATE_MACHINE_SAFETY]
+    assert [v.property for v in found] == [SafetyProperty.STATE_MACHINE_SAFETY]
     assert found[0].index == 2
 
 
@@ -286,16 +288,16 @@ def test_before_anything_is_known_nothing_is_broken() -> None:
 @pytest.mark.parametrize(
     ("broken", "property_"),
     [
-        (rules.VoteTwice, Property.ELECTION_SAFETY),
-        (rules.HalfIsAQuorum, Property.ELECTION_SAFETY),
-        (rules.LogNotCompared, Property.LEADER_COMPLETENESS),
-        (rules.GapsAccepted, Property.LOG_MATCHING),
-        (rules.ConflictKept, Property.LOG_MATCHING),
-        (rules.LogNotCompared, Property.STATE_MACHINE_SAFETY),
+        (rules.VoteTwice, SafetyProperty.ELECTION_SAFETY),
+        (rules.HalfIsAQuorum, SafetyProperty.ELECTION_SAFETY),
+        (rules.LogNotCompared, SafetyProperty.LEADER_COMPLETENESS),
+        (rules.GapsAccepted, SafetyProperty.LOG_MATCHING),
+        (rules.ConflictKept, SafetyProperty.LOG_MATCHING),
+        (rules.LogNotCompared, SafetyProperty.STATE_MACHINE_SAFETY),
     ],
 )
 def test_servers_that_break_a_rule_are_found_out(
-    broken: type[Rules], property_: Property, kept: int
+    broken: type[Rules], property_: SafetyProperty, kept: int
 ) -> None:
     for seed in range(200):
         lab = SimulatedLab(4 if broken is rules.HalfIsAQuorum else 3, seed, broken())

@@ -38,11 +38,11 @@ from raftviz.model.events import (
     ServerPaused,
 )
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream, Told, cluster, entries, server_state
+from tests.fake_lab import Emitted, Stream, cluster, entries, server_state
 
 S2, S3, S5 = ServerId(2), ServerId(3), ServerId(5)
 PUT = Entry(Term(3), EntryKind.COMMAND, encode_command(Put(b"x", b"9")))
-TOLD: list[Told] = [
+TOLD: list[Emitted] = [
     *cluster(5, leader=2, term=3, log=[*entries(1, 3), PUT]),
     ClockChanged(7.5, 0.0, 0.25),
     ServerPaused(S3),
@@ -56,7 +56,7 @@ TOLD: list[Told] = [
 ]
 
 
-def folded(*told: Told) -> ClusterView:
+def folded(*told: Emitted) -> ClusterView:
     view = ClusterView()
     for event in Stream().events(*told, at=7.5):
         view.apply(event)

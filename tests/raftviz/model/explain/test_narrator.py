@@ -5,9 +5,9 @@ from itertools import pairwise
 
 from raftviz.api.options import LabOptions
 from raftviz.cli.attach import narrate
-from raftviz.lab.launch.batch import run_here
+from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import ServerExited, Verdict
-from raftviz.model.explain.narrator import WORDS_A_SECOND, Narrator
+from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
 from tests.fake_lab import Stream, cluster
 
 
@@ -20,18 +20,18 @@ def test_what_matters_is_told_at_the_pace_of_speech_also_under_load():
         await asyncio.wait({telling}, timeout=60)
         telling.cancel()
 
-    asyncio.run(run_here(LabOptions(servers=3, seed=1, in_process=True), main))
+    asyncio.run(run_batch(LabOptions(servers=3, seed=1, in_process=True), main))
     sentences = [text for _, text in said]
     assert sentences[0].startswith("3 of 3 servers are alive, and nobody leads")
     assert "S1 is dead: killed" in sentences
     assert "more left out. Now 2 of 3 servers are alive" in sentences[-1]
     assert len(sentences) < 10
     for (then, text), (now, _) in pairwise(said):
-        assert round(now - then, 6) >= len(text.split()) / WORDS_A_SECOND
+        assert round(now - then, 6) >= len(text.split()) / WORDS_PER_SECOND
 
 
 def test_a_verdict_is_never_left_out():
     narrator, deaths = Narrator(), [ServerExited(n, 0, "killed", True) for n in range(1, 10)]
     for event in Stream().events(*cluster(9), Verdict("Election Safety", "§5.2", "two"), *deaths):
-        narrator.hear(event)
+        narrator.on_event(event)
     assert "Election Safety is violated: two (section 5.2)" in iter(narrator.next_sentence, None)

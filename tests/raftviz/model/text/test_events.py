@@ -79,7 +79,7 @@ from raftviz.model.text.events import (
     weight_of,
 )
 from raftviz.model.view import ClusterView
-from tests.fake_lab import Stream, Told, cluster, entries, server_state, spawned, started
+from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started
 from tests.raftviz.model.simulated import SimulatedLab
 
 S1, S2, S3, S4, S5, NOBODY = (ServerId(number) for number in (1, 2, 3, 4, 5, 0))
@@ -157,7 +157,7 @@ def test_kinds_of_messages(message: Message, kind: MessageKind) -> None:
     assert kind_of(message) is kind
 
 
-def told_of(what: Told, *before: Told) -> str:
+def told_of(what: Emitted, *before: Emitted) -> str:
     stream, view = Stream(), ClusterView()
     for event in stream.events(*before):
         view.apply(event)
@@ -183,7 +183,7 @@ def returned(outcome: Outcome, found: bool = False, value: bytes = b"") -> Opera
 
 
 LOSS_WORDS = "by the share of messages that its link loses"
-STORY: list[tuple[Told, str]] = [
+STORY: list[tuple[Emitted, str]] = [
     # With nothing known before
     (STARTS, "S3 starts an election in term 5: it heard from no leader"),
     (WINS, "S3 wins term 4"),
@@ -237,7 +237,7 @@ STORY: list[tuple[Told, str]] = [
     ),
     (MessageSent(1, APPEND, 1.0), "S2 → S3  AppendEntries  term 3, after 4/3, +1 entry"),
 ]
-ROUTINE: list[tuple[Told, str]] = [
+ROUTINE: list[tuple[Emitted, str]] = [
     ((4, TermChanged(T4)), "S4 enters term 4"),
     ((3, VoteReceived(T4, S3, Granted())), "S3 votes for itself in term 4"),
     ((3, VoteReceived(T4, S2, Granted())), "S3 has the vote of S2"),
@@ -319,14 +319,14 @@ ROUTINE: list[tuple[Told, str]] = [
 
 
 @pytest.mark.parametrize(("what", "line"), STORY + ROUTINE)
-def test_every_event_in_words(what: Told, line: str) -> None:
+def test_every_event_in_words(what: Emitted, line: str) -> None:
     assert describe(Stream().event(what)) == line
 
 
 @pytest.mark.parametrize(
     ("what", "is_story"), [(w, True) for w, _ in STORY] + [(w, False) for w, _ in ROUTINE]
 )
-def test_the_story_is_told_from_the_routine(what: Told, is_story: bool) -> None:
+def test_the_story_is_told_from_the_routine(what: Emitted, is_story: bool) -> None:
     assert noteworthy(Stream().event(what)) == is_story
 
 
@@ -448,7 +448,9 @@ FIVE = cluster(5, leader=2, term=3)
         ),
     ],
 )
-def test_what_was_before_makes_the_words_richer(before: list[Told], what: Told, line: str) -> None:
+def test_what_was_before_makes_the_words_richer(
+    before: list[Emitted], what: Emitted, line: str
+) -> None:
     assert told_of(what, *before) == line
 
 
@@ -505,7 +507,7 @@ WILD = "\x1b]0;title\x07\u202e" * 40
         (1, EntriesAppended(Index(1), entries(3, data=encode_command(Put(WILD.encode(), b""))))),
     ],
 )
-def test_foreign_text_is_shortened_and_obeyed_by_no_terminal(what: Told) -> None:
+def test_foreign_text_is_shortened_and_obeyed_by_no_terminal(what: Emitted) -> None:
     line = told_of(what, *FIVE, GETS)
     assert line == printable(line)
     assert len(line) < 450

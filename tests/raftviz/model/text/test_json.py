@@ -30,7 +30,7 @@ from raftviz.model.events import (
 )
 from raftviz.model.text.json import event_json
 from raftviz.model.text.json_reader import event_of
-from tests.fake_lab import Told, server_state, started
+from tests.fake_lab import Emitted, server_state, started
 from tests.raftviz.model.simulated import SimulatedLab
 
 COMMAND = encode_command(Put(b"x", b"9"))
@@ -38,7 +38,7 @@ ENTRY = Entry(Term(3), EntryKind.COMMAND, COMMAND)
 S2, S3 = ServerId(2), ServerId(3)
 
 
-def as_json(told: Told) -> Any:
+def as_json(told: Emitted) -> Any:
     source, what = told if isinstance(told, tuple) else (0, told)
     line = event_json(Event(7, 1.25, 99.5, ServerId(source), what))
     assert "\n" not in line

@@ -20,7 +20,7 @@ from raftviz.model.view import ClusterView
 from raftviz.tui.draw.canvas import Canvas, Span, clip, dots_at, width_of
 from raftviz.tui.draw.geometry import CARD_ROWS, circle, ring
 from raftviz.tui.draw.theme import DARK, LIGHT, TERM_COLOURS, Palette
-from raftviz.tui.output.frame_rate import SLOWEST, Pace, ReachedRate, sweep
+from raftviz.tui.output.frame_rate import SLOWEST, FrameRate, ReachedRate, sweep
 from raftviz.tui.scene.groups import groups_of, outlines, ring_order
 from raftviz.tui.scene.links import MOST_SERVERS, arrow, draw_links
 from raftviz.tui.scene.servers import bar
@@ -222,7 +222,7 @@ def test_neighbouring_terms_differ(theme: object) -> None:
 
 def test_the_pace_gives_way_to_a_busy_processor_and_comes_back() -> None:
     now, spent = 0.0, 0.0
-    pace = Pace(clock=lambda: now, cost=lambda: spent)
+    pace = FrameRate(clock=lambda: now, cost=lambda: spent)
     assert all(pace.tick() for _ in range(10))
     assert sum(pace.tick(covered=True) for _ in range(10 * SLOWEST)) == 10
     for _ in range(10):

@@ -37,16 +37,16 @@ from raftviz.tui.draw.geometry import ring
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.messages import sights
-from raftviz.tui.state.messages import GLANCE, Kind, afterglow, look_of, next_due, progress
+from raftviz.tui.state.messages import GLANCE, LookKind, afterglow, look_of, next_due, progress
 from raftviz.tui.state.screen import ScreenState
-from tests.fake_lab import Stream, Told
+from tests.fake_lab import Emitted, Stream
 from tests.raftviz.conftest import start_lab as start_lab
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import LOG, append, ask, beat, put, replication, stored, vote
 
 
-def watched(*told: Told, at: float = scenes.AT) -> ScreenState:
+def watched(*told: Emitted, at: float = scenes.AT) -> ScreenState:
     state, stream = ScreenState(), Stream()
     events = [stream.event(one, moment) for moment, one in replication()]
     state.fold([*events, *stream.events(*told, at=at)], 0.0)
@@ -60,30 +60,32 @@ def refused(src: int, dst: int) -> AppendEntriesReply:
 
 
 LOOKS = [
-    (ask(3, 2, 4), Kind.ASK, "?", "vote for me"),
-    (vote(2, 3, 4, Granted()), Kind.GRANT, "+", "yes"),
-    (vote(2, 3, 4, AlreadyVoted(ServerId(1))), Kind.REFUSE, "−", "it voted for S1"),
-    (vote(2, 3, 4, AlreadyVoted(ServerId(2))), Kind.REFUSE, "−", "it voted for itself"),
-    (vote(2, 3, 4, LogBehind(Index(9), Term(3))), Kind.REFUSE, "−", "newer log"),
-    (vote(2, 3, 4, StaleTerm()), Kind.REFUSE, "−", "newer term"),
-    (beat(2, 3, 3), Kind.BEAT, "●", ""),
-    (append(2, 3, 3, 6, LOG[6:7]), Kind.ENTRIES, "colour=blue", "after 6/3"),
-    (append(2, 3, 3, 6, LOG[6:8]), Kind.ENTRIES, "colour=blue +1", "after 6/3"),
-    (append(2, 3, 3, 5, LOG[5:6]), Kind.ENTRIES, "no-op", "after 5/2"),
-    (stored(1, 2, 3, 8), Kind.BEAT_ANSWER, "○", ""),
-    (stored(3, 2, 3, 7), Kind.STORED, "✓", "has 7"),
-    (refused(4, 2), Kind.MISMATCH, "✗", "no such entry 8"),
+    (ask(3, 2, 4), LookKind.ASK, "?", "vote for me"),
+    (vote(2, 3, 4, Granted()), LookKind.GRANT, "+", "yes"),
+    (vote(2, 3, 4, AlreadyVoted(ServerId(1))), LookKind.REFUSE, "−", "it voted for S1"),
+    (vote(2, 3, 4, AlreadyVoted(ServerId(2))), LookKind.REFUSE, "−", "it voted for itself"),
+    (vote(2, 3, 4, LogBehind(Index(9), Term(3))), LookKind.REFUSE, "−", "newer log"),
+    (vote(2, 3, 4, StaleTerm()), LookKind.REFUSE, "−", "newer term"),
+    (beat(2, 3, 3), LookKind.BEAT, "●", ""),
+    (append(2, 3, 3, 6, LOG[6:7]), LookKind.ENTRIES, "colour=blue", "after 6/3"),
+    (append(2, 3, 3, 6, LOG[6:8]), LookKind.ENTRIES, "colour=blue +1", "after 6/3"),
+    (append(2, 3, 3, 5, LOG[5:6]), LookKind.ENTRIES, "no-op", "after 5/2"),
+    (stored(1, 2, 3, 8), LookKind.BEAT_ANSWER, "○", ""),
+    (stored(3, 2, 3, 7), LookKind.STORED, "✓", "has 7"),
+    (refused(4, 2), LookKind.MISMATCH, "✗", "no such entry 8"),
 ]
 
 
 @pytest.mark.parametrize(("message", "kind", "face", "label"), LOOKS)
-def test_every_message_has_its_look(message: Message, kind: Kind, face: str, label: str) -> None:
+def test_every_message_has_its_look(
+    message: Message, kind: LookKind, face: str, label: str
+) -> None:
     look = look_of(message, watched().view)
     assert (look.kind, look.face, look.label) == (kind, face, label)
 
 
 def test_kinds_can_be_told_apart_without_colour() -> None:
-    assert len({kind.value for kind in Kind}) == len(Kind)
+    assert len({kind.value for kind in LookKind}) == len(LookKind)
 
 
 def test_a_message_moves_with_the_clusters_time() -> None:
@@ -224,7 +226,7 @@ def test_no_face_hides_a_part_of_another(size: tuple[int, int], share: float) ->
         state.selected,
         moving=True,
     )
-    loud = [sight for sight in sights(frame) if sight.look.kind is Kind.ENTRIES]
+    loud = [sight for sight in sights(frame) if sight.look.kind is LookKind.ENTRIES]
     assert len(loud) == 6
     for place, sight in enumerate(loud):
         assert sight.face == "▪" or len(sight.face) > 4

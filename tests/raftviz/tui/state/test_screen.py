@@ -41,7 +41,7 @@ from raftviz.model.events import (
 from raftviz.tui.state.feed import History
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import Said, ScreenState
-from tests.fake_lab import Stream, Told, cluster, server_state
+from tests.fake_lab import Emitted, Stream, cluster, server_state
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import (
     AT,
@@ -61,7 +61,7 @@ def test_how_things_stood_when_one_comes_is_no_news() -> None:
     lab = lab_of(replication())
     lab.feed((2, VoteCast(Term(2), ServerId(4), AlreadyVoted(ServerId(3)))))
     lab.feed(ServerExited(ServerId(1), 81, "killed (SIGKILL)", True))
-    before, later = Moment.after(lab.told), Moment()
+    before, later = Moment.after(lab.emitted), Moment()
     later.fold(before.view.as_events())
     assert [line.text for line in later.history.notable] == ["5 servers as they stood then"]
     assert later.caption.line is None
@@ -84,7 +84,7 @@ async def test_whoever_is_dead_or_paused_counts_for_no_majority() -> None:
 async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
     async with explorer(lab := lab_of(scene())) as pilot:
         lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
-        pilot.app.state.said = Said("put x 1", None)
+        pilot.app.state.last_command = Said("put x 1", None)
         await show(pilot)
         assert f"put x 1  … {reason}" in text_of(pilot)
 
@@ -92,7 +92,7 @@ async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
 async def test_who_writes_without_a_majority_reads_that_there_is_none() -> None:
     async with explorer(lab := lab_of(replication())) as pilot:
         lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
-        pilot.app.state.said = Said("put x 1", None)
+        pilot.app.state.last_command = Said("put x 1", None)
         await show(pilot)
         assert "majority" not in text_of(pilot)
         lab.feed(*(ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True) for n in (1, 3, 4)))
@@ -127,7 +127,7 @@ def load(entries: int) -> Iterator[list[Event]]:
     for last in map(Index, range(1, entries + 1)):
         key, value = b"%d" % (last % 10), b"%d" % last
         entry = Entry(term, EntryKind.COMMAND, encode_command(Put(key, value)))
-        told: list[Told] = [OperationInvoked(last, OperationKind.PUT, key, value, ServerId(0))]
+        told: list[Emitted] = [OperationInvoked(last, OperationKind.PUT, key, value, ServerId(0))]
         for server in (1, 2, 3):
             if server > 1:
                 message += 1
@@ -149,7 +149,7 @@ def test_what_is_remembered_does_not_grow_with_the_load() -> None:
     with ExitStack() as patched:
         for module, name in limits:
             patched.enter_context(mock.patch.object(module, name, 20))
-        state, judge, sizes = ScreenState(), safety.Invariants(), []
+        state, judge, sizes = ScreenState(), safety.SafetyChecker(), []
         for number, events in enumerate(load(400)):
             state.fold(events, events[-1].virtual_time)
             for event in events:

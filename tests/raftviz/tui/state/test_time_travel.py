@@ -9,8 +9,8 @@ from raft.core.events import Role, RoleChanged, RoleReason
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import parse
-from raftviz.lab.launch.batch import run_here
-from raftviz.lab.launch.embedded import PacedLab
+from raftviz.lab.launch.batch import run_batch
+from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, ServerExited
 from raftviz.model.explain.timeline import MarkKind
@@ -19,7 +19,7 @@ from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.messages import LOOK
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.state.time_travel import Travel
+from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.timeline import Timeline
 from tests.fake_lab import FakeLab, Stream, cluster
 from tests.raftviz.tui import scenes
@@ -93,10 +93,10 @@ async def test_marks_and_conditions_are_places_to_go_to():
         state = pilot.app.state
         await press(pilot, "less_than_sign")
         assert state.past is not None
-        pilot.app.actions.give("back until commit == 0")
+        pilot.app.actions.run("back until commit == 0")
         await press(pilot, "shift")
         assert state.view.commit_index == 0
-        pilot.app.actions.give("live")
+        pilot.app.actions.run("live")
         assert state.past is None
 
 
@@ -109,7 +109,7 @@ async def test_one_can_ask_what_if_a_command_had_not_been_given():
         pilot.app.on_timeline_chosen(Timeline.Chosen(lab.sequence))
         await press(pilot, "F")
         assert lab.commands == ["fork now without 7"]
-        assert pilot.app.state.said.text == "compare"
+        assert pilot.app.state.last_command.text == "compare"
 
 
 @pytest.fixture
@@ -117,7 +117,7 @@ async def long_run(monkeypatch):
     """A real laboratory in which S2 was killed long ago, in its first chapter; and its screen."""
     monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_EVENTS", 200)
     monkeypatch.setattr("raftviz.tui.state.time_travel.RUN_UP", 100)
-    lab = await PacedLab().start(LabOptions(servers=3, seed=1, rate=0.0))
+    lab = await EmbeddedLab().start(LabOptions(servers=3, seed=1, rate=0.0))
     await lab.command("thaw\ntimeout 1\nwait settled\nput x 1\nkill 2\nwait 6s\nadd 4\nfreeze")
     async with explorer(lab, WIDE) as pilot:
         await caught_up(pilot)
@@ -141,7 +141,7 @@ async def test_conditions_are_judged_of_whole_clusters_in_any_chapter(long_run):
 
     async def back_until(condition):
         app.travel.leave()
-        app.actions.give(f"back until {condition}")
+        app.actions.run(f"back until {condition}")
         await caught_up(long_run)
 
     await back_until("leaders == 0")
@@ -149,7 +149,7 @@ async def test_conditions_are_judged_of_whole_clusters_in_any_chapter(long_run):
     await back_until("s4.term == 0")  # which was not there before
     assert state.view.time > 6
     await back_until("s9.term == 1")
-    assert (state.past, "there is no s9" in state.remark) == (None, True)
+    assert (state.past, "there is no s9" in state.notice) == (None, True)
     border = (await app.travel.lab.recall(600)).events[0].sequence
     await app.travel.go(border + 1)
     assert state.history.everything[0].event < border - 50, "what led to it is told, too"
@@ -161,7 +161,7 @@ async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_ru
         await app.travel.go(700)
         await press(long_run, "F")
         await caught_up(long_run)
-        assert state.said.answer.text.startswith("without kill 2, ")
+        assert state.last_command.answer.text.startswith("without kill 2, ")
         assert state.live.view.servers[2].alive
         assert [mark.kind for mark in app.travel.marks][-1] is not MarkKind.BEGINNING
         assert "add 4" in "".join(line.text for line in state.live.history.notable)
@@ -174,10 +174,10 @@ async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_ru
 async def test_a_fork_is_compared_with_the_run_that_it_came_from(long_run):
     app = long_run.app
     for command in ("begin seed 9", "fork event 300", "advance 10ms", "compare"):
-        app.actions.give(command)
+        app.actions.run(command)
         await caught_up(long_run)
-    assert app.state.said.answer.ok
-    assert "seed:" not in app.state.said.answer.text, "both have the seed of the first run"
+    assert app.state.last_command.answer.ok
+    assert "seed:" not in app.state.last_command.answer.text, "both have the seed of the first run"
 
 
 async def test_who_begins_again_sees_how_far_that_is_and_can_stop_it():
@@ -206,16 +206,16 @@ async def test_a_moment_of_the_past_is_where_one_can_begin_again():
 async def way_there_and_back(path):
     """Return the events that one sees on the way to the beginning, and on the way back."""
     state = ScreenState()
-    travel = Travel(state)
+    travel = TimeTravel(state)
     travel.lab = lab = await RecordedLab.open(path)
     state.live.fold(await lab.next_events())
     there, back = [], []
     await travel.earlier()
-    while not state.remark:
-        there.append(travel.here)
+    while not state.notice:
+        there.append(travel.position)
         await travel.earlier()
-    while travel.away:
-        back.append(travel.here)
+    while travel.in_past:
+        back.append(travel.position)
         await travel.later()
     return there, back
 
@@ -227,7 +227,7 @@ def test_the_way_back_leads_through_quiet_times_and_to_the_cluster_before(tmp_pa
 
     path = tmp_path / "two.raftviz"
     options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
-    asyncio.run(run_here(options, main))
+    asyncio.run(run_batch(options, main))
     there, back = asyncio.run(way_there_and_back(path))
     assert there == sorted(set(there), reverse=True)
     assert max(after - before for before, after in pairwise(there[::-1])) > CHAPTER_EVENTS
@@ -241,15 +241,15 @@ def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path
 
     async def main():
         options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path))
-        await run_here(options, lambda lab: lab.command("wait settled\nload 50/s\nwait 1s"))
+        await run_batch(options, lambda lab: lab.command("wait settled\nload 50/s\nwait 1s"))
         state = ScreenState()
-        travel = Travel(state)
+        travel = TimeTravel(state)
         travel.lab = await RecordedLab.open(path)
         events = (await travel.lab.recall(1)).events
         for event in (900, 899, 901, 500, 101, 100, 7):
-            await travel.go(event)
+            await travel.seek(event)
             whole = Moment.after(events[:event])
-            assert travel.here == event
+            assert travel.position == event
             assert state.view == whole.view
             assert state.traffic.looks.keys() == whole.traffic.looks.keys()
             assert state.past.history.everything[0].event >= event - 100
@@ -277,7 +277,7 @@ async def test_all_that_was_done_can_be_saved_as_a_scenario(tmp_path, monkeypatc
     monkeypatch.chdir(tmp_path)
     async with explorer(lab_of(scenes.replication()), WIDE) as pilot:
         for said in (f"raftviz run {tmp_path}"[:60], "demo.txt: File exists"):
-            pilot.app.actions.give_typed(Trusted("save demo.txt"))
+            pilot.app.actions.run_typed(Trusted("save demo.txt"))
             await pilot.app.workers.wait_for_complete(
                 [worker for worker in pilot.app.workers if worker.group == "save"]
             )
@@ -303,15 +303,15 @@ async def test_marks_that_the_past_knows_before_the_screen_does_are_shown_once()
 async def test_a_cluster_begins_once_on_the_timeline():
     lab = lab_of(scenes.replication())
     state = ScreenState()
-    travel = Travel(state)
+    travel = TimeTravel(state)
     travel.lab = lab
-    state.live.fold(lab.told)
+    state.live.fold(lab.emitted)
     told = state.view.as_events()  # as whoever comes late hears of it
-    travel.note([lab.told[0], *told])
+    travel.note([lab.emitted[0], *told])
     assert [mark.kind for mark in travel.marks].count(MarkKind.BEGINNING) == 1
     await travel.earlier()
     begun = [mark.event for mark in travel.marks if mark.kind is MarkKind.BEGINNING]
-    assert begun == [lab.told[0].sequence] != [told[0].sequence]
+    assert begun == [lab.emitted[0].sequence] != [told[0].sequence]
 
 
 def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_path):
@@ -327,7 +327,7 @@ def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_p
 
     path = tmp_path / "run.raftviz"
     asyncio.run(
-        run_here(LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path)), record)
+        run_batch(LabOptions(servers=3, seed=1, in_process=True, record=Trusted(path)), record)
     )
     end = asyncio.run(watch())
     assert all(end.view.time - one.flight.due < LOOK for one in end.traffic.ended)
@@ -336,7 +336,7 @@ def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_p
 async def test_the_end_of_a_recording_is_a_moment_to_begin_from():
     lab = FakeLab(*cluster(3, leader=1, term=2))
     lab.watching = lab.recorded = True
-    end = lab.told[-1].sequence
+    end = lab.emitted[-1].sequence
     async with explorer(lab) as pilot:
         await pilot.press("f")
         assert lab.commands == [f"fork event {end}"]

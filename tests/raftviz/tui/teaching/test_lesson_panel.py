@@ -12,7 +12,7 @@ from textual.pilot import Pilot
 from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind, ServerId, Term
 from raftviz.lesson import Advice, Lesson, Question, Step, load, names, outlines
-from raftviz.lesson.progress import Progress
+from raftviz.lesson.progress import ProgressStore
 from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
 from raftviz.tui.explorer import CHOICES, Explorer
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
@@ -384,7 +384,7 @@ async def test_a_lesson_does_not_open_where_it_cannot_be_played(why: str) -> Non
 
 
 async def test_a_lesson_that_was_left_opens_where_one_was(tmp_path: Path) -> None:
-    progress = Progress(tmp_path / "lessons.json")
+    progress = ProgressStore(tmp_path / "lessons.json")
     async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
         await settle(pilot)
         await press(pilot, "n", "a")
@@ -396,7 +396,7 @@ async def test_a_lesson_that_was_left_opens_where_one_was(tmp_path: Path) -> Non
     async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
         await settle(pilot)
         assert "step 1 of 3" in text_of(pilot), "whoever has finished begins anew"
-    assert progress.of("sample").done == {"And then", "At last"}
+    assert progress.load("sample").done == {"And then", "At last"}
 
 
 async def test_lesson_keys_mean_nothing_without_a_lesson() -> None:

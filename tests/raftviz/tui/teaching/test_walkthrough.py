@@ -1,7 +1,7 @@
 """A story in the explorer: the keys, the caption, and how a line went."""
 
 from raftviz.script.parser import read_script
-from raftviz.script.walkthrough import tell
+from raftviz.script.walkthrough import parse_walkthrough
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 
@@ -14,7 +14,7 @@ restart 1
 # The second part.
 expect leader == 2
 """
-STORY = tell(SCRIPT, read_script(SCRIPT.encode(), 5))
+STORY = parse_walkthrough(SCRIPT, read_script(SCRIPT.encode(), 5))
 
 
 async def test_a_key_plays_a_line_and_another_takes_it_back() -> None:

@@ -26,7 +26,7 @@ from raftviz.model.events import (
     OperationKind,
     ServerExited,
 )
-from tests.fake_lab import FakeLab, Told, cluster
+from tests.fake_lab import Emitted, FakeLab, cluster
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, show, text_of
 from tests.raftviz.tui.scenes import append, ask, put, stored, vote
 
@@ -37,7 +37,7 @@ def story() -> FakeLab:
     """S1 dies; S3 wins the next election, and lets S2 store an entry."""
     lab = FakeLab()
 
-    def at(when: float, *told: Told) -> None:
+    def at(when: float, *told: Emitted) -> None:
         lab.feed(*told, at=when)
 
     at(1.0, *cluster(3, leader=1, term=3))
