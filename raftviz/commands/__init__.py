@@ -1,1 +1,1 @@
-"""How each command is written, a module a family; ``raftviz.lab.commands`` carries them out."""
+"""How is a command written? One module per family; ``raftviz.lab.commands`` executes them."""

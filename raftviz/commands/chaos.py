@@ -1,4 +1,4 @@
-"""The command ``chaos``: faults at random times, all of them decided by a seed."""
+"""The ``chaos`` command: random faults, determined by a seed."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from raftviz.commands.syntax.reader import Reader, ReadingError, format_duration
 from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 CHAOS_EVERY = 2.0
-"""Seconds of the cluster's time between two faults if ``every`` is not given."""
+"""The default interval between faults, in simulated seconds."""
 MAX_SEED = 999_999_999
 
 
 @value
 class ChaosOn:
-    """``chaos on`` · ``chaos on seed 7 kinds kill partition every 2s``; without kinds: all."""
+    """``chaos on`` · ``chaos on seed 7 kinds kill partition every 2s``. No kinds means all."""
 
     seed: int | None = None
     kinds: tuple[str, ...] = ()
@@ -29,7 +29,7 @@ class ChaosOn:
 
 @value
 class ChaosOff:
-    """``chaos off``: begin no more faults, and heal those that are in force."""
+    """``chaos off``: inject no more faults, and heal the active ones."""
 
     def __str__(self) -> str:
         return "chaos off"

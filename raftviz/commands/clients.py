@@ -1,4 +1,4 @@
-"""Commands that use the cluster as a client does: put, get, delete."""
+"""The client operations: put, get, delete."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ _AT = re.compile("@")
 
 @value
 class Put:
-    """``put x 1`` · ``put x 1 @2`` (asks that server alone, even if another one leads).
+    """``put x 1`` · ``put x 1 @2`` (sent only to S2, even if it is not the leader).
 
-    ``put x 1 once``: in a session, so that it is sent again until it is answered (thesis §6.3).
+    ``put x 1 once`` retries in a client session, so it takes effect exactly once (thesis §6.3).
     """
 
     key: bytes

@@ -1,4 +1,4 @@
-"""Commands on the machines that servers run on: their power, their disks, their clocks."""
+"""Commands on a server's host: its power, disk and clock."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ FASTEST, SLOWEST = 10.0, 0.1
 
 
 class DiskFault(enum.Enum):
-    """The faults of a disk that have a name of one word."""
+    """The disk faults that take no argument."""
 
     FULL = "full"
     FAIL_SYNC = "failsync"
@@ -37,7 +37,7 @@ class DiskFault(enum.Enum):
 
 @value
 class Slow:
-    """Each fsync takes ``delay`` longer (seconds of the cluster's time)."""
+    """Each fsync takes ``delay`` simulated seconds longer."""
 
     delay: float
 
@@ -47,7 +47,7 @@ class Slow:
 
 @value
 class Flip:
-    """A bit flips in a file of a dead server: in the byte at ``offset``, or (None) the middle."""
+    """Flip a bit in a dead server's file: in the byte at ``offset``, or in the middle if None."""
 
     file: str
     offset: int | None
@@ -58,7 +58,7 @@ class Flip:
 
 @value
 class Power(OnServers):
-    """``power 3``: cut the power of a server's machine."""
+    """``power 3``: cut the power of a server's host."""
 
 
 @value
@@ -74,7 +74,7 @@ class Disk:
 
 @value
 class Clock:
-    """``clock 3 x1.5`` · ``clock 3 x1/2`` · ``clock 3 ok``: how fast a server's clock runs."""
+    """``clock 3 x1.5`` · ``clock 3 x1/2`` · ``clock 3 ok``: set the speed of a server's clock."""
 
     servers: Servers
     factor: float
@@ -119,7 +119,7 @@ def _flip(reader: Reader) -> Flip:
 
 
 def _read_factor(text: str) -> float | None:
-    """Return the number of ``x1.5`` or ``1.5x``, None if no clock runs at that speed."""
+    """Return the factor in ``x1.5`` or ``1.5x``, or None if it is invalid or out of range."""
     number = text.strip("xX×")
     factor = read_rate(number.strip()) if len(number) == len(text) - 1 else None
     return factor if factor is not None and SLOWEST <= factor <= FASTEST else None

@@ -1,7 +1,7 @@
-"""The one command language (design §9): keys, mouse, ``:`` line, lessons and scripts use it.
+"""The command language shared by keys, the mouse, the ``:`` line, lessons and scripts.
 
-Each family of commands has a module beside this one. This module joins them in one table, and
-makes parsing, completion and help from it.
+Each family of commands has its own module. This module joins them in ``TABLE``, from which it
+derives parsing, completion and help.
 """
 
 from __future__ import annotations
@@ -169,17 +169,17 @@ TABLE: tuple[CommandSpec[Command], ...] = (
 """All commands, family by family."""
 
 SYNTAX_WIDTH = 34
-"""A longer syntax has a line of its own in the list of commands."""
+"""In the list of commands, a longer syntax gets a line of its own."""
 DEFAULT_SERVERS = tuple(map(ServerId, range(1, 6)))
 
-# --- Reading ---------------------------------------------------------------------------------
+# --- Parsing ---------------------------------------------------------------------------------
 
 _BY_NAME = {name: spec for spec in TABLE for name in (spec.name, *spec.aliases)}
 _NAME = re.compile(r"\s*(time\s+out\b|[^\s#]\S*|)", re.IGNORECASE)  # one alias is two words
 
 
 def parse(text: str) -> Command:
-    """Read one command; a comment after it (``# …``) is ignored. Raises CommandError."""
+    """Parse one command, ignoring a trailing ``# comment``. Raises CommandError."""
     try:
         return _read(text)
     except ReadingError as error:
@@ -188,7 +188,7 @@ def parse(text: str) -> Command:
 
 
 def is_script_command(text: str) -> bool:
-    """Tell whether a line is one of those that only scripts have: it does nothing to a cluster."""
+    """Return whether the line is a ``wait`` or an ``expect``, which never change the cluster."""
     try:
         return isinstance(parse(text), ScriptCommand)
     except CommandError:
@@ -196,13 +196,13 @@ def is_script_command(text: str) -> bool:
 
 
 def is_blank(text: str) -> bool:
-    """Tell whether a line has no command: it is empty, or only a comment."""
+    """Return whether the line is empty or only a comment."""
     return normalize(text).lstrip()[:1] in ("", "#")
 
 
 def _spec_and_reader(text: str) -> tuple[CommandSpec[Command] | None, Reader]:
     match = _NAME.match(normalize(text))
-    assert match is not None  # it matches nothing, too
+    assert match is not None  # the pattern also matches the empty string
     spec = _BY_NAME.get(" ".join(match[1].lower().split()))
     return spec, Reader(text, match.end() if spec else match.start(1))
 
@@ -248,7 +248,7 @@ def _word_at(text: str, place: int) -> str:
 
 
 def format_command(command: Command) -> str:
-    """Write a command so that ``parse`` reads the same one."""
+    """Format a command so that ``parse`` returns an equal one."""
     return str(command)
 
 
@@ -293,10 +293,9 @@ def complete(
     messages: Sequence[int] = (),
     lessons: Callable[[], Iterable[str]] = tuple,
 ) -> list[str]:
-    """Return the texts to which ``text`` can be completed, the likeliest first.
+    """Return the completions of ``text``, the likeliest first.
 
-    ``servers`` and ``messages`` are the numbers that can be suggested, and ``lessons`` returns the
-    names of the lessons.
+    ``servers`` and ``messages`` are the ids to suggest, and ``lessons`` returns the lesson names.
     """
     spec, _ = _spec_and_reader(text)
     if not text[-1:].isspace() and len(text.split()) <= 1:
@@ -326,7 +325,7 @@ def complete(
 
 
 def complete_word(words: Sequence[str], begun: str) -> list[str]:
-    """Return the completions of ``begun``, which follows these words of a command in a shell."""
+    """Return the shell completions of the partial word ``begun``, which follows ``words``."""
     before = "".join(f"{word} " for word in words)
     return [longer[len(before) :] for longer in complete(before + begun)]
 
@@ -365,7 +364,7 @@ def help_text(topic: str = "") -> str:
 
 
 def is_topic(topic: str) -> bool:
-    """Tell whether there is help on this topic."""
+    """Return whether ``help_text`` knows this topic."""
     return not topic or topic in ("conditions", "rules") or topic in _BY_NAME
 
 

@@ -1,4 +1,4 @@
-"""The command ``load``: the laboratory's own clients read and write, all the time."""
+"""The ``load`` command: a continuous workload from the lab's own clients."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ MAX_SIZE = 16384
 
 @value
 class Mix:
-    """How many percent of the operations are of each kind; together they are 100."""
+    """The percentage of each kind of operation. They add up to 100."""
 
     put: int = 50
     get: int = 50
@@ -31,10 +31,10 @@ class Mix:
 class Load:
     """``load 200/s`` · ``load 8 clients put 90% get 10% keys 5 sessions 2``.
 
-    With a ``rate``, this many operations begin in each second of the cluster's time, whether or
-    not the earlier ones have ended. Otherwise each of ``clients`` begins an operation when its
-    last one has ended. With ``sessions``, writes are sent again until they are answered, and
-    take effect once; without, each write is sent once.
+    With ``rate`` the load is open-loop: that many operations start per simulated second. Otherwise
+    it is closed-loop: each of ``clients`` starts an operation when its previous one ends. With
+    ``sessions``, writes are retried until answered and take effect once; without, each write is
+    sent once.
     """
 
     rate: float = 0.0
@@ -43,7 +43,7 @@ class Load:
     keys: int = 10
     sessions: int = 0
     size: int = 0
-    """Bytes of each value; 0: each is just long enough to differ from all others."""
+    """The size of each value in bytes; 0 makes each just long enough to be unique."""
 
     def __str__(self) -> str:
         who = f"{self.clients} clients" if self.clients else _per_second(self.rate)

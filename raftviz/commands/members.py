@@ -1,4 +1,4 @@
-"""Commands on the members of the cluster, and on its leader."""
+"""Commands for membership changes and leadership transfer."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ _NEW = "the number of a new server"
 
 @value
 class Add:
-    """``add 6``: start a server and let it join, with a vote once it has the log.
+    """``add 6``: start a server, and make it a voter once it has caught up.
 
-    With ``learner`` (``add 6 as learner``) it gets no vote.
+    ``add 6 as learner`` leaves it a learner.
     """
 
     server: ServerId
@@ -31,7 +31,7 @@ class Add:
 
 @value
 class OnMember:
-    """A command that consists of its name and one server; of several, if it says so."""
+    """A command that consists of its name and one server (several for ``promote``)."""
 
     server: Servers
 
@@ -41,7 +41,7 @@ class OnMember:
 
 @value
 class Change(OnMember):
-    """A change of the members. Without ``force``, it is refused if it needs a dead server."""
+    """A membership change. Without ``force``, it is refused if it needs a dead server."""
 
     force: bool = False
 
@@ -51,22 +51,22 @@ class Change(OnMember):
 
 @value
 class Promote(Change):
-    """``promote 6`` · ``promote 6 7``: give learners a vote, all of them in one change (§6)."""
+    """``promote 6`` · ``promote 6 7``: make learners voters in one configuration change (§6)."""
 
 
 @value
 class Demote(Change):
-    """``demote 3``: take a server's vote away; it still gets the log."""
+    """``demote 3``: make a voter a learner, which still receives the log."""
 
 
 @value
 class Remove(Change):
-    """``remove 3`` · ``remove leader``: take a server out of the cluster, then end its process."""
+    """``remove 3`` · ``remove leader``: remove a server from the configuration, then stop it."""
 
 
 @value
 class Replace:
-    """``replace 3 6``: add the new server, and remove the old one when the new one has a vote."""
+    """``replace 3 6``: add the new server, and remove the old one once the new one is a voter."""
 
     old: Servers
     new: ServerId
@@ -77,7 +77,7 @@ class Replace:
 
 @value
 class Transfer(OnMember):
-    """``transfer 4``: let another server lead."""
+    """``transfer 4``: transfer leadership to a server."""
 
 
 MemberCommand = Add | Promote | Demote | Remove | Replace | Transfer

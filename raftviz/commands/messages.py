@@ -9,7 +9,7 @@ from raftviz.commands.syntax.spec import CommandSpec, Links, Takes, alone, read_
 
 @value
 class Numbered:
-    """Messages by their numbers: ``#12 #13``."""
+    """Messages selected by id: ``#12 #13``."""
 
     numbers: tuple[int, ...]
 
@@ -18,7 +18,7 @@ class Numbered:
 
 
 Messages = Numbered | Links
-"""Messages by their numbers, or all that are on these links."""
+"""Messages selected by id, or by the links that they are on."""
 
 
 @value
@@ -33,22 +33,22 @@ class OnMessages:
 
 @value
 class Deliver(OnMessages):
-    """``deliver #12`` · ``deliver AppendEntries 2 -> 3``: let them arrive now."""
+    """``deliver #12`` · ``deliver AppendEntries 2 -> 3``: deliver messages now."""
 
 
 @value
 class Drop(OnMessages):
-    """``drop #12``: lose them."""
+    """``drop #12``: drop messages in flight."""
 
 
 @value
 class Duplicate(OnMessages):
-    """``duplicate #12``: send a copy of them."""
+    """``duplicate #12``: send a copy of messages in flight."""
 
 
 @value
 class Duplication:
-    """``duplicate 1 -> 2 10%``: from now on this share of messages arrives twice."""
+    """``duplicate 1 -> 2 10%``: duplicate this fraction of future messages."""
 
     links: Links
     share: float
@@ -59,7 +59,7 @@ class Duplication:
 
 @value
 class Hold(OnMessages):
-    """``hold #12`` · ``hold AppendEntries 2 -> 3`` (later ones, too): let them wait."""
+    """``hold #12`` · ``hold AppendEntries 2 -> 3``, which also holds future messages."""
 
 
 @value
@@ -69,7 +69,7 @@ class Release(OnMessages):
 
 @value
 class ShowMessages:
-    """``messages``: list the messages in flight, with their numbers."""
+    """``messages``: list the messages in flight, with their ids."""
 
     def __str__(self) -> str:
         return "messages"

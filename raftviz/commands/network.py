@@ -33,12 +33,12 @@ _LIKE_DURATION = re.compile(r"[0-9.]+([a-zA-Z]|\s*(#|$))")
 SHARES = ("1%", "10%", "50%", "100%")
 _DISTRIBUTIONS = {distribution.name.lower(): distribution for distribution in Distribution}
 
-# --- How nothing gets through ------------------------------------------------------------------
+# --- Blocking links ----------------------------------------------------------------------------
 
 
 @value
 class Cut(OnLinks):
-    """``cut 1 -> 2`` one way · ``cut 1 2`` both ways: messages on it are lost."""
+    """``cut 1 -> 2`` (one way) · ``cut 1 2`` (both ways): drop every message on the link."""
 
 
 @value
@@ -56,14 +56,14 @@ class Heal(OnLinks):
     """``heal 1 -> 2`` · ``heal 1 2`` · ``heal`` (everything)."""
 
 
-# --- Shapes ------------------------------------------------------------------------------------
+# --- Topologies --------------------------------------------------------------------------------
 
 
 @value
 class Partition:
     """``partition 1 2 | 3 4 5``: cut all links between groups, and open those inside a group.
 
-    Servers that are not named form one more group. The client reaches all, unless it is named.
+    Unlisted servers form one more group. The client reaches every server unless it is listed.
     """
 
     groups: tuple[Servers, ...]
@@ -100,7 +100,7 @@ class Bridge:
         return f"bridge {format_servers(self.servers)} between {sides}"
 
 
-# --- What messages go through ------------------------------------------------------------------
+# --- Degrading links ---------------------------------------------------------------------------
 
 
 @value
@@ -128,17 +128,17 @@ class Delay:
 
 @value
 class Loss(ShareOfLinks):
-    """``loss all 10%`` · ``loss AppendEntries 2 -> 3 50%``: this share of messages is lost."""
+    """``loss all 10%`` · ``loss AppendEntries 2 -> 3 50%``: drop this fraction of messages."""
 
 
 @value
 class Reorder(ShareOfLinks):
-    """``reorder 1 2 20%``: later messages may overtake this share."""
+    """``reorder 1 2 20%``: let later messages overtake this fraction of messages."""
 
 
 @value
 class Bandwidth:
-    """``bandwidth 1 -> 2 10kB/s``: bytes per second of the cluster's time (0: no limit)."""
+    """``bandwidth 1 -> 2 10kB/s``: limit the bytes per simulated second; 0 is unlimited."""
 
     links: Links
     bytes: float
@@ -149,7 +149,7 @@ class Bandwidth:
 
 @value
 class ShowLinks:
-    """``links``: list the links that are cut, slow and so on, one a line."""
+    """``links``: list the links that are cut, slow or otherwise faulty, one per line."""
 
     def __str__(self) -> str:
         return "links"
@@ -171,7 +171,7 @@ NetworkCommand = (
     | ShowLinks
 )
 
-# --- Reading -----------------------------------------------------------------------------------
+# --- Parsing -----------------------------------------------------------------------------------
 
 
 def _reset(reader: Reader) -> Reset:

@@ -1,4 +1,4 @@
-"""Commands on the rules of Raft: break one on purpose, and mend it."""
+"""Commands that break a rule of Raft on purpose, and restore it."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 @value
 class Break:
-    """``break vote-twice`` · ``break vote-twice in 2 3``: these servers no longer keep the rule."""
+    """``break vote-twice`` · ``break vote-twice in 2 3``: make servers break a rule."""
 
     rule: str
     servers: Servers
@@ -20,7 +20,7 @@ class Break:
 
 @value
 class Mend:
-    """``mend`` · ``mend vote-twice`` · ``mend vote-twice in 2``: servers keep the rule again."""
+    """``mend`` · ``mend vote-twice`` · ``mend vote-twice in 2``: restore broken rules."""
 
     rule: str | None
     servers: Servers
@@ -45,7 +45,7 @@ def _where(servers: Servers) -> str:
 
 
 def read_rule(reader: Reader) -> str:
-    """Take the name of a rule."""
+    """Consume the name of a rule."""
     column = reader.column
     word = reader.word("a rule (help rules lists them)").text.lower().replace("_", "-")
     names = rule_names()
@@ -67,7 +67,7 @@ def _mend(reader: Reader) -> Mend:
 
 
 def rules_help() -> str:
-    """Return all rules that can be broken, each with what a server does that breaks it."""
+    """Return the help that lists each breakable rule and the resulting misbehaviour."""
     from raft.testing.mutants.catalogue import catalogue
 
     rules = catalogue().values()

@@ -15,7 +15,7 @@ _LIKE_DURATION = re.compile(r"[0-9.][0-9.,'\u2019_\s]*+[^\W\d]*+\s*+(#|$)")
 
 @value
 class Wait:
-    """``wait 2s`` (cluster time)."""
+    """``wait 2s``, in simulated time."""
 
     seconds: float
 
@@ -25,9 +25,9 @@ class Wait:
 
 @value
 class Until:
-    """``wait until 1.5s`` (cluster time).
+    """``wait until 1.5s``, in simulated time.
 
-    Then the script goes on, even if the command before this line is still under way.
+    The script continues at that time, even if the preceding command is still running.
     """
 
     moment: float
@@ -40,8 +40,8 @@ class Until:
 class Expect:
     """``expect CONDITION [within 5s]`` · ``wait CONDITION [within 5s]``.
 
-    ``expect`` without ``within`` judges now; ``wait`` without it waits up to 30 s. The
-    condition is a CEL expression over the ClusterView (``raftviz.model.conditions.condition``).
+    Without ``within``, ``expect`` checks immediately and ``wait`` waits up to 30 s. The condition
+    is a CEL expression (``raftviz.model.conditions.condition``).
     """
 
     condition: str

@@ -13,7 +13,7 @@ class Kill(OnServers):
 
 @value
 class Restart(OnServers):
-    """``restart 2`` · ``restart all``: start a dead server again on its own data."""
+    """``restart 2`` · ``restart all``: restart a dead server from the data on its disk."""
 
 
 @value
@@ -33,7 +33,7 @@ class Timeout(OnServers):
 
 @value
 class Stop(OnServers):
-    """``stop leader``: SIGTERM; a leader lets another one take over first."""
+    """``stop leader``: SIGTERM. A leader first transfers its leadership."""
 
 
 ServerCommand = Kill | Stop | Restart | Pause | Resume | Timeout

@@ -1,4 +1,4 @@
-"""Which servers a command means: by their numbers, or by their role at this moment."""
+"""Resolves the servers that a command selects, by id or by current role."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ _ROLES = {
 }
 
 
-class CommandRefused(Exception):  # noqa: N818 (an answer, not a mistake of the program)
+class CommandRefused(Exception):  # noqa: N818 (a normal result, not an error)
     """A command was refused and has changed nothing; the message says why."""
 
 
 def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
-    """Return the servers that are meant. Raises CommandRefused if one is not there."""
+    """Return the selected servers. Raises CommandRefused for an unknown id or a vacant role."""
     match servers:
         case Selector.ALL:
             return tuple(view.servers)
@@ -42,7 +42,7 @@ def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
 
 
 def select(servers: Servers, view: ClusterView) -> ServerId | None:
-    """Return the first of the servers that are meant, None if there is none."""
+    """Return the first selected server, or None if there is none."""
     if not isinstance(servers, Selector):
         return next((server for server in servers if server in view.servers), None)
     if servers is Selector.LEADER:
@@ -55,10 +55,10 @@ def select(servers: Servers, view: ClusterView) -> ServerId | None:
 def eligible(
     servers: Servers, view: ClusterView, why_not: Callable[[ServerId], str | None]
 ) -> tuple[ServerId, ...]:
-    """Return the servers that are meant and to which the command can be done.
+    """Return the selected servers to which a command can be applied.
 
-    ``why_not`` says what prevents it for one server, or returns None. If servers are named by
-    number, it must be possible for each; if by role, for at least one. Otherwise this raises
+    ``why_not`` returns the reason why a server is ineligible, or None. Servers selected by id must
+    all be eligible; of those selected by role, at least one must be. Otherwise this raises
     CommandRefused with the reasons.
     """
     chosen = resolve(servers, view)
@@ -70,7 +70,7 @@ def eligible(
 
 
 def servers_named(command: Command) -> Iterator[ServerId]:
-    """Yield the servers that a command names by their numbers, whatever it does to them."""
+    """Yield every server that a command names by id."""
     values = [getattr(command, field.name) for field in dataclasses.fields(command)]
     for value in values:
         if isinstance(value, Links):

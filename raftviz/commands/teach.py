@@ -1,4 +1,4 @@
-"""The command ``teach``: who else watches is told which step of a lesson is being taught."""
+"""The ``teach`` command, which announces the current lesson step to the other viewers."""
 
 from __future__ import annotations
 
@@ -12,10 +12,10 @@ class Teach:
     """``teach Elections "2 of 8: The leader dies" "Ask first."`` · ``teach off``."""
 
     lesson: str = ""
-    """Empty: no lesson is being taught any more."""
+    """The lesson's title; empty when the lesson ends."""
     step: str = ""
     notes: str = ""
-    """For whoever teaches."""
+    """The teacher's notes for the step."""
 
     def __str__(self) -> str:
         words = [quote(text.encode()) for text in (self.lesson, self.step, self.notes)]

@@ -1,4 +1,4 @@
-"""Commands on the cluster's time: its rate, and single steps while it stands still."""
+"""Commands on simulated time: its rate, and single steps while it is frozen."""
 
 from __future__ import annotations
 
@@ -17,15 +17,15 @@ from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Takes,
 
 MAX_STEPS = 1000
 RUN_SECONDS = 30.0
-"""How long ``run until`` lets time run at most if it has no ``within``."""
+"""The time limit of ``run until`` if it has no ``within``."""
 _DIGIT = re.compile("[0-9]")
 
 
 @value
 class Rate:
-    """``rate 1/20`` · ``rate 1`` · ``rate 0`` · ``rate max``: how fast time runs.
+    """``rate 1/20`` · ``rate 1`` · ``rate 0`` · ``rate max``: set the speed of simulated time.
 
-    0, from 1/1000 to 10, or as fast as the laboratory can: infinite.
+    The rate is 0, between 1/1000 and 10, or infinite (as fast as the lab can run).
     """
 
     rate: float
@@ -36,14 +36,14 @@ class Rate:
 
 @value
 class Freeze(OneWord):
-    """``freeze``: time stands still; nothing arrives, no timer fires."""
+    """``freeze``: freeze time, so that no message arrives and no timer fires."""
 
 
 @value
 class FreezeAt:
-    """``freeze at violation``: time will stand still when a promise of Raft is first violated.
+    """``freeze at violation``: freeze time at the first violation that a checker reports.
 
-    ``freeze at nothing`` takes that back.
+    ``freeze at nothing`` cancels that.
     """
 
     violation: bool
@@ -54,13 +54,14 @@ class FreezeAt:
 
 @value
 class Thaw(OneWord):
-    """``thaw``: time runs again at the rate that it had before it was frozen."""
+    """``thaw``: resume time at the rate that it had before it was frozen."""
 
 
 class Due(enum.Enum):
-    """How far a step goes: to the next message, timer, whichever comes first, or event.
+    """Where a step ends: at the next message or timer, message only, timer only, or event.
 
-    An event is what tells the story (``raftviz.model.text.events``): it may take many messages.
+    An event here is a notable one, such as a vote or a commit (``raftviz.model.text.events``), and
+    may be many messages away.
     """
 
     ANY = ""
@@ -73,8 +74,8 @@ class Due(enum.Enum):
 class StepCommand:
     """``step`` · ``step 5`` · ``step timer`` · ``step server 3`` · ``step event``.
 
-    While time is frozen: go on to the next thing that is due, a message or a timer; or to the next
-    event. With ``servers``, to the next at one of these.
+    While time is frozen, advance to the next message, timer or event. With ``servers``, advance to
+    the next one at any of those servers.
     """
 
     count: int = 1
@@ -91,7 +92,7 @@ class StepCommand:
 
 @value
 class StepUntil:
-    """``step until CONDITION``: while time is frozen, make steps until the condition holds."""
+    """``step until CONDITION``: while time is frozen, step until the condition holds."""
 
     condition: str
 
@@ -101,7 +102,7 @@ class StepUntil:
 
 @value
 class Advance:
-    """``advance 50ms``: while time is frozen, let everything happen that is due within 50 ms."""
+    """``advance 50ms``: while time is frozen, run everything that is due in the next 50 ms."""
 
     seconds: float
 
@@ -111,9 +112,9 @@ class Advance:
 
 @value
 class RunUntil:
-    """``run until CONDITION [within 5s]``: let time run, and freeze it when the condition holds.
+    """``run until CONDITION [within 5s]``: resume time, and freeze it when the condition holds.
 
-    If it does not hold within that time (of the cluster), time is frozen then.
+    Time also freezes after ``within`` simulated seconds.
     """
 
     condition: str
@@ -125,7 +126,7 @@ class RunUntil:
 
 @value
 class Fire(OnServers):
-    """``fire 3``: let a server's timer run out now, for an election or for a heartbeat."""
+    """``fire 3``: fire a server's election or heartbeat timer now."""
 
 
 TimeCommand = Rate | Freeze | FreezeAt | Thaw | StepCommand | StepUntil | Advance | RunUntil | Fire

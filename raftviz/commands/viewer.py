@@ -1,4 +1,4 @@
-"""The commands that the screen carries out itself: select, find, lesson, help, quit."""
+"""The commands that the viewer executes itself, such as select, find, lesson, help and quit."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ class Help:
 
 @value
 class Quit(OneWord):
-    """``quit``: leave. If this viewer started the laboratory, all servers end with it."""
+    """``quit``: exit. If this viewer started the lab, all servers stop too."""
 
 
 @value
@@ -34,7 +34,7 @@ class Learn:
     """``lesson`` · ``lesson elections`` · ``lesson off``."""
 
     name: str
-    """Empty: choose one from the list."""
+    """If empty, the user chooses from the list of lessons."""
 
     def __str__(self) -> str:
         return f"lesson {self.name}".strip()
@@ -56,12 +56,12 @@ class Back:
 
 @value
 class Live(OneWord):
-    """``live``: show the present again."""
+    """``live``: return to the present."""
 
 
 @value
 class Compare(OneWord):
-    """``compare``: say where this cluster and the one before it part, and what came of each."""
+    """``compare``: show where this run diverges from the previous one, and both outcomes."""
 
 
 @value
@@ -69,11 +69,11 @@ class Share:
     """``share`` · ``share 192.168.1.20`` · ``share 192.168.1.20 page site`` · ``share off``."""
 
     address: str
-    """Empty: where it is shown already, or else only on this machine."""
+    """If empty, the address already in use, or else the loopback address."""
     page: bytes = b""
-    """The folder that ``raftviz page`` has written; empty: nobody can look around alone."""
+    """The folder written by ``raftviz page``, with which guests explore on their own; or empty."""
     tls: bytes | None = None
-    """The file with a certificate and its key; empty: one is made; None: nothing is encrypted."""
+    """A PEM file with a certificate and key. Empty generates one; None disables TLS."""
 
     def __str__(self) -> str:
         page = f"page {quote(self.page)}" if self.page else ""
@@ -83,7 +83,7 @@ class Share:
 
 @value
 class ShareCommands:
-    """``share commands`` · ``share commands off``: let guests give commands, or no longer."""
+    """``share commands`` · ``share commands off``: allow or forbid commands from guests."""
 
     on: bool
 
@@ -93,7 +93,7 @@ class ShareCommands:
 
 @value
 class Find:
-    """``find vote S3``: show only what has all these words in it; ``find``: everything again."""
+    """``find vote S3``: show only events that contain all these words. ``find`` shows all."""
 
     words: str
 
@@ -103,7 +103,7 @@ class Find:
 
 @value
 class Save:
-    """``save demo.txt``: write all that was done into a file, as a scenario."""
+    """``save demo.txt``: save the commands so far as a scenario."""
 
     file: str
 

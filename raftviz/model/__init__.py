@@ -1,1 +1,1 @@
-"""Pure: events in, a picture of the cluster and its judgement out. No IO."""
+"""What is known of the cluster at one moment, and is it correct? This package does no IO."""

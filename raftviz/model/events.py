@@ -1,8 +1,8 @@
-"""The one ordered stream: everything that a viewer of a lab can know (design §7).
+"""The events of a lab's single ordered stream, which carries everything a viewer can know.
 
-What happened inside a server comes as that server told it (``raft.core.events``,
-``raft.wire.frames``); the network, the processes, the clock and the commands add their own.
-Folding a stream from its beginning gives the state of everything at any moment.
+Servers report their own events (``raft.core.events``, ``raft.wire.frames``). This module adds those
+of the network, the processes, the clock and the commands. Folding a stream from its start gives the
+state at any moment. Class and field names are also the names in JSON and in the schemas.
 """
 
 from __future__ import annotations
@@ -32,16 +32,16 @@ from raftviz.model.link_rules import Distribution, LinkRules
 
 @value
 class Program:
-    """Somebody's own program runs as a server, with these words before the server's options."""
+    """A user's program that runs as a server. The server's options are appended to ``command``."""
 
     server: ServerId
-    """0: it runs as all servers that have none of their own."""
+    """0 means every server that has no program of its own."""
     command: str
 
 
 @value
 class LabStarted:
-    """A lab with these servers began, with these settings. Times are in virtual seconds."""
+    """A cluster started with these servers and settings. Times are in simulated seconds."""
 
     cluster: str
     servers: tuple[ServerId, ...]
@@ -50,99 +50,99 @@ class LabStarted:
     heartbeat_interval: float
     seed: int
     delay: float = 0.0
-    """Of every message, at first."""
+    """The initial delay of every link."""
     rate: Unbounded = 1.0
-    """How fast time ran at first."""
+    """The initial rate of simulated time."""
     pre_vote: bool = False
     check_quorum: bool = False
     one_entry: bool = False
-    """An AppendEntries carries one entry at most."""
+    """Each AppendEntries carries at most one entry."""
     in_process: bool = False
-    """All servers run in one process, on a simulated machine."""
+    """All servers run in one process, on a deterministic event loop."""
     snapshot_entries: int = 0
-    """After this many entries a server takes a snapshot; 0: never."""
+    """A server takes a snapshot after this many entries; 0 disables snapshots."""
     programs: tuple[Program, ...] = ()
-    """What runs as servers in place of ``raft serve``."""
+    """The programs that run as servers instead of ``raft serve``."""
     real_time: bool = False
-    """Those cannot be held: time passes as it does outside, and no run can be repeated."""
+    """The programs cannot run in lockstep, so the run uses real time and is not reproducible."""
     broken: str = ""
-    """Rules of Raft that no server kept from the start on, with spaces between them."""
+    """The space-separated rules of Raft that every server breaks from the start."""
     version: str = ""
     """The release of raftviz that produced the run."""
     simulation: int = 0
     """The simulation version that produced the run; 0 in recordings of raftviz 0.1."""
 
     def in_lockstep(self, server: ServerId) -> bool:
-        """Tell whether the laboratory controls a server's time, network and disk."""
+        """Return whether the lab controls a server's time, network and disk."""
         return not (self.real_time and any(one.server in (0, server) for one in self.programs))
 
 
 @value
 class ClockChanged:
-    """The cluster's time runs with its machine's clock from here on, or stands still."""
+    """The cluster's clock was frozen, stepped, or set to run at a new rate."""
 
     virtual: float
-    """What it is now ..."""
+    """The cluster's time at the change, in seconds."""
     monotonic: float
-    """... when the machine's clock shows this, in seconds."""
+    """The host's monotonic time at the change, in seconds."""
     rate: Unbounded
-    """How much faster than real time people see it run; 0: not at all, infinite: as can be."""
+    """Simulated seconds per real second: 0 is frozen, infinity is as fast as possible."""
 
 
 @value
 class CommandBegun:
-    """Somebody gave a command, which is carried out from here on.
+    """The lab started to execute a command.
 
-    Given again at the same moments, all of them lead to the same again.
+    Executing the same commands at the same simulated times reproduces the run.
     """
 
     number: int
-    """Counts them, from 1 in each cluster."""
+    """Counts from 1 in each cluster."""
     text: str
 
 
 @value
 class CommandGiven:
-    """A command is done, and this is how it went."""
+    """A command finished, with this result."""
 
     text: str
     ok: bool
     answer: str
     number: int = 0
-    """That of its beginning; 0: chaos gave it, and nobody else."""
+    """The number of its ``CommandBegun``; 0 for a command that chaos issued."""
 
 
 @value
 class Warned:
-    """Something is wrong with the lab itself, in words."""
+    """A warning about the lab itself."""
 
     text: str
 
 
 @value
 class Verdict:
-    """What the laboratory's judge says of the event before this one: once for each promise."""
+    """The checker's finding on the preceding event. Each property is reported violated once."""
 
     promise: str
-    """Its name: "Election Safety"."""
+    """The name of the property, such as "Election Safety"."""
     section: str
-    """Where the paper or the thesis makes it: "§5.2"."""
+    """The section of the paper or thesis that states the property, such as "§5.2"."""
     text: str
-    """What is wrong, in plain words."""
+    """A description of the violation."""
     proof: str = ""
-    """The few events that show it, one a line, each with its time."""
+    """The events that demonstrate the violation, one per line, each with its time."""
     violated: bool = True
-    """False: it cannot be decided."""
+    """False if the checker could not decide."""
 
 
 @value
 class StepTaught:
-    """Somebody leads through a lesson, and is at this step of it. All is empty: nobody does."""
+    """A teacher reached this step of a lesson. All fields are empty when the lesson ends."""
 
     lesson: str
     step: str
     notes: str
-    """For whoever teaches."""
+    """The teacher's notes for the step."""
 
 
 # --- Processes -------------------------------------------------------------------------------
@@ -159,7 +159,7 @@ class ServerSpawned:
 
 @value
 class ServerExited:
-    """A server process ended. ``how`` in words: "killed (SIGKILL)", "exit status 3: …"."""
+    """A server process exited. ``how`` is text for users: "killed (SIGKILL)", "exit status 3"."""
 
     server: ServerId
     pid: int
@@ -171,24 +171,24 @@ class ServerExited:
 
 @value
 class ServerPaused:
-    """The process was stopped with SIGSTOP: it is alive, holds its connections, does nothing."""
+    """SIGSTOP stopped the process. It stays alive and keeps its connections open."""
 
     server: ServerId
 
 
 @value
 class ServerResumed:
-    """The process goes on (SIGCONT). It does not notice that time has passed."""
+    """SIGCONT resumed the process. Its clock did not advance during the pause."""
 
     server: ServerId
 
 
 @value
 class MachineKnown:
-    """What a server's state machine held after the entry at ``index``, which was of ``term``.
+    """A server's state machine after it applied the entry with this ``index`` and ``term``.
 
-    Told to viewers that attach later, for the entries up to there are no longer remembered.
-    ``data`` is that of a snapshot (``schemas/README.md``).
+    A viewer that attaches late receives this instead of the entries up to ``index``. ``data`` has
+    the format of a snapshot (``schemas/README.md``).
     """
 
     server: ServerId
@@ -196,8 +196,10 @@ class MachineKnown:
     term: Term
     data: bytes
     current: bool = False
-    """It has applied nothing since. Then the entries are remembered, but applying all of them
-    again would take long."""
+    """``index`` is the server's lastApplied.
+
+    The viewer also receives the entries, but need not spend time applying them.
+    """
 
 
 # --- The network -----------------------------------------------------------------------------
@@ -210,14 +212,14 @@ class DropReason(enum.IntEnum):
     SERVER_DOWN = 1
     BY_HAND = 2
     LOSS = 3
-    """The link loses a share of its messages, and this was one of them."""
+    """Random loss on a lossy link."""
     LINK_RESET = 4
-    """The connection that it was on was broken."""
+    """The connection that carried the message was reset."""
 
 
 @value
 class MessageSent:
-    """A message left its sender; it is ``due`` (virtual seconds) at its receiver."""
+    """A server sent a message, which is ``due`` at its receiver at that simulated time."""
 
     message_id: int
     message: Message
@@ -241,7 +243,7 @@ class MessageDropped:
 
 @value
 class MessageDuplicated:
-    """A message is under way once more, as ``copy_id``, due (virtual seconds) at its receiver."""
+    """A copy of a message is in flight as ``copy_id``, ``due`` at that simulated time."""
 
     message_id: int
     copy_id: int
@@ -250,14 +252,14 @@ class MessageDuplicated:
 
 @value
 class MessageHeld:
-    """A message waits, however long, until it is released, delivered or dropped."""
+    """A message is held until it is released, delivered or dropped."""
 
     message_id: int
 
 
 @value
 class MessageRescheduled:
-    """A message arrives at ``due`` (virtual seconds): it was released, or its link got faster."""
+    """A message has a new ``due`` time, because it was released or its link became faster."""
 
     message_id: int
     due: float
@@ -265,10 +267,10 @@ class MessageRescheduled:
 
 @value
 class RequestSent:
-    """A client's request left for a server, or a reply for the client (the end that is 0).
+    """A client's request or a server's reply was sent. The client's end has the id 0.
 
-    Told only of links that have rules; on the other links between clients and servers it takes no
-    time. The events of messages tell whether it arrives.
+    Only client links that have rules emit this event; the others deliver instantly.
+    ``MessageDelivered`` or ``MessageDropped`` reports the outcome.
     """
 
     message_id: int
@@ -280,10 +282,10 @@ class RequestSent:
 
 @value
 class LinkChanged:
-    """The rules of one direction of a link from here on (see ``LinkRules``).
+    """One direction of a link has new rules (see ``LinkRules``).
 
-    Without ``kind`` they hold for every message, and all rules for single kinds end; with it they
-    hold for messages of this kind only (its name in the paper).
+    With ``kind``, a message type as the paper names it, the rules apply to that type only. Without
+    it they apply to all messages and replace any per-type rules.
     """
 
     src: ServerId
@@ -303,12 +305,11 @@ class LinkChanged:
 
     @property
     def rules(self) -> LinkRules:
-        """The rules themselves."""
         return LinkRules(*(getattr(self, field.name) for field in fields(LinkRules)))
 
 
 def link_changed(src: ServerId, dst: ServerId, rules: LinkRules, kind: str = "") -> LinkChanged:
-    """Return the event that tells of these rules."""
+    """Return the event that announces these rules."""
     told = {field.name: getattr(rules, field.name) for field in fields(LinkRules)}
     return LinkChanged(src, dst, kind=kind, **told)
 
@@ -317,7 +318,7 @@ def link_changed(src: ServerId, dst: ServerId, rules: LinkRules, kind: str = "")
 
 
 class OperationKind(enum.IntEnum):
-    """What a client asked of the key-value machine."""
+    """The type of a client's operation on the key-value store."""
 
     PUT = 0
     GET = 1
@@ -336,9 +337,9 @@ class Outcome(enum.IntEnum):
 
 @value
 class OperationInvoked:
-    """A client sent an operation, to ``server`` (0: to whoever leads).
+    """A client sent an operation to ``server``, or to the leader if that is 0.
 
-    ``consistency`` is what a get is content with; writes are always linearizable.
+    ``consistency`` is the guarantee that a get requires. Writes are always linearizable.
     """
 
     operation_id: int
@@ -351,7 +352,7 @@ class OperationInvoked:
 
 @value
 class OperationReturned:
-    """An operation ended; ``value`` is what a get found, ``found`` whether the key was there."""
+    """An operation ended. For a get, ``found`` is whether the key exists, with this ``value``."""
 
     operation_id: int
     outcome: Outcome
@@ -403,11 +404,11 @@ Payload = (
 
 @value
 class Event:
-    """One happening in its place in the stream.
+    """A payload, ``what``, with its position and time in the stream.
 
-    ``sequence`` counts from 1 without gaps. ``source`` is the server that told it, 0 for the
-    lab. Times are in seconds: ``virtual_time`` of the cluster's clock, ``monotonic_time`` of
-    the machine's.
+    ``sequence`` counts from 1 without gaps. ``source`` is the server that reported the event, or 0
+    for the lab. ``virtual_time`` is on the cluster's clock and ``monotonic_time`` on the host's,
+    both in seconds.
     """
 
     sequence: int

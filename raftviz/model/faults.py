@@ -1,7 +1,6 @@
-"""The events that tell of faults, of broken rules, of load and of chaos.
+"""The events for faults, broken rules, load and chaos (re-exported by ``raftviz.model.events``).
 
-Part of the one stream (``raftviz.model.events``). A server's disk, its clock and the rules that
-it breaks are properties of the machine: they outlast its processes.
+A server's disk faults, clock speed and broken rules belong to its host, so they survive a restart.
 """
 
 from __future__ import annotations
@@ -14,10 +13,10 @@ from raft.core.value import value
 
 @value
 class DiskChanged:
-    """How a server's disk fails from here on; ``delay`` is in virtual seconds for each sync.
+    """The current faults of a server's disk. ``delay`` adds simulated seconds to each fsync.
 
-    A ``full`` disk takes nothing new. ``fails_sync`` is the fate of the next sync, ``tears``
-    that of the next write: the power fails in the middle of it.
+    A ``full`` disk rejects new data. With ``fails_sync`` the next fsync fails. With ``tears`` the
+    power fails in the middle of the next write.
     """
 
     server: ServerId
@@ -28,13 +27,13 @@ class DiskChanged:
 
     @property
     def is_healthy(self) -> bool:
-        """Nothing is wrong with it."""
+        """Whether the disk has no fault."""
         return not (self.delay or self.full or self.fails_sync or self.tears)
 
 
 @value
 class DiskDamaged:
-    """Something happened to what a dead server has on its disk; ``what`` says it in words."""
+    """The files of a dead server were corrupted or wiped; ``what`` describes how."""
 
     server: ServerId
     what: str
@@ -42,14 +41,14 @@ class DiskDamaged:
 
 @value
 class PowerCut:
-    """A server's power is cut: what it has not synced is lost with its process."""
+    """A server lost power: its process ends and its unsynced writes are lost."""
 
     server: ServerId
 
 
 @value
 class ServerClockChanged:
-    """A server's clock runs ``factor`` times as fast as the cluster's from here on."""
+    """A server's clock now runs ``factor`` times as fast as the cluster's."""
 
     server: ServerId
     factor: float
@@ -57,7 +56,7 @@ class ServerClockChanged:
 
 @value
 class RuleBroken:
-    """A server breaks a rule on purpose (``raft.testing.mutants.rules``) from its next start on."""
+    """From its next start, a server breaks a rule on purpose (``raft.testing.mutants.rules``)."""
 
     server: ServerId
     rule: str
@@ -65,45 +64,45 @@ class RuleBroken:
 
 @value
 class RuleMended:
-    """A server keeps a rule again from its next start on."""
+    """From its next start, a server follows a rule again."""
 
     server: ServerId
     rule: str
 
 
-# --- Servers that come and go ----------------------------------------------------------------
+# --- Adding and removing servers -------------------------------------------------------------
 
 
 @value
 class ServerAdded:
-    """The lab has one more server. Whether it is a member, the cluster's configuration says."""
+    """A server was added to the lab. It is a member only once the configuration includes it."""
 
     server: ServerId
 
 
 @value
 class ServerRemoved:
-    """The lab has one server less: it left the cluster, and its process has ended."""
+    """A server left the cluster, its process exited, and the lab removed it."""
 
     server: ServerId
 
 
-# --- What goes on by itself ------------------------------------------------------------------
+# --- Load and chaos --------------------------------------------------------------------------
 
 
 @value
 class LoadChanged:
-    """Clients of the lab's own work on the cluster as this command says; empty: none do."""
+    """The load changed. ``text`` is the ``load`` command in effect, or empty if load is off."""
 
     text: str
 
 
 @value
 class LoadMeasured:
-    """How many operations of the load ended within the last ``seconds`` (virtual), and how.
+    """The outcomes of the load's operations that ended in the last ``seconds`` of simulated time.
 
-    ``p50``, ``p90`` and ``p99`` are latencies of the ``ok`` ones in virtual seconds, 0 if there
-    were none. ``waiting`` operations have not ended yet.
+    ``p50``, ``p90`` and ``p99`` are latency percentiles of the ``ok`` operations in simulated
+    seconds, or 0 if there were none. ``waiting`` counts the operations that are still pending.
     """
 
     seconds: float
@@ -118,7 +117,7 @@ class LoadMeasured:
 
 @value
 class ChaosChanged:
-    """Faults come at random, as this command says; empty: no more."""
+    """Chaos changed. ``text`` is the ``chaos`` command in effect, or empty if chaos is off."""
 
     text: str
 

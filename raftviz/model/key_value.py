@@ -1,4 +1,4 @@
-"""What the commands in the log say, and do to the key-value machine, as a viewer shows it."""
+"""A viewer's copy of a server's key-value store, and log entries formatted as text."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from raft.machine.kv import KeyValue, describe
 from raft.machine.sessions import Sessions
 
 SHARED = 1024
-"""How many of the newest entries ``shared`` remembers."""
+"""The number of recent entries that ``shared`` interns."""
 
 
 class KnownMachine:
-    """A copy of a server's state machine, made from the entries that the server told of.
+    """A copy of a server's state machine, built from the entries that the server reported.
 
-    It is the machine that servers run, so a command that a client has sent again takes effect
-    once here, too (thesis §6.3).
+    It wraps the same state machine that servers run, so a command that a client retried takes
+    effect only once here too (thesis §6.3).
     """
 
     def __init__(self, snapshot: bytes = b"") -> None:
-        """Begin with what a snapshot holds, or with nothing. Raises DecodeError."""
+        """Start from ``snapshot``, or empty. Raises DecodeError."""
         self._pairs = KeyValue()
         self._machine = EntryMachine(Sessions(self._pairs))
         if snapshot:
@@ -32,11 +32,11 @@ class KnownMachine:
 
     @property
     def values(self) -> Mapping[bytes, bytes]:
-        """What it holds."""
+        """The stored key-value pairs."""
         return self._pairs.values
 
     def apply(self, index: int, entry: Entry) -> None:
-        """Do what a server does when it applies the entry at ``index``."""
+        """Apply the entry at ``index`` as a server does."""
         if entry.kind is EntryKind.COMMAND:
             self._machine.apply(index, entry.data)
         elif entry.kind is EntryKind.BATCH:
@@ -44,7 +44,7 @@ class KnownMachine:
                 pass
 
     def snapshot(self) -> bytes:
-        """Return all that it holds, as the servers' snapshots do."""
+        """Return the state in the format of a server's snapshot."""
         return self._machine.snapshot()
 
     def __eq__(self, other: object) -> bool:
@@ -55,13 +55,13 @@ class KnownMachine:
 
 @lru_cache(maxsize=SHARED)
 def shared(entry: Entry) -> Entry:
-    """Return an equal entry that was seen before, if one was: every server has its own copy."""
+    """Intern an entry, so that the views of all servers share one copy of it."""
     return entry
 
 
 @lru_cache(maxsize=1024)
 def command_text(entry: Entry) -> str:
-    """Return what an entry says in printable characters: ``x=9``, ``x=9, del y``, ``no-op``."""
+    """Format an entry in printable characters: ``x=9``, ``x=9, del y``, ``no-op``."""
     match entry.kind:
         case EntryKind.NOOP:
             return "no-op"

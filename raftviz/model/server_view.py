@@ -1,4 +1,4 @@
-"""One server as a viewer knows it: the fold of what happened in it and to its process."""
+"""A viewer's knowledge of one server, folded from the events of the server and its process."""
 
 from __future__ import annotations
 
@@ -23,25 +23,27 @@ from raftviz.model import events as ev
 from raftviz.model.key_value import SHARED, KnownMachine, shared
 
 LAB = ServerId(0)
-"""The source of what the laboratory itself tells."""
+"""The ``source`` of the events that the lab itself emits."""
 
 KEPT = 1000
-"""How many entries are remembered that a log has lost to its snapshot. Conditions compare two logs
-of which only one has been compacted yet."""
+"""The number of compacted entries that a view keeps for each server.
+
+With them, a condition can compare two logs of which only one has been compacted.
+"""
 
 
 @dataclass(slots=True)
 class CompactedPrefix:
-    """What is known of the time before a log begins: the last ``entries``, and their start."""
+    """The compacted part of a log: its last ``entries``, and the state that precedes them."""
 
     entries: list[Entry] = field(default_factory=list)
     term_before: Term = Term(0)
-    """The term of the last entry before them; 0 if there is none."""
+    """The term of the entry before ``entries``; 0 if there is none."""
     machine: KnownMachine | None = field(default_factory=KnownMachine)
-    """The state machine before them; None if that is not known."""
+    """The state machine before ``entries``; None if unknown."""
 
     def add(self, first_index: int, entries: Sequence[Entry]) -> None:
-        """Let more entries follow, at ``first_index``; forget those that are too old by now."""
+        """Append ``entries`` at ``first_index``; apply all but the last ``KEPT`` to ``machine``."""
         known_from = first_index - len(self.entries)
         self.entries += entries
         old = self.entries[: max(len(self.entries) - KEPT, 0)]
@@ -55,40 +57,40 @@ class CompactedPrefix:
 
 
 Elsewhere = Callable[[Index, Term], CompactedPrefix | None]
-"""Returns what led up to an entry with this index and term, None if no known server has it."""
+"""Finds the log prefix that ends at an index and term; returns None if no server has it."""
 
 MAX_APPLIED_AGAIN = 200
-"""A viewer that comes late applies at most this many entries itself; else it is told the result."""
+"""A late viewer applies at most this many entries; beyond that it receives the state machine."""
 
 MAX_SNAPSHOT = MAX_OBSERVATION // 2
-"""A state machine of more bytes does not fit into an event: viewers that attach later lack it."""
+"""The largest state machine, in bytes, that fits in an event. Late viewers lack a larger one."""
 
 NO_MEMBERS = core.ConfigurationChanged(Index(0), (), (), ())
 
 
 def unknown(index: Index, term: Term) -> CompactedPrefix | None:
-    """Find nothing: the ``Elsewhere`` of a view that has no other servers."""
+    """Return None: the ``PrefixLookup`` of a view without other servers."""
     return None
 
 
 @dataclass(slots=True)
 class ServerView:
-    """All of Figure 2's state of one server, and its process.
+    """The state of one server (Figure 2) and of its process.
 
-    Of a dead server what is on its disk stays known, as far as it was told: ``term``,
-    ``voted_for`` and ``log``. The rest begins anew with its next process.
+    When the process exits, the view keeps the persistent state as last reported: ``term``,
+    ``voted_for`` and ``log``. The volatile state is reset.
     """
 
     id: ServerId
     address: str = ""
     pid: int = 0
     alive: bool = False
-    """It has a process. A paused one has, too."""
+    """Whether the server has a process, even a paused one."""
     paused: bool = False
     exit: str | None = None
-    """How its last process ended, in words; None while it runs or before it first did."""
+    """How the last process exited, as text; None while it runs and before the first start."""
     exited_unexpectedly: bool = False
-    """Nobody had asked its last process to end."""
+    """Whether the last process exited without being killed or stopped."""
 
     term: Term = Term(0)
     voted_for: ServerId | None = None
@@ -96,89 +98,89 @@ class ServerView:
     """``log[0]`` has index ``first_index``."""
     first_index: Index = Index(1)
     compacted: CompactedPrefix = field(default_factory=CompactedPrefix)
-    """The entries before its log, which a snapshot stands for."""
+    """The entries before ``log``, which the snapshot replaced."""
     snapshot: tuple[Index, Term] | None = None
-    """The last entry that its snapshot stands for."""
+    """The last index and term that the snapshot includes."""
     configuration: core.ConfigurationChanged = NO_MEMBERS
-    """Who belongs to the cluster, by the newest configuration in its log."""
+    """The latest configuration in the log."""
     forgotten: bool = False
-    """Its disk has lost what it promised: it gives no votes, and its copy does not count."""
+    """Whether the server lost persistent state, and so neither votes nor counts in a majority."""
 
     role: core.Role = core.Role.FOLLOWER
-    """Only a process leads: a dead server is a follower."""
+    """A dead server is a follower."""
     leader: ServerId | None = None
     commit_index: Index = Index(0)
     last_applied: Index = Index(0)
     votes: dict[ServerId, VoteOutcome] = field(default_factory=dict)
-    """The replies that a candidate counted, its own vote too; a leader keeps those that made it."""
+    """The replies that a candidate counted, including its own vote. A leader keeps them."""
     late_votes: set[ServerId] = field(default_factory=set)
-    """Servers whose vote for it arrived when it had already won."""
+    """The servers whose votes arrived after the election was won."""
     progress: dict[ServerId, FollowerProgress] = field(default_factory=dict)
     """A leader's nextIndex and matchIndex of each follower; empty for others."""
     timer_kind: core.TimerKind | None = None
-    """None for a dead server, and for a new process until it has told its state."""
+    """None for a dead server, and for a new process until it reports its state."""
     timer_deadline: float = 0.0
     timer_interval: float = 0.0
     machine: KnownMachine = field(default_factory=KnownMachine)
-    """Its state machine, to which the same commands were applied."""
+    """A copy of the state machine at ``last_applied``."""
     unknown_through: Index = Index(0)
-    """Up to this index it is not known what was applied: a snapshot had replaced those entries."""
+    """``machine`` lacks the entries up to this index, which the viewer never saw."""
     transferee: ServerId | None = None
-    """To whom a leader hands its leadership."""
+    """The target of a leadership transfer in progress."""
     refused: core.VoteCast | None = None
     """The last vote that this process refused."""
 
     disk_busy_until: float = 0.0
-    """When its slow disk will have done what it works on (virtual seconds); 0: it does nothing."""
+    """The simulated time at which a slow disk finishes its current work; 0 if it is idle."""
 
     disk: ev.DiskChanged | None = None
-    """What is wrong with its disk; None if nothing is."""
+    """The disk's faults; None if it is healthy."""
     clock: float = 1.0
-    """How fast its clock runs, measured by the cluster's."""
+    """The speed of the server's clock relative to the cluster's."""
     broken: tuple[str, ...] = ()
-    """The rules that it breaks on purpose."""
+    """The rules that the server breaks on purpose."""
 
     @property
     def is_running(self) -> bool:
-        """Whether its process is there, and is not paused."""
+        """Whether the process exists and is not paused."""
         return self.alive and not self.paused
 
     @property
     def is_armed(self) -> bool:
-        """Whether it has a timer that will fire. Somebody's own program may have none."""
+        """Whether a timer is running. A user's program may report none."""
         return self.timer_kind is not None and self.timer_interval > 0
 
     @property
     def last_index(self) -> Index:
-        """The index of its log's last entry, or of what its snapshot stands for; 0 for neither."""
+        """The index of the last log entry, or else the snapshot's last index, or else 0."""
         return Index(self.first_index - 1 + len(self.log))
 
     @property
     def last_term(self) -> Term:
-        """The term of its log's last entry; 0 if that is not known."""
+        """The term of the last log entry; 0 if unknown."""
         known = self.log or self.compacted.entries
         return known[-1].term if known else self.compacted.term_before
 
     @property
     def kv(self) -> Mapping[bytes, bytes]:
-        """What its key-value machine holds."""
+        """The contents of the key-value store."""
         return self.machine.values
 
     @property
     def granted(self) -> list[ServerId]:
-        """The servers whose votes it has, in order."""
+        """The servers that granted their votes to this one, sorted by id."""
         return sorted(v for v, outcome in self.votes.items() if isinstance(outcome, Granted))
 
     def entry(self, index: int) -> Entry | None:
-        """Return the entry at ``index``, None if its log has none there."""
+        """Return the entry at ``index``, or None if the log has none there."""
         return self.log[index - self.first_index] if self.has(index) else None
 
     def has(self, index: int) -> bool:
-        """Tell whether its log has an entry at ``index``."""
+        """Return whether the log has an entry at ``index``."""
         return self.first_index <= index <= self.last_index
 
     def known_entry(self, index: int) -> Entry | None:
-        """Return the entry at ``index``, even one that a snapshot stands for, None if unknown."""
+        """Return the entry at ``index``, even a compacted one, or None if it is unknown."""
         if index >= self.first_index:
             return self.entry(index)
         back = self.first_index - index
@@ -186,18 +188,18 @@ class ServerView:
 
     @property
     def known_from(self) -> Index:
-        """The index of the oldest entry that is known, or would be."""
+        """The index at which ``known`` starts."""
         return Index(self.first_index - len(self.compacted.entries))
 
     @property
     def known(self) -> list[Entry]:
-        """All entries that are known, from ``known_from`` on."""
+        """The remembered compacted entries, followed by the log."""
         return [*self.compacted.entries, *self.log]
 
     def prefix_through(self, index: Index, term: Term) -> CompactedPrefix | None:
-        """Return what is known of the entries up to ``index``, if that one is of ``term``.
+        """Return the log prefix that ends at ``index``, or None unless that entry has ``term``.
 
-        Equal terms there make all entries before equal, too (Log Matching, §5.3).
+        By Log Matching (§5.3), every server with that entry has the same prefix.
         """
         forgotten, past = self.known_from - 1, self.compacted
         last = self.known_entry(index)
@@ -209,12 +211,12 @@ class ServerView:
     # --- Folding -----------------------------------------------------------------------------
 
     def apply(self, what: object, elsewhere: Elsewhere = unknown) -> None:
-        """Take in an event about this server; any other object is ignored.
+        """Apply an event about this server; ignore any other object.
 
-        ``elsewhere`` finds the entries that a snapshot replaced, in the logs of other servers.
+        ``find_prefix`` looks in other servers' logs for the entries that a snapshot replaced.
 
-        What a process tells is ignored until it has told its whole state. What arrives after its
-        end still counts for what is on its disk.
+        Events from a process are ignored until it has reported a ``ServerState``. Events that
+        arrive after its exit update only the persistent state.
         """
         kind = type(what)
         if isinstance(what, core.SnapshotInstalled):
@@ -228,12 +230,12 @@ class ServerView:
             _OF_SERVER[kind](self, what)
 
     def as_events(self) -> Iterator[tuple[ServerId, ev.Payload]]:
-        """Yield (source, event) pairs. A new view that takes them in is equal to this one."""
+        """Yield the (source, payload) pairs from which a new view rebuilds this one."""
         yield from self._told_of_machine()
         if not self.alive and self.exit is None:
             return
         exited = ev.ServerExited(self.id, self.pid, self.exit or "", not self.exited_unexpectedly)
-        if not self.pid:  # its program could not be run
+        if not self.pid:  # the program could not be started
             yield LAB, exited
             return
         spawned = ev.ServerSpawned(self.id, self.pid, self.address)
@@ -243,7 +245,7 @@ class ServerView:
         if self.snapshot is not None:
             yield self.id, core.LogCompacted(*self.snapshot, self.first_index)
         if self.timer_kind is None:
-            # What is known of it was told by a process that has ended.
+            # The state above was reported by a process that has since exited.
             yield LAB, exited
             if self.alive:
                 yield LAB, spawned
@@ -264,7 +266,7 @@ class ServerView:
             yield LAB, ev.ServerPaused(self.id)
 
     def _machines(self) -> Iterator[ev.MachineKnown]:
-        """Yield its state machine before the entries that are known, and as it is now."""
+        """Yield the state machine before the known entries and, if far from that, the current one."""
         forgotten, past = Index(self.known_from - 1), self.compacted
         if forgotten and past.machine is not None:
             yield ev.MachineKnown(self.id, forgotten, past.term_before, past.machine.snapshot())
@@ -305,7 +307,7 @@ class ServerView:
         )
 
     def wiped(self) -> ServerState:
-        """Return the state of this dead server with nothing on its disk any more."""
+        """Return the state of this dead server after its disk is wiped."""
         return replace(
             self._state(),
             term=Term(0),
@@ -316,7 +318,7 @@ class ServerView:
         )
 
     def _forget(self) -> None:
-        """Lose what a process keeps in its memory only."""
+        """Reset the volatile state."""
         self.paused = False
         self.role = core.Role.FOLLOWER
         self.leader = None
@@ -327,7 +329,7 @@ class ServerView:
         self.disk_busy_until = 0.0
         self.refused = self.transferee = None
 
-    # --- Its process -------------------------------------------------------------------------
+    # --- The process -------------------------------------------------------------------------
 
     def _spawned(self, what: ev.ServerSpawned) -> None:
         self._forget()
@@ -345,16 +347,15 @@ class ServerView:
     def _resumed(self, what: ev.ServerResumed) -> None:
         self.paused = False
 
-    # --- Its machine -------------------------------------------------------------------------
+    # --- The host ----------------------------------------------------------------------------
 
     def _disk_changed(self, what: ev.DiskChanged) -> None:
         self.disk = None if what.is_healthy else what
 
     def set_clock_factor(self, factor: float, now: float) -> None:
-        """Take in how fast its clock runs from ``now`` (virtual seconds) on.
+        """Change the speed of the server's clock at the simulated time ``now``.
 
-        Its timer fires by its own clock, so what is left of that lasts longer or shorter. So does
-        what a slow disk works on.
+        The timer and a slow disk run on that clock, so their remaining times are rescaled.
         """
         ratio = self.clock / factor
         if self.disk_busy_until:
@@ -402,7 +403,7 @@ class ServerView:
             else:
                 self._begin_log(what.index, what.term, CompactedPrefix([], what.term, machine))
 
-    # --- What happened inside ----------------------------------------------------------------
+    # --- Events of the Raft core -------------------------------------------------------------
 
     def _role_changed(self, what: core.RoleChanged) -> None:
         self._enter_term(what.term)
@@ -437,7 +438,7 @@ class ServerView:
             self._count(what.voter, what.outcome)
 
     def _count(self, voter: ServerId, outcome: VoteOutcome) -> None:
-        """Note an answer. A later refusal does not take back what was granted."""
+        """Record a reply. A later refusal does not revoke a granted vote."""
         if not isinstance(self.votes.get(voter), Granted):
             self.votes[voter] = outcome
 
@@ -452,7 +453,7 @@ class ServerView:
         self._append(what.first_index, what.entries)
 
     def _append(self, first_index: Index, entries: Sequence[Entry]) -> None:
-        if self.first_index <= first_index <= self.last_index + 1:  # else a whole state is due
+        if self.first_index <= first_index <= self.last_index + 1:  # else a ServerState will follow
             self.log[first_index - self.first_index :] = map(shared, entries)
 
     def _entries_truncated(self, what: core.EntriesTruncated) -> None:
@@ -480,7 +481,7 @@ class ServerView:
             self.commit_index = index
 
     def _begin_log(self, before: Index, term: Term, past: CompactedPrefix | None) -> None:
-        """Let a log without entries follow on ``before``, which has ``term``."""
+        """Start an empty log after the entry with index ``before`` and ``term``."""
         self.compacted = past or CompactedPrefix([], term, None if before else KnownMachine())
         self.first_index, self.log = Index(before + 1), []
         self.compacted.add(self.first_index, ())
@@ -531,7 +532,7 @@ class ServerView:
 
 @value
 class Installed:
-    """A snapshot that was installed, and what is known of the entries that it stands for."""
+    """An installed snapshot, with the log prefix that it replaces if that is known."""
 
     event: core.SnapshotInstalled
     past: CompactedPrefix | None

@@ -1,8 +1,8 @@
-"""What a laboratory looks like at one moment: the fold of its events up to there (design §3).
+"""The state of a lab at one moment, folded from its events.
 
-``ClusterView.apply`` takes any stream that a laboratory can tell and never fails on it: a fact
-about something unknown changes nothing. A view can be told again (``as_events``), which is how
-a viewer that comes late starts with the whole picture.
+``ClusterView.apply`` accepts any stream that a lab can emit, and ignores events about unknown
+servers, messages or operations. ``as_events`` turns a view back into events, from which a viewer
+that attaches late builds the same view.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from raftviz.model.server_view import LAB, NO_MEMBERS, CompactedPrefix
 from raftviz.model.server_view import ServerView as ServerView
 
 FULL_SPEED = 10.0
-"""About how much faster than real time a laboratory's clock runs when it runs as fast as it can."""
+"""The approximate rate of simulated time at ``rate max``."""
 OPERATIONS_KEPT = 500
 LANDED_KEPT = 100
 
@@ -37,26 +37,26 @@ class ClockView:
     rate: float = 0.0
 
     def now(self, monotonic: float) -> float:
-        """Return the cluster's time at a moment of its machine's clock."""
+        """Return the cluster's time at the given monotonic time of the host."""
         return self.virtual + (monotonic - self.monotonic if self.rate else 0.0)
 
     @property
     def speed(self) -> float:
-        """How much faster than real time the machine's clock runs, also while this one stands."""
+        """The speed of the host's clock relative to real time; 1 while the cluster is frozen."""
         return min(self.rate, FULL_SPEED) or 1.0
 
 
 @value
 class LinkView(LinkRules):
-    """One direction of a link: its rules, and those of kinds of messages that have their own."""
+    """One direction of a link: its general rules, and overrides for single message types."""
 
     kinds: tuple[tuple[str, LinkRules], ...] = ()
-    """By the kinds' names, in their order."""
+    """The overrides, sorted by the name of the message type."""
 
 
 @value
 class Flight:
-    """A message on its way: it left at ``sent`` and is ``due`` (virtual seconds) unless held."""
+    """A message in flight: ``sent`` and, unless it is held, ``due`` at these simulated times."""
 
     message_id: int
     message: Message
@@ -66,18 +66,16 @@ class Flight:
 
     @property
     def src(self) -> ServerId:
-        """Its sender."""
         return self.message.src
 
     @property
     def dst(self) -> ServerId:
-        """Its receiver."""
         return self.message.dst
 
 
 @value
 class RequestFlight:
-    """A request or a reply between a client and a server on its way, as a ``Flight`` is."""
+    """A request or reply in flight between a client and a server; see ``Flight``."""
 
     message_id: int
     src: ServerId
@@ -90,7 +88,7 @@ class RequestFlight:
 
 @value
 class Landed:
-    """A message that is no longer on its way: it arrived ``at``, or was lost then and why."""
+    """A message that was delivered at time ``at``, or dropped then for the reason ``lost``."""
 
     flight: Flight
     at: float
@@ -99,10 +97,10 @@ class Landed:
 
 @value
 class OperationView:
-    """What a client asked of the cluster and, once ``outcome`` is there, how that went.
+    """A client's operation and, once ``outcome`` is set, its result.
 
-    ``server`` is 0 for an operation that was sent to whoever leads. ``found`` and ``answer``
-    are what a get found. ``invoked`` and ``returned`` are virtual seconds.
+    ``server`` is 0 if the operation was addressed to the leader. ``found`` and ``answer`` are the
+    result of a get. ``invoked`` and ``returned`` are simulated times.
     """
 
     id: int
@@ -124,37 +122,37 @@ _NOTHING = ev.LabStarted("", (), 0.0, 0.0, 0.0, 0)
 
 @dataclass(slots=True)
 class ClusterView:
-    """Everything that can be known of a laboratory, up to the event ``sequence``."""
+    """The state of a lab after the event numbered ``sequence``."""
 
     settings: ev.LabStarted = _NOTHING
-    """What the laboratory started with, without its servers."""
+    """The settings that the cluster started with; its ``servers`` field is empty."""
     servers: dict[ServerId, ServerView] = field(default_factory=dict)
     links: dict[tuple[ServerId, ServerId], LinkView] = field(default_factory=dict)
     """Both directions between any two servers, by (source, destination)."""
     client_links: dict[tuple[ServerId, ServerId], LinkView] = field(default_factory=dict)
-    """Those directions between clients and servers that have rules."""
+    """The directions between clients and servers that have rules."""
     flights: dict[int, Flight] = field(default_factory=dict)
-    """The messages on their way, by their id."""
+    """The messages in flight, by id."""
     requests: dict[int, RequestFlight] = field(default_factory=dict)
-    """What is on its way on ``client_links``, by its id."""
+    """The requests and replies in flight on ``client_links``, by id."""
     clock: ClockView = ClockView()
     operations: list[OperationView] = field(default_factory=list)
-    """The newest ones, oldest first."""
+    """The latest ``OPERATIONS_KEPT`` operations, oldest first."""
     load: str = ""
-    """The command by which clients of the lab's own work on the cluster; empty: none do."""
+    """The ``load`` command in effect; empty if load is off."""
     measured: ev.LoadMeasured | None = None
-    """How that went last."""
+    """The latest measurement of the load."""
     chaos: str = ""
-    """The command by which faults come at random; empty: none do."""
+    """The ``chaos`` command in effect; empty if chaos is off."""
     lesson_step: ev.StepTaught | None = None
-    """The step of a lesson that somebody leads through."""
+    """The lesson step that is being taught."""
     verdicts: dict[str, tuple[float, ev.Verdict]] = field(default_factory=dict)
-    """What the judge has said of each promise, and when (virtual seconds); oldest first."""
+    """The checker's verdicts with their simulated times, by property name, oldest first."""
     sequence: int = 0
     time: float = 0.0
-    """The virtual time of the newest event."""
+    """The simulated time of the latest event."""
     monotonic: float = 0.0
-    """The machine's clock at the newest event."""
+    """The host's monotonic time at the latest event."""
     recent: deque[Landed] = field(
         default_factory=lambda: deque(maxlen=LANDED_KEPT), compare=False, repr=False
     )
@@ -162,13 +160,13 @@ class ClusterView:
 
     @property
     def leader(self) -> ServerId | None:
-        """The leader of the highest term that has one: it has a process, perhaps a paused one."""
+        """The leader with the highest term. It is alive, but may be paused."""
         leaders = [server for server in self.servers.values() if server.role is Role.LEADER]
         return max(leaders, key=lambda server: server.term).id if leaders else None
 
     @property
     def configuration(self) -> ConfigurationChanged:
-        """Who belongs to the cluster, as the leader knows it, or else the newest that is known."""
+        """The leader's configuration or, without a leader, the latest one of any server."""
         if self.leader is not None:
             return self.servers[self.leader].configuration
         known = (server.configuration for server in self.servers.values())
@@ -181,10 +179,10 @@ class ClusterView:
 
     @property
     def known_from(self) -> Index:
-        """The index from which on the entries of every server are known.
+        """The first index from which the entries of every server are known.
 
-        They may have left its log, for a snapshot. From here on logs can be compared, even if
-        only some of them have been compacted.
+        Known entries include compacted ones, so logs can be compared from this index even if only
+        some servers have taken a snapshot.
         """
         pasts = (server for server in self.servers.values() if server.compacted.machine is not None)
         return max((server.known_from for server in pasts), default=Index(1))
@@ -201,35 +199,35 @@ class ClusterView:
 
     @property
     def usual_link(self) -> LinkView:
-        """The rules that most links have, not counting those that let nothing through."""
+        """The most common rules among the links that are not blocked."""
         through = (link for link in self.links.values() if not link.blocked)
         counted = Counter(through).most_common(1)
         return counted[0][0] if counted else LinkView()
 
     @property
     def held(self) -> list[int]:
-        """The numbers of messages, requests and replies that wait to be released."""
+        """The ids of the held messages, requests and replies."""
         held = [number for number, flight in self.flights.items() if flight.held]
         return held + [number for number, request in self.requests.items() if request.held]
 
     def flight(self, message_id: int) -> Flight | None:
-        """Return a message that is on its way or landed recently."""
+        """Return a message that is in flight, or was recently delivered or dropped."""
         if (flight := self.flights.get(message_id)) is not None:
             return flight
         landed = (one.flight for one in reversed(self.recent))
         return next((flight for flight in landed if flight.message_id == message_id), None)
 
     def operation(self, operation_id: int) -> OperationView | None:
-        """Return an operation that is still remembered."""
+        """Return the operation with this id, or None if it is no longer kept."""
         newest = reversed(self.operations)
         return next((known for known in newest if known.id == operation_id), None)
 
-    # --- Telling it again --------------------------------------------------------------------
+    # --- Converting back to events -----------------------------------------------------------
 
     def as_events(self) -> list[ev.Event]:
-        """Return events whose fold is equal to this view.
+        """Return events from which a new view rebuilds this one.
 
-        They bear the ``sequence`` of the newest event in it: the stream goes on from there.
+        All of them carry this view's ``sequence``, so the live stream continues after them.
         """
         if self.sequence == 0:
             return []
@@ -239,7 +237,7 @@ class ClusterView:
         ]
 
     def _told(self) -> Iterator[tuple[ServerId, ev.Payload, float | None]]:
-        """Yield (source, happening, its virtual time unless that is now)."""
+        """Yield (source, payload, simulated time); a time of None means ``self.time``."""
         yield LAB, replace(self.settings, servers=tuple(self.servers)), None
         clock = self.clock
         yield LAB, ev.ClockChanged(clock.virtual, clock.monotonic, clock.rate), None
@@ -284,7 +282,7 @@ class ClusterView:
     # --- Folding -----------------------------------------------------------------------------
 
     def apply(self, event: ev.Event) -> None:
-        """Take in the next event of the stream. LabStarted begins a new laboratory."""
+        """Apply the next event of the stream. ``LabStarted`` resets the view."""
         handler = _OF_LAB.get(type(event.what))
         if handler is not None:
             handler(self, event, event.what)
@@ -295,7 +293,7 @@ class ClusterView:
         self.monotonic = max(self.monotonic, event.monotonic_time)
 
     def _leading_to(self, index: Index, term: Term) -> CompactedPrefix | None:
-        """Return all that led up to an entry of this term, if any server is known to have it."""
+        """Return the log prefix that ends at ``index`` and ``term``, from any server that has it."""
         known = (server.prefix_through(index, term) for server in self.servers.values())
         return next((past for past in known if past is not None and past.machine is not None), None)
 
@@ -383,7 +381,7 @@ class ClusterView:
             self.requests[message_id] = replace(self.requests[message_id], **changes)
 
     def _message_ignored(self, event: ev.Event, what: MessageIgnored) -> None:
-        """Remember a vote that reached a candidate after it had won: the core does not count it."""
+        """Record a vote that arrived after the election was won, which the core ignores."""
         server = self.servers.get(event.source)
         if server is None or server.role is not Role.LEADER or what.kind != "RequestVoteReply":
             return
@@ -452,7 +450,7 @@ def _ruled(link: LinkView, what: ev.LinkChanged) -> LinkView:
 
 @lru_cache(100)
 def _only(rules: LinkRules) -> LinkView:
-    """Return a link with these rules for all messages: most of thousands are alike."""
+    """Return a link without overrides. Cached, because most of thousands of links are equal."""
     return LinkView(*astuple(rules))
 
 

@@ -1,1 +1,1 @@
-"""How are the words of a command read?"""
+"""How are the arguments of a command parsed?"""

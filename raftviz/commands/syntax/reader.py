@@ -1,4 +1,4 @@
-"""Reads the words of a command: servers, durations, rates, quoted text; says what is wrong."""
+"""Parses and formats the arguments of commands: servers, durations, rates and quoted text."""
 
 from __future__ import annotations
 
@@ -32,9 +32,9 @@ from raftviz.model.text.typography import CLOSING_QUOTES, INVISIBLE, STRING, nor
 T = TypeVar("T")
 
 MAX_LENGTH = 2000
-"""Characters of the longest command."""
+"""The maximum length of a command, in characters."""
 MAX_SCRIPT = 100 * MAX_LENGTH
-"""Characters of the longest script."""
+"""The maximum length of a script, in characters."""
 MAX_DURATION = 3600.0
 MAX_TIME = 1e6
 """The latest time, in seconds since the cluster started, that a script can wait for."""
@@ -43,7 +43,7 @@ MAX_BANDWIDTH = 1e8
 
 
 class Selector(enum.Enum):
-    """Servers named by their role at the moment, not by number."""
+    """Selects servers by their current role instead of by id."""
 
     ALL = "all"
     LEADER = "leader"
@@ -52,9 +52,9 @@ class Selector(enum.Enum):
 
 
 Servers = tuple[ServerId, ...] | Selector
-"""Servers by number, or by role (resolved when the command is carried out).
+"""Servers by id, or by a role that is resolved when the command is executed.
 
-In the commands on links ``CLIENT`` may be among the numbers.
+In commands on links, the ids may include ``CLIENT``.
 """
 
 ROLES = tuple(who.value for who in Selector)
@@ -72,13 +72,13 @@ MESSAGE = "the number of a message (#12)"
 
 
 MAX_ECHO = 200
-"""A message repeats at most this many characters of what somebody typed."""
+"""An error message quotes at most this many characters of the user's input."""
 
 
 class CommandError(Exception):
-    """A text that is not a command.
+    """A syntax error in a command.
 
-    At ``column`` (from 1) of ``text`` something else was ``expected``. ``nearest`` is a valid
+    ``expected`` describes what should be at ``column`` (from 1) of ``text``. ``nearest`` is a valid
     command that is close to the text.
     """
 
@@ -91,7 +91,7 @@ class CommandError(Exception):
 
     @property
     def reason(self) -> str:
-        """What was expected and what was found, without the place."""
+        """What was expected and what was found, without the column."""
         words = self.text[self.column - 1 :].split()
         found = f'"{printable(words[0], 30)}"' if words else "the end"
         return f"expected {self.expected}, found {found}"
@@ -101,10 +101,10 @@ class CommandError(Exception):
 
 
 class ReadingError(Exception):
-    """Reading stopped at ``column``, because something else was ``expected`` there.
+    """The parser ``expected`` something else at ``column``.
 
-    ``words`` could stand there; ``fixed`` is a whole command that may have been meant. From
-    these ``parse`` finds the nearest valid command for its CommandError.
+    ``words`` are the keywords that are valid there, and ``fixed`` is a corrected command if one is
+    known. ``parse`` uses them to suggest the nearest valid command in its CommandError.
     """
 
     def __init__(
@@ -153,11 +153,11 @@ _PLAIN = re.compile(rf"[^\s'\"\\@#{''.join(CLOSING_QUOTES)}][^\s'\"\\]*")
 _CLIENT = "client"
 _KINDS = {kind.lower(): kind for kind in MESSAGE_KINDS}
 MAX_RANGE = 100
-"""A range such as ``1-9`` names at most this many servers."""
+"""The maximum number of servers in a range such as ``1-9``."""
 
 
 class Reader:
-    """Reads a command from left to right. Each method raises ReadingError for what does not fit."""
+    """Consumes a command from left to right. Methods raise ReadingError on unexpected input."""
 
     def __init__(self, text: str, place: int = 0) -> None:
         self._typed = text
@@ -173,7 +173,7 @@ class Reader:
 
     @property
     def column(self) -> int:
-        """The column (from 1) of what comes next."""
+        """The column (from 1) of the next token."""
         return self._place + 1
 
     @property
@@ -194,22 +194,22 @@ class Reader:
         raise ReadingError(self.column, expected, words)
 
     def end(self) -> None:
-        """Make sure that the command ends here."""
+        """Raise ReadingError unless the command ends here."""
         if not self.at_end:
             self.fail("the end")
 
     def comes(self, pattern: re.Pattern[str]) -> bool:
-        """Whether the text goes on with this pattern."""
+        """Return whether the remaining text starts with this pattern."""
         return pattern.match(self._text, self._place) is not None
 
     def rest(self) -> str:
-        """Take the rest as it is written, without the comment."""
+        """Consume the rest of the text verbatim, without the comment."""
         rest = self._typed[self._place : self._comment].rstrip().rstrip(INVISIBLE).rstrip()
         self._place = len(self._text)
         return rest
 
     def condition(self) -> str:
-        """Take a condition. It ends before ``within`` or a comment, if these are not in quotes."""
+        """Consume a condition, up to an unquoted ``within`` or comment."""
         match = _AFTER_CONDITION.search(blanked(self._text), self._place)
         assert match is not None  # it matches the end, too
         condition = self._text[self._place : match.start()].rstrip()
@@ -220,14 +220,14 @@ class Reader:
         return condition
 
     def condition_within(self, seconds: float) -> tuple[str, float]:
-        """Take a condition and, after ``within``, its time limit; without one it is ``seconds``."""
+        """Consume a condition and its optional ``within`` limit, which defaults to ``seconds``."""
         condition = self.condition()
         return condition, self.duration() if self.take("within") else seconds
 
     # --- Free words: keys, values, topics ------------------------------------------------------
 
     def word(self, expected: str) -> Word:
-        """Take a bare word, or one in quotes with its escapes resolved."""
+        """Consume a bare word, or a quoted one with its escapes resolved."""
         if self.at_end:
             self.fail(expected)
         column = self.column
@@ -254,7 +254,7 @@ class Reader:
         return match[0] if match else ""
 
     def take(self, symbol: str) -> bool:
-        """Take ``symbol`` if it comes next, in any case (``->`` is any arrow)."""
+        """Consume ``symbol``, in any case, and return whether it was next. ``->`` is any arrow."""
         found = self._next_symbol()
         if found.lower() != symbol.lower() and not (symbol == "->" and _ARROW.fullmatch(found)):
             return False
@@ -264,27 +264,27 @@ class Reader:
 
     @property
     def has_arrow(self) -> bool:
-        """Whether an arrow is still to come."""
+        """Whether the remaining text contains an arrow."""
         return _ARROW.search(self._text, self._place, self._comment) is not None
 
     def one_server(self) -> Servers:
-        """Take a number, or a role that one server can have."""
+        """Consume one id, ``leader`` or ``candidate``."""
         one = self._group(ONE_SERVER, (Selector.LEADER.value, Selector.CANDIDATE.value))
         return one if isinstance(one, Selector) else one[:1]
 
     def servers(self) -> Servers:
-        """Take one role, or numbers and ranges with spaces or commas between them."""
+        """Consume one role, or ids and ranges separated by spaces or commas."""
         return self._groups(lambda: self.take(",") or self._in_list)
 
     def one_group(self) -> Servers:
-        """Take one role, or numbers and ranges with commas between them."""
+        """Consume one role, or ids and ranges separated by commas."""
         return self._groups(lambda: self.take(","))
 
     def end_of_link(self, *, joined: bool = False, last: bool = True) -> Servers:
-        """Take the servers, or the client, at one end of a link.
+        """Consume the servers, or the client, at one end of a link.
 
-        With ``joined`` only commas can stand between them, not spaces. Without ``last`` other
-        words may follow: then they end before the first word that is not a server.
+        With ``joined``, only commas separate them. If ``last`` is False, other arguments may
+        follow, and the list ends before the first word that is not a server.
         """
         if joined:
             return self._groups(lambda: self.take(","), client=True)
@@ -325,7 +325,7 @@ class Reader:
         return tuple(numbers)
 
     def _group(self, expected: str, roles: tuple[str, ...], *, client: bool = False) -> Servers:
-        """Take a number, a range of them (``1-3``), or a role."""
+        """Consume an id, a range of ids (``1-3``), or a role."""
         word = self._next_symbol()
         numbers = _numbered(word, client=client)
         if numbers is not None and (len(numbers) == 1 or expected != ONE_SERVER):
@@ -339,11 +339,11 @@ class Reader:
         return found
 
     def servers_then(self) -> Servers:
-        """Take one role, or numbers and ranges, after which another word follows."""
+        """Consume one role, or ids and ranges, where another argument follows."""
         return self._groups(lambda: self.take(",") or self.has_server)
 
     def destination(self) -> Servers | None:
-        """Take ``@`` and one server; return None if no ``@`` comes next."""
+        """Consume ``@`` and one server. Return None if ``@`` is not next."""
         if self.at_end or self._text[self._place] != "@":
             return None
         self._place += 1
@@ -352,7 +352,7 @@ class Reader:
     # --- Messages ------------------------------------------------------------------------------
 
     def kind(self) -> str:
-        """Take a kind of messages, by its name in the paper; return "" if none comes next."""
+        """Consume the name of a message type. Return "" if none is next."""
         word = self._next_symbol()
         kind = _KINDS.get(word.lower(), "")
         if kind:
@@ -360,7 +360,7 @@ class Reader:
         return kind
 
     def choice(self, words: Mapping[str, T], expected: str) -> T:
-        """Take one of these words and return what it stands for."""
+        """Consume one of the keys of ``words`` and return its value."""
         word = self._next_symbol()
         if word.lower() not in words:
             self.fail(expected, tuple(words))
@@ -369,11 +369,11 @@ class Reader:
 
     @property
     def has_message(self) -> bool:
-        """Whether the number of a message comes next."""
+        """Whether a message id comes next."""
         return self.comes(_MESSAGE)
 
     def messages(self) -> tuple[int, ...]:
-        """Take one or more numbers of messages."""
+        """Consume one or more message ids."""
         numbers: list[int] = []
         while not numbers or not self.at_end:
             match = _MESSAGE.fullmatch(self._next_symbol())
@@ -387,19 +387,19 @@ class Reader:
     # --- Numbers -------------------------------------------------------------------------------
 
     def duration(self) -> float:
-        """Take a duration and return its seconds."""
+        """Consume a duration and return it in seconds."""
         return self.quantity(DURATION, read_duration)
 
     def time(self) -> float:
-        """Take a time since the start of the cluster and return its seconds."""
+        """Consume a time since the start of the cluster and return it in seconds."""
         return self.quantity(TIME, partial(read_duration, most=MAX_TIME))
 
     def timeouts(self) -> tuple[float, float]:
-        """Take the shortest and the longest of some durations."""
+        """Consume a range of durations and return its bounds in seconds."""
         return self.quantity(TIMEOUTS, read_timeouts)
 
     def jitter(self) -> float:
-        """Take ``±`` and a duration; return 0 if no ``±`` comes next."""
+        """Consume ``±`` and a duration. Return 0 if ``±`` is not next."""
         match = _JITTER.match(self._text, self._place)
         if match is None:
             return 0.0
@@ -407,28 +407,28 @@ class Reader:
         return self.duration()
 
     def share(self) -> float:
-        """Take a percentage, and return it as a share from 0 to 1."""
+        """Consume a percentage and return it as a fraction from 0 to 1."""
         return self.quantity(SHARE, read_share)
 
     def bandwidth(self) -> float:
-        """Take a number of bytes per second; return 0 for ``unlimited``."""
+        """Consume a bandwidth and return it in bytes per second, or 0 for ``unlimited``."""
         return self.quantity(BANDWIDTH, read_bandwidth)
 
     def rate(self) -> float:
-        """Take how fast time runs."""
+        """Consume a rate of simulated time."""
         return self.quantity(RATE, read_rate)
 
     def count(self, most: int, least: int = 1) -> int:
-        """Take a whole number from ``least`` to ``most``."""
+        """Consume an integer from ``least`` to ``most``."""
         read = partial(read_count, most=most, least=least)
         return self.quantity(f"a whole number from {least} to {most}", read)
 
     def quantity(
         self, expected: str, read: Callable[[str], T | None], words: tuple[str, ...] = ()
     ) -> T:
-        """Take the longest run of words that ``read`` accepts: a unit may follow after a space.
+        """Consume the longest run of words that ``read`` accepts, so a space may precede a unit.
 
-        ``words`` are keywords that could stand here instead.
+        ``words`` are the keywords that would also be valid here.
         """
         ahead = islice(_QUANTITY_WORD.finditer(self._text, self._place), _MAX_QUANTITY_WORDS)
         for end in reversed([word.end() for word in ahead]):
@@ -447,9 +447,9 @@ def read_duration(text: str, most: float = MAX_DURATION) -> float | None:
 
 
 def read_timeouts(text: str) -> tuple[float, float] | None:
-    """Return the seconds of ``150ms..300ms`` (of ``200ms`` twice the same), None for other text.
+    """Parse ``150ms..300ms`` into its bounds in seconds, or return None.
 
-    In ``150-300 ms`` the unit belongs to both numbers.
+    A single duration is both bounds. In ``150-300 ms`` the unit applies to both numbers.
     """
     ends = _BETWEEN.split(normalize(text), maxsplit=1)
     low, high = ends[0].strip(), ends[-1].strip()
@@ -482,10 +482,7 @@ def read_bandwidth(text: str) -> float | None:
 
 
 def read_rate(text: str) -> float | None:
-    """Return the number of ``1/20`` or ``0.5``, None if time cannot run at such a rate.
-
-    ``max`` is infinite.
-    """
+    """Parse a rate such as ``1/20``, ``0.5`` or ``max`` (infinity). Return None if invalid."""
     if text.lower() == "max":
         return math.inf
     if match := _FRACTION.fullmatch(text):
@@ -524,41 +521,41 @@ def _unescaped(text: str) -> str:
     return _ESCAPE.sub(resolve, text)
 
 
-# --- Writing ---------------------------------------------------------------------------------
+# --- Formatting ------------------------------------------------------------------------------
 
 
 def format_servers(servers: Servers, between: str = " ") -> str:
-    """Write servers so that reading the text gives the same ones."""
+    """Format servers in the syntax that ``Reader`` parses."""
     if isinstance(servers, Selector):
         return servers.value
     return between.join(_CLIENT if server == CLIENT else str(server) for server in servers)
 
 
 def format_link(a: Servers, b: Servers, both_ways: bool) -> str:
-    """Write the two ends of a link so that reading the text gives the same ones."""
+    """Format the two ends of a link in the syntax that ``read_links`` parses."""
     if both_ways:
         return f"{format_servers(a, ',')} {format_servers(b, ',')}"
     return f"{format_servers(a)} -> {format_servers(b)}"
 
 
 def format_duration(seconds: float) -> str:
-    """Write a duration so that reading it gives the same seconds."""
+    """Format a duration so that parsing it gives exactly ``seconds``."""
     exact = Decimal(repr(seconds))
     return f"{exact.scaleb(3):f}ms" if 0 < exact < 1 else f"{_plain(exact)}s"
 
 
 def format_share(share: float) -> str:
-    """Write a share so that reading it gives the same number."""
+    """Format a fraction as a percentage that parses to exactly ``share``."""
     return f"{_plain(Decimal(repr(share)).scaleb(2).normalize())}%"
 
 
 def format_bandwidth(bandwidth: float) -> str:
-    """Write bytes per second so that reading them gives the same number."""
+    """Format bytes per second so that parsing them gives exactly ``bandwidth``."""
     return f"{_plain(Decimal(repr(bandwidth)))}B/s" if bandwidth else "unlimited"
 
 
 def format_rate(rate: float) -> str:
-    """Write a rate so that reading it gives the same number."""
+    """Format a rate so that parsing it gives exactly ``rate``."""
     if rate == math.inf:
         return "max"
     if 0 < rate < 1:
@@ -573,7 +570,7 @@ def _plain(number: Decimal) -> str:
 
 
 def quote(value: bytes) -> str:
-    """Write a key or value so that reading it gives the same bytes, and is safe to show."""
+    """Format a key or value so that it parses to the same bytes and is safe to print."""
     text = value.decode("utf-8", "surrogateescape")
     if _PLAIN.fullmatch(text) and printable(text) == text:
         return text

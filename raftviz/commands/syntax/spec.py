@@ -53,10 +53,10 @@ class Takes(enum.Enum):
 
 @value
 class CommandSpec(Generic[Command]):
-    """One command of the language.
+    """The syntax, help and parser of one command.
 
-    ``read`` reads what follows the name, and returns the command as a frozen dataclass. The
-    ``str`` of that is a text that reads as an equal one.
+    ``read`` parses the text after the name and returns the command as a frozen dataclass. Parsing
+    the ``str`` of that command gives an equal one.
     """
 
     name: str
@@ -74,7 +74,6 @@ class CommandSpec(Generic[Command]):
 
     @property
     def examples(self) -> tuple[str, ...]:
-        """All examples."""
         return self.example, *self.more
 
 
@@ -97,12 +96,12 @@ class OnServers:
 
 
 def on_servers(kind: Callable[[Servers], Command]) -> Callable[[Reader], Command]:
-    """Read a command that names servers and nothing else."""
+    """Return the parser for a command whose only argument is servers."""
     return lambda reader: kind(reader.servers())
 
 
 def alone(kind: Callable[[], Command]) -> Callable[[Reader], Command]:
-    """Read a command that is one word."""
+    """Return the parser for a command without arguments."""
     return lambda reader: kind()
 
 
@@ -139,7 +138,7 @@ class OnLinks:
 
 @value
 class ShareOfLinks:
-    """A command that consists of its name, links, and a share of the messages there."""
+    """A command that consists of its name, links, and a fraction of the messages on them."""
 
     links: Links
     share: float
@@ -154,11 +153,11 @@ def everywhere(kind: str = "") -> Links:
 
 
 def read_links(reader: Reader, *, one_side: bool = False, last: bool = True) -> Links:
-    """Read ``1 -> 2`` (one way) or ``1 2`` (both ways). A kind of messages may stand before it.
+    """Parse ``1 -> 2`` (one way) or ``1 2`` (both ways), after an optional message type.
 
-    Each side can name several servers: ``1,2``. A side that is left out stands for all servers.
-    Both can be left out after a kind, the second one after ``all``, and with ``one_side`` the
-    second one always. With ``last`` the command ends here, otherwise a value follows.
+    Each side can list several servers (``1,2``), and an omitted side means all servers. Both sides
+    may be omitted after a message type. The second may be omitted after ``all``, or always with
+    ``one_side``. With ``last`` the command ends here; otherwise another argument follows.
     """
     kind = reader.kind()
     if kind and (reader.at_end or (one_side and not reader.has_server)):

@@ -1,8 +1,8 @@
-"""The judge of a laboratory: it sees every event, and its verdicts are events, too.
+"""Checks every event of a lab, and reports its verdicts as further events.
 
-So they are the same for every viewer, also for one that comes late or looks at the past, and they
-are in every recording. It asks three others: ``promises`` (Figure 2), ``invariants`` (Figure 3),
-and ``histories`` (what clients were told).
+Because verdicts are in the stream, every viewer and every recording has the same ones, also after a
+late attach or a rewind. ``Checker`` combines ``protocol`` (Figure 2), ``safety`` (Figure 3) and
+``linearizability`` (the clients' history).
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ from raftviz.model.text.events import clock_text, describe
 from raftviz.model.view import ClusterView
 
 KEPT_EVENTS = 2000
-"""The newest appends and commits, which can be quoted."""
+"""The number of recent appends and commits that are kept for proofs."""
 MAX_QUOTED = 6
-"""Lines of a proof."""
+"""The maximum number of lines in a proof."""
 
 
 class Checker:
-    """Judges one cluster after the other. Of each promise it reports the first violation."""
+    """Reports the first violation of each property. ``LabStarted`` resets it."""
 
     def __init__(self) -> None:
         self._begin()
@@ -75,7 +75,7 @@ class Checker:
             yield Verdict(LINEARIZABILITY, "§8", text, violated=False)
 
     def _evidence(self, violation: Violation) -> Iterator[Event]:
-        """Yield how the servers that it is about came to lead, and to have and commit its entry."""
+        """Yield the events in which the servers involved won, appended the entry, and committed it."""
         index = violation.index
         for server in violation.servers:
             if server in self._victories and violation.property in _OF_LEADERS:
@@ -104,6 +104,6 @@ def linearizability_verdict(text: str, histories: Histories) -> Verdict:
 
 
 def _quoted(events: Iterable[Event]) -> str:
-    """Return events in words, each once and in their order."""
+    """Format events one per line, in stream order and without duplicates."""
     ordered = sorted({event.sequence: event for event in events}.items())[-MAX_QUOTED:]
     return "\n".join(f"{clock_text(event.virtual_time)}  {describe(event)}" for _, event in ordered)

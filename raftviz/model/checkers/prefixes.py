@@ -29,37 +29,37 @@ class Known:
     """What is known of a prefix."""
 
     index: Index
-    """Of its last entry."""
+    """The index of the last entry."""
     term: Term
     server: ServerId
-    """Who had it first."""
+    """The first server that had this prefix."""
     before: Prefix = FORGOTTEN
     """The prefix without its last entry."""
     entry: Entry | None = None
-    """Its last entry; None if only a snapshot told of it."""
+    """The last entry; None if the prefix is known only from a snapshot."""
 
 
 class Prefixes:
-    """Numbers the prefixes of all logs."""
+    """Assigns a number to each distinct log prefix."""
 
     def __init__(self) -> None:
         nobody = ServerId(0)
         self._known = {0: Known(Index(0), Term(0), nobody)}
         self._first: dict[tuple[Index, Term], Prefix] = {}
-        """The first prefix that was seen to end with an entry of this index and term."""
+        """The first prefix seen that ends at each index and term."""
         self._others: dict[tuple[Prefix, Entry], Prefix] = {}
-        """Those that end as another one does, and are not equal: no log should have them."""
+        """Different prefixes that end at the same index and term. They violate Log Matching."""
         self._newest = 0
 
     def __len__(self) -> int:
         return len(self._known)
 
     def __getitem__(self, prefix: Prefix) -> Known:
-        """Return what is known of a prefix that is not forgotten."""
+        """Return the node of a prefix. Raises KeyError if ``keep`` discarded it."""
         return self._known[prefix]
 
     def longer(self, prefix: Prefix, entry: Entry, server: ServerId) -> Prefix:
-        """Return the number of ``prefix``, a server's log, with ``entry`` behind it."""
+        """Return the number of ``prefix`` followed by ``entry``, which ``server`` appended."""
         index = Index(self[prefix].index + 1)
         first = self._first.get((index, entry.term))
         if first is None:
@@ -74,7 +74,7 @@ class Prefixes:
         return self._others[prefix, entry]
 
     def behind(self, index: Index, term: Term, server: ServerId) -> Prefix:
-        """Return the log that a snapshot stands for, by its last entry (0: by none)."""
+        """Return the prefix that a snapshot with this last index and term replaces."""
         if index == 0:
             return 0
         first = self._first.get((index, term))
@@ -87,19 +87,19 @@ class Prefixes:
         return self._newest
 
     def first_like(self, prefix: Prefix) -> Prefix:
-        """Return the first prefix with the same last index and term: itself, if all logs match."""
+        """Return the first prefix seen with the same last index and term: normally ``prefix``."""
         known = self._known[prefix]
         return self._first[known.index, known.term]
 
     def begins_with(self, prefix: Prefix, beginning: Prefix) -> bool:
-        """Tell whether the shorter log is the beginning of the longer one, as far as is known."""
+        """Return whether ``prefix`` starts with ``beginning``; True if that is no longer known."""
         length = self[beginning].index
         while prefix in self._known and self[prefix].index > length:
             prefix = self._known[prefix].before
         return prefix == beginning or prefix not in self._known
 
     def same_entry(self, one: Prefix, other: Prefix) -> bool:
-        """Tell whether two prefixes end with the same entry, as far as is known."""
+        """Return whether two prefixes end with the same entry; True if either entry is unknown."""
         last, others = self._known[one].entry, self._known[other].entry
         return one == other or last is None or others is None or last == others
 
@@ -112,7 +112,7 @@ class Prefixes:
         return f"{known.index}/{known.term} {command}".rstrip()
 
     def keep(self, kept: Container[Prefix]) -> None:
-        """Forget all prefixes but these."""
+        """Discard all prefixes except ``kept``."""
         self._known = {n: known for n, known in self._known.items() if n == 0 or n in kept}
         self._first = {place: n for place, n in self._first.items() if n in self._known}
         self._others = {end: n for end, n in self._others.items() if n in self._known}
@@ -128,24 +128,23 @@ class KnownLog:
 
     @property
     def last(self) -> Index:
-        """The index of its last entry."""
         return Index(self.start + len(self.prefixes) - 1)
 
     @property
     def tip(self) -> Prefix:
-        """All of it."""
+        """The prefix that is the whole log."""
         return self.prefixes[-1]
 
     def up_to(self, index: int) -> Prefix:
-        """Return the log up to ``index``, or to its end; nothing if it begins behind that."""
+        """Return the prefix that ends at ``index`` or at the tip; 0 if ``index`` is compacted."""
         return self.prefixes[min(index, self.last) - self.start] if index >= self.start else 0
 
     def has(self, index: int) -> bool:
-        """Tell whether it has an entry at ``index``."""
+        """Return whether the log has an entry at ``index``."""
         return self.start < index <= self.last
 
     def compact(self, start: int) -> None:
-        """Forget the entries up to ``start``."""
+        """Discard the entries up to and including ``start``."""
         count = min(max(start - self.start, 0), len(self.prefixes) - 1)
         del self.prefixes[:count]
         self.start = Index(self.start + count)

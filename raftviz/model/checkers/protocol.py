@@ -1,8 +1,8 @@
-"""What each server promises by itself (Figure 2), held against what it and the others said.
+"""Checks that each server follows the rules of Figure 2, using the events and messages of all.
 
-The properties of Figure 3 follow from these promises, and may hold by luck long after one of them
-was broken. So this judge names the cause, where ``invariants`` names the harm. It knows nothing of
-``raft.core.rules``, and judges somebody's own program like any other server.
+The safety properties of Figure 3 follow from these rules, but may hold by luck long after a rule
+was broken. So this checker finds the cause, and ``safety`` finds the consequence. It is independent
+of ``raft.core.rules`` and checks a user's program like any other server.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from raftviz.model import events as ev
 from raftviz.model.view import ClusterView, ServerView
 
 KEPT_TERMS = 100
-"""The newest terms in which a server voted, or acknowledged something, that are remembered."""
+"""The number of terms for which each server's votes and acknowledgements are kept."""
 
 
 class ProtocolProperty(enum.Enum):
@@ -44,18 +44,18 @@ class ProtocolProperty(enum.Enum):
 
 @value
 class ProtocolViolation:
-    """A promise that the newest event breaks."""
+    """A violation of a protocol property by the latest event."""
 
     promise: ProtocolProperty
     text: str
-    """In plain words, safe to show."""
+    """A description that is safe to print."""
     proof: tuple[ev.Event, ...] = ()
-    """The earlier events that show it."""
+    """The earlier events that demonstrate the violation."""
 
 
 @value
 class _Said:
-    """A number that a server has sent, and the event in which it did."""
+    """A term, index or server id, with the event in which it was observed."""
 
     number: int
     event: ev.Event
@@ -63,38 +63,38 @@ class _Said:
 
 @dataclass(slots=True)
 class _Record:
-    """What one server has told others, and heard of them."""
+    """The checker's record of the messages that one server has sent and received."""
 
     votes: dict[int, _Said] = field(default_factory=dict)
-    """For whom it voted in each term."""
+    """The candidate that it voted for, by term."""
     copies: dict[int, _Said] = field(default_factory=dict)
-    """The highest index that it acknowledged in each term, while its copy counted."""
+    """The highest index that it acknowledged, by term, except while recovering from disk loss."""
     vote: _Said | None = None
-    """The term of its last vote, which must be on its disk ..."""
+    """The term of its latest vote, which must be on its disk."""
     stored: _Said | None = None
-    """... and the last entry that must be."""
+    """The index of its last acknowledged entry, which must be on its disk."""
     entered: _Said | None = None
-    """The last term that its process has entered."""
+    """The latest term that its current process entered."""
     void_until: int = 0
-    """Up to this term it cannot know its votes: its disk was harmed."""
+    """Its disk was damaged in this term, so it cannot know its votes up to then."""
     asked: dict[ServerId, msg.RequestVote] = field(default_factory=dict)
-    """The last request of each candidate that has reached it."""
+    """The latest RequestVote that it received from each candidate."""
     led: _Said | None = None
-    """The leader of whom it heard last."""
+    """The leader that it last heard from."""
 
 
 class ProtocolChecker:
-    """Judges the stream of one cluster from its very beginning."""
+    """Checks the protocol properties. It must see a cluster's stream from the start."""
 
     def __init__(self) -> None:
         self._of: defaultdict[ServerId, _Record] = defaultdict(_Record)
         self._view = ClusterView()
         self._event: ev.Event
         self._campaigned = 0
-        """The highest term that a candidate has begun, or that a server started in."""
+        """The highest term in which a server became a candidate or started."""
 
     def apply(self, event: ev.Event, view: ClusterView) -> ProtocolViolation | None:
-        """Judge the next event; ``view`` is the cluster just before it."""
+        """Check the next event; ``view`` is the cluster just before it."""
         what, source = event.what, event.source
         told: object = what
         if isinstance(what, ev.MessageSent):
@@ -108,14 +108,14 @@ class ProtocolChecker:
             return None
         self._event, self._view = event, view
         breach = check(self, view.servers[source], told)
-        # In real time, what two servers tell may arrive in another order than it happened.
+        # In real time, the events of two servers may arrive out of order.
         is_certain = not view.settings.real_time or (
             breach and breach.promise is ProtocolProperty.ORDER
         )
         return breach if is_certain else None
 
     def _arrived(self, event: ev.Event, view: ClusterView, number: int) -> None:
-        """Note what a server hears. It answers at this moment, unless it is paused."""
+        """Record a delivered message. The receiver handles it at once unless it is paused."""
         flight = view.flights.get(number)
         if flight is None or (server := view.servers.get(flight.dst)) is None:
             return
@@ -129,7 +129,7 @@ class ProtocolChecker:
         ):
             self._of[server.id].led = _Said(message.src, event)
 
-    # --- What a server says of itself --------------------------------------------------------
+    # --- A server's own state ----------------------------------------------------------------
 
     def _state(self, server: ServerView, state: ServerState) -> ProtocolViolation | None:
         known = self._of[server.id]
@@ -159,7 +159,7 @@ class ProtocolChecker:
     def _term_changed(self, server: ServerView, what: core.TermChanged) -> ProtocolViolation | None:
         known = self._of[server.id]
         if known.led and self._event.virtual_time - known.led.event.virtual_time < _MARGIN:
-            known.led = None  # that leader may have come too late by a hair
+            known.led = None  # the leader's message may have arrived just too late
         before, known.entered = known.entered, _Said(what.term, self._event)
         if before is not None and before.number == what.term:
             return ProtocolViolation(
@@ -238,11 +238,11 @@ class ProtocolChecker:
         return self._disturbed(server, cast.candidate) if cast.outcome == msg.Granted() else None
 
     def _disturbed(self, server: ServerView, candidate: ServerId) -> ProtocolViolation | None:
-        """Object to a server's support for a candidate while it hears from a leader."""
+        """Report a vote or pre-vote granted within the minimum election timeout of a heartbeat."""
         if (led := self._of[server.id].led) is None or led.number == candidate:
             return None
         since = self._event.virtual_time - led.event.virtual_time
-        # Of two messages that arrive at one moment, either may be read first.
+        # Two messages that arrive at the same time may be read in either order.
         if not _MARGIN < since * server.clock < self._view.settings.election_timeout_min - _MARGIN:
             return None
         text = (
@@ -287,7 +287,7 @@ class ProtocolChecker:
             return None
         known, index = self._of[server.id], reply.outcome.match_index
         is_new = self._note_copy(server, reply, index)
-        if reply.term != server.term:  # its disk was slow, and its log may be another by now
+        if reply.term != server.term:  # a slow disk delayed the reply; the log may have changed
             return None
         if known.stored is None or index > known.stored.number:
             known.stored = _Said(index, self._event)
@@ -316,7 +316,7 @@ class ProtocolChecker:
         reply: msg.AppendEntriesReply | msg.InstallSnapshotReply,
         index: int,
     ) -> bool:
-        """Note that a server has acknowledged its log up to an index; tell whether that is news."""
+        """Record an acknowledgement up to ``index``. Return whether it is the highest of its term."""
         copies = self._of[server.id].copies
         if reply.recovery or (reply.term in copies and copies[reply.term].number >= index):
             return False
@@ -367,7 +367,7 @@ class ProtocolChecker:
 
 
 _ANYBODY = 0
-"""For whom a server voted that gave several votes in a term."""
+"""Stands for the candidate when a server voted for several in one term."""
 _MARGIN = 1e-6
 """Seconds by which two clocks may differ through rounding."""
 
@@ -383,7 +383,7 @@ def _leads(server: ServerView, term: int) -> bool:
 
 
 def _lack(leader: ServerView, others: Collection[ServerId]) -> str | None:
-    """Say how few a leader and these others are, as "2 of 5"; None: they are a majority."""
+    """Return None if the leader and ``others`` are a majority, else text like "2 of 5 voters"."""
     for voters in (leader.configuration.voters, leader.configuration.outgoing):
         count = sum(voter == leader.id or voter in others for voter in voters)
         if voters and 2 * count <= len(voters):

@@ -1,7 +1,7 @@
-"""What Raft promises (Figure 3), judged from the stream as it happens.
+"""Checks the five safety properties of Figure 3, one event at a time.
 
-Every log prefix has a number (``prefixes``), so each property is a comparison of numbers, whatever
-the length of the logs. What is remembered has a bound; see ``_forget``.
+``prefixes`` numbers every log prefix, so each check compares numbers instead of whole logs.
+``SafetyChecker._forget`` bounds the memory.
 """
 
 from __future__ import annotations
@@ -55,55 +55,55 @@ _WORDS = {
 
 @value
 class Violation:
-    """A property that does not hold: since when, between whom, and at which entry (0: none)."""
+    """A violated safety property, with its time, the servers involved, and the index (or 0)."""
 
     property: SafetyProperty
     time: float
-    """Virtual seconds."""
+    """In simulated seconds."""
     servers: tuple[ServerId, ...]
     index: Index
     text: str
-    """In plain words, safe to show."""
+    """A description that is safe to print."""
 
 
 KEPT_PREFIXES = 10_000
-"""Nothing is forgotten while no more log prefixes than these are known."""
+"""The checker discards nothing until it knows more prefixes than this."""
 KEPT_TERMS = 1000
-"""The newest terms, of which it is remembered who led them and what was committed."""
+"""The number of terms for which the leader and the committed prefix are kept."""
 _OF_LAB = LabStarted, ServerRemoved
 
 
 class SafetyChecker:
-    """Judges the stream of one laboratory. Of each property it reports the first violation."""
+    """Checks the events of one lab, and reports the first violation of each safety property."""
 
     def __init__(self) -> None:
         self.broken: dict[SafetyProperty, Violation] = {}
         self._begin()
 
     def _begin(self) -> None:
-        """Know nothing yet: each cluster of a laboratory has logs and terms of its own."""
+        """Reset the state: each cluster of a lab has its own logs and terms."""
         self._prefixes = Prefixes()
         self._logs: defaultdict[ServerId, KnownLog] = defaultdict(KnownLog)
         self._leading: dict[ServerId, Term] = {}
         self._elected: dict[Term, tuple[ServerId, Prefix]] = {}
-        """Who won each term, and its log then."""
+        """The winner of each term, and its log when it won."""
         self._committed: dict[Term, tuple[ServerId, Prefix]] = {}
-        """The longest log that a server in this term knew to be committed."""
+        """For each term, the longest prefix that a server in that term knew to be committed."""
         self._applied: dict[int, tuple[ServerId, Prefix]] = {}
-        """Who first applied an entry at each index, and the log up to there."""
+        """For each index, the first server that applied it, and that server's prefix up to it."""
         self._last_applied: dict[ServerId, Index] = {}
         self._enough = KEPT_PREFIXES
-        """With more prefixes than this it is time to forget some."""
+        """``_forget`` runs when there are more prefixes than this."""
         self._found: list[Violation] = []
         self._time = 0.0
 
     @property
     def status(self) -> dict[SafetyProperty, Violation | None]:
-        """Return the verdict on each property: None as long as it holds."""
+        """The first violation of each property, or None while the property holds."""
         return {property_: self.broken.get(property_) for property_ in SafetyProperty}
 
     def apply(self, event: Event, view: ClusterView) -> list[Violation]:
-        """Judge the next event; ``view`` is the cluster just before or just after it."""
+        """Check the next event; ``view`` is the cluster just before or just after it."""
         if not event.source and not isinstance(event.what, _OF_LAB):
             return []
         self._time = event.virtual_time
@@ -138,7 +138,7 @@ class SafetyChecker:
         return found
 
     def _take_state(self, server: ServerId, state: ServerState) -> None:
-        """Take a whole state: a new process begins with one, and one follows what was lost."""
+        """Check a ``ServerState``, which a server reports at its start and after lost events."""
         before = self._logs[server].tip
         self._begin_behind(server, Index(state.first_index - 1), state.snapshot_term)
         self._append(server, state.first_index, state.entries)
@@ -154,11 +154,11 @@ class SafetyChecker:
         self._apply_to(server, state.last_applied)
 
     def _begin_behind(self, server: ServerId, index: Index, term: Term) -> None:
-        """Let a log follow on what a snapshot up to ``index`` stands for (0: on nothing)."""
+        """Replace a server's log with an empty one after a snapshot that ends at ``index``."""
         self._logs[server] = KnownLog(index, [self._prefixes.behind(index, term, server)])
 
     def _find_committed(self, server: ServerId) -> None:
-        """Check that what is committed is not gone with what a server lost."""
+        """Check that some log still has the committed entries after ``server`` lost entries."""
         term = self._longest(self._committed)
         knower, committed = self._committed[term]
         logs = self._logs.values()
@@ -180,7 +180,7 @@ class SafetyChecker:
         leads_on = self._leading.get(server) == term
         self._leading[server] = term
         winner, _ = self._elected.get(term, (server, 0))
-        # Who forgot the term may win it once more, and must have what it committed in it.
+        # A server that lost its term may win it again, and must have what it committed in it.
         again = term in self._elected and not leads_on
         if winner != server:
             text = f"S{winner} and S{server} both lead term {term}"
@@ -191,10 +191,10 @@ class SafetyChecker:
             self._complete(term, self._longest(earlier))
 
     def _commit(self, server: ServerId, term: Term, index: Index) -> None:
-        """Note that a server in ``term`` knows its log to be committed up to ``index``.
+        """Record that a server in ``term`` knows its log to be committed up to ``index``.
 
-        It was committed by the leader of that term or of an earlier one (§5.4.2), so every
-        later leader must have it: also one that had won by the time we hear of this.
+        The leader of that term or of an earlier one committed these entries (§5.4.2), so every
+        later leader must have them, including one that was elected before this event.
         """
         committed = self._logs[server].up_to(index)
         _, longest = self._committed.get(term, (server, 0))
@@ -206,7 +206,7 @@ class SafetyChecker:
                 self._complete(later, term)
 
     def _complete(self, term: Term, earlier: Term) -> None:
-        """Check that the leader of ``term`` began with all that was committed in ``earlier``."""
+        """Check that the leader of ``term`` started with the entries committed in ``earlier``."""
         leader, log = self._elected[term]
         knower, committed = self._committed[earlier]
         index = self._prefixes[committed].index
@@ -223,7 +223,7 @@ class SafetyChecker:
     def _append(self, server: ServerId, first_index: Index, entries: Sequence[Entry]) -> None:
         log = self._logs[server]
         if not log.start < first_index <= log.last + 1:
-            return  # a hole: what was there was lost on the way, and a whole state is due
+            return  # a gap: events were lost, and a ServerState will follow
         self._truncate(server, first_index)
         for entry in entries:
             log.prefixes.append(self._prefixes.longer(log.tip, entry, server))
@@ -271,14 +271,14 @@ class SafetyChecker:
                 servers = (other, server)
                 self._violated(SafetyProperty.STATE_MACHINE_SAFETY, servers, Index(index), text)
 
-    # --- What all of them use ------------------------------------------------------------------
+    # --- Shared helpers ------------------------------------------------------------------------
 
     def _forget(self) -> None:
-        """Forget what can no longer be violated.
+        """Discard the state that no future violation can involve.
 
-        What comes into a log comes from another one, or from a snapshot that ends where a log
-        begins. So entries that are in no log come back only in one that lacks what is committed,
-        and the longest log that was committed is always remembered.
+        A log receives entries from another log, or from a snapshot that ends where some log starts.
+        So an entry that is in no log can reappear only in a log that lacks committed entries, and
+        the longest committed prefix is always kept to detect that.
         """
         logs = self._logs.values()
         self._applied = {
@@ -297,7 +297,7 @@ class SafetyChecker:
         self._enough = max(len(self._prefixes) * 5 // 4, KEPT_PREFIXES)
 
     def _longest(self, terms: Iterable[Term]) -> Term:
-        """Return in which of these terms the longest log was known to be committed."""
+        """Return the one of ``terms`` with the longest committed prefix."""
         return max(terms, key=lambda term: self._prefixes[self._committed[term][1]].index)
 
     def _violated(

@@ -1,7 +1,7 @@
 """Conditions on the cluster, for ``expect``, ``wait`` and the goals of lessons.
 
-A condition is an expression of CEL, the Common Expression Language, over the values that
-``variables`` lists. It is compiled and evaluated by that language alone, never as Python.
+A condition is an expression in CEL, the Common Expression Language, over the values defined in
+``variables``. It is never evaluated as Python.
 """
 
 from __future__ import annotations
@@ -35,11 +35,11 @@ from raftviz.model.text.typography import normalize
 from raftviz.model.view import ClusterView, ServerView
 
 SHOWN = 160
-"""Characters of the longest value that ``explain`` shows."""
+"""The maximum length of a value in the result of ``explain``."""
 
 
 class ConditionError(Exception):
-    """A text that is not a condition on this cluster; the mistake is at ``column`` (from 1)."""
+    """An invalid condition. ``column`` (from 1) locates the error."""
 
     def __init__(self, column: int, reason: str) -> None:
         super().__init__(column, reason)
@@ -51,21 +51,21 @@ class ConditionError(Exception):
 
 
 class Condition:
-    """A compiled condition. Raises ConditionError for a text that is not one."""
+    """A compiled condition. Raises ConditionError if the text is invalid."""
 
     def __init__(self, text: str) -> None:
         self.text = text
         if len(text) > MAX_LENGTH:
             raise ConditionError(MAX_LENGTH + 1, f"a condition has at most {MAX_LENGTH} characters")
         self._source = respelled(normalize(text))
-        """The text in plain CEL, column for column."""
+        """The text as plain CEL, with every token in its original column."""
         self._program = _compile(self._source)
         self._code = blanked(self._source)
         self._bound = _bound_names(self._code)
         self._names = self._program.variables
         asked = {"id", "role", "term", *_WORD.findall(self._source)}
-        # Only what is asked of servers is made: a condition is judged after every event. The
-        # values of ``start`` are whole, and so must be what is compared with them.
+        # Conditions run after every event, so build only the server fields that the text mentions.
+        # Servers in ``start`` have all fields, so a condition that uses it needs all of them.
         self._fields = [name for name in SERVER_FIELDS if name in asked or "start" in self._names]
         self._check_names()
         self._check_functions()
@@ -77,10 +77,10 @@ class Condition:
     def holds(self, view: ClusterView, extra: Mapping[str, Any] | None = None) -> bool:
         """Return whether the condition holds for this cluster.
 
-        It does not hold if it needs something that is not there, such as a key that nobody has
-        put yet. ``extra`` has further values by name (``start``). Raises ConditionError if the
-        condition names a server that does not exist, compares values that cannot be compared, or
-        has a result that is not true, false or a whole number.
+        Return False if it refers to missing data, such as a key that has not been put yet.
+        ``extra`` supplies further variables (``start``). Raises ConditionError if the condition
+        names an unknown server, compares incompatible types, or yields neither a boolean nor an
+        integer.
         """
         values = self._values(view, extra or {}, self._fields)
         try:
@@ -91,12 +91,12 @@ class Condition:
             raise ConditionError(1, _MISMATCH) from None
         except RuntimeError as error:
             raise ConditionError(1, printable(str(error), 120)) from None
-        if not isinstance(result, int):  # True and False are whole numbers, too
+        if not isinstance(result, int):  # bool is a subclass of int
             raise ConditionError(1, f"this is neither true nor false but {shown(result)}")
         return result != 0
 
     def explain(self, view: ClusterView, extra: Mapping[str, Any] | None = None) -> str:
-        """Return what it looked at and what it saw there, as ``leader = 0, term = 3``."""
+        """Return the values that the condition refers to, as ``leader = 0, term = 3``."""
         values = self._values(view, extra or {}, tuple(SERVER_FIELDS))
         seen = [f"{path}{_seen(path, values)}" for path in self._paths()]
         return ", ".join(seen) or "it looks at nothing in the cluster"
@@ -134,7 +134,7 @@ class Condition:
             self._fail(name, f"there is no {name}; the servers are {there}")
         return server
 
-    # --- What can be judged without a cluster --------------------------------------------------
+    # --- Checks that need no cluster -----------------------------------------------------------
 
     def _check_names(self) -> None:
         for name in self._names:
@@ -153,7 +153,7 @@ class Condition:
                 raise ConditionError(match.start(1) + 1, _unknown(match[1], right))
 
     def _fields_of(self, owner: str) -> Sequence[str] | None:
-        """Return what the value that ``owner`` ends with can be asked for; None: anything."""
+        """Return the fields of the value at the end of ``owner``, or None if any name is valid."""
         match = _OWNER.search(owner)
         name = match[2] if match else ""
         if name in ("kv", "start"):
@@ -172,7 +172,7 @@ class Condition:
         raise ConditionError(match.start() + 1 if match else 1, reason)
 
 
-# --- The text --------------------------------------------------------------------------------
+# --- Analysing the text ----------------------------------------------------------------------
 
 _WORD = re.compile(r"\w+")
 _MACRO = r"\.\s*(?:all|exists|exists_one|map|filter)\s*\("
@@ -255,7 +255,7 @@ def complete_condition(text: str, servers: Sequence[ServerId]) -> list[str]:
 
 
 def condition_help() -> str:
-    """Return the help on conditions: all that they can ask for."""
+    """Return the help on conditions, which lists every variable and field."""
     sections = (
         ("a condition is true or false, or a whole number that is not 0; it can ask for", NAMES),
         ("and of a server, as s1.role or servers.exists(s, s.role == ...)", SERVER_FIELDS),

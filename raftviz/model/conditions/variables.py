@@ -1,4 +1,4 @@
-"""The cluster as plain values with names, as conditions ask for them and scripts print them."""
+"""The variables that conditions can use, and their values for a ``ClusterView``."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ ENTRY_FIELDS = {
 
 
 def variables(view: ClusterView) -> dict[str, Any]:
-    """Return all that a condition can ask about, as plain values that the view does not share."""
+    """Return all variables as plain values that share no mutable state with the view."""
     values: dict[str, Any] = {name: value(view) for name, value in VALUES.items()}
     servers = view.servers.values()
     return values | {f"s{server.id}": server_values(server, view) for server in servers}
@@ -87,7 +87,7 @@ def variables(view: ClusterView) -> dict[str, Any]:
 def server_values(
     server: ServerView, view: ClusterView, fields: Iterable[str] = SERVER_FIELDS
 ) -> dict[str, Any]:
-    """Return one server as ``SERVER_FIELDS`` says, or only these fields of it."""
+    """Return the given fields of a server; ``SERVER_FIELDS`` describes them."""
     return {field: _OF_SERVER[field](server, view) for field in fields}
 
 
@@ -167,8 +167,8 @@ def _leaders(view: ClusterView) -> int:
 
 def _is_settled(view: ClusterView) -> bool:
     leader = view.servers.get(view.leader or ServerId(0))
-    # A leader's first act is an entry of its own term: until that is applied everywhere, its
-    # followers' logs may differ from its own.
+    # A new leader first appends an entry of its own term. Until every server has applied that
+    # entry, the followers' logs may differ from the leader's.
     return leader is not None and all(
         server.alive
         and server.leader == leader.id
@@ -196,11 +196,11 @@ VALUES: dict[str, Callable[[ClusterView], Any]] = {
 }
 
 
-# --- Showing them ----------------------------------------------------------------------------
+# --- Formatting ------------------------------------------------------------------------------
 
 
 def shown(value: Any) -> str:
-    """Return a value for a person to read; not yet safe for a terminal."""
+    """Format a value for users. The caller must still pass the result through ``printable``."""
     match value:
         case bool():
             return str(value).lower()

@@ -1,9 +1,9 @@
-"""What led to what: the cause of every event, as far as it can be known from outside.
+"""Infers the cause of each event from the order of the stream.
 
-Whatever a server does, it does because a message arrived, its timer ran out, or somebody asked it
-to. What arrives and what comes of it happen at one moment of the cluster's time, and the stream
-tells them in this order: arrivals, what each server did, what it sent. Where several messages
-arrive together, what a server tells names the sender of the one that it answers to.
+A server acts because a message arrived, its timer expired, or a client or command made a request. A
+cause and its immediate effects have the same simulated time, and the stream orders them:
+deliveries, each server's events, then the messages sent. If several messages arrive together, the
+sender named in a server's event identifies the message that caused it.
 """
 
 from __future__ import annotations
@@ -23,22 +23,22 @@ from raftviz.model.key_value import command_text
 from raftviz.model.view import ClusterView
 
 KEPT = 10_000
-"""Events that are remembered, at least."""
+"""The minimum number of events that are kept."""
 KEPT_MESSAGES = 3000
 KEPT_STEPS = 300
 KEPT_REQUESTS = 500
 TOGETHER = 0.002
-"""Seconds that a server needs to act on a message where time is real."""
+"""In real time, a server's events within this many seconds of a delivery count as its effects."""
 
 
 @dataclass(slots=True)
 class CausalEvent:
-    """An event in words. ``cause`` is the number of the one that it goes back to, 0: none."""
+    """An event with its description. ``event`` and ``cause`` (0 if none) are sequence numbers."""
 
     event: int
     at: float
     server: ServerId
-    """Where it happened, 0: in the laboratory."""
+    """The server at which the event happened, or 0 for the lab."""
     what: ev.Payload
     text: str
     cause: int
@@ -46,27 +46,27 @@ class CausalEvent:
 
 @dataclass(slots=True)
 class Transmission:
-    """A message from where it was sent to where it ended: it arrived, or was ``lost``."""
+    """A message from the time it was sent until it was delivered or ``lost``."""
 
     message_id: int
     message: Message
     text: str
     routine: bool
-    """Whether it is a heartbeat, or the answer to one."""
+    """Whether the message is a heartbeat or the reply to one."""
     sent: int
-    """The event."""
+    """The sequence number of the event that sent the message."""
     left: float
     due: float
     ended: int = 0
-    """The event, 0 while it is on its way."""
+    """The sequence number of the delivery or drop; 0 while the message is in flight."""
     at: float = 0.0
-    """When that was."""
+    """The simulated time of the delivery or drop."""
     lost: ev.DropReason | None = None
 
 
 @dataclass(slots=True)
 class _Moment:
-    """What a server is busy with: what has just arrived, and what its next deed goes back to."""
+    """A server's current instant: the messages that ``arrived``, and its next event's cause."""
 
     at: float = -1.0
     arrived: list[Transmission] = field(default_factory=list)
@@ -85,7 +85,7 @@ _BROUGHT_BY: dict[type, tuple[str, tuple[type, ...]]] = {
     core.SnapshotInstalled: ("", _FROM_LEADER),
     core.CommitAdvanced: ("", _FROM_LEADER),
 }
-"""Which messages bring a server to do something, and which field names the sender."""
+"""For each event type, the field that names the sender, and the messages that can cause it."""
 _LEADS_ON = (
     core.RoleChanged,
     core.EntriesAppended,
@@ -94,14 +94,14 @@ _LEADS_ON = (
     core.VoteReceived,
     core.PreVoteReceived,
 )
-"""What a server goes on from at the same moment: it wins, appends an entry, and sends that."""
+"""Events that cause the server's next event at the same instant: win, append, then send."""
 _ANSWERED = (
     core.VoteCast,
     core.PreVoteCast,
     core.EntriesAppended,
     core.SnapshotInstalled,
 )
-"""What stands between a request and its reply."""
+"""Events that a request causes and that in turn cause the reply."""
 _REPLIES = (
     msg.RequestVoteReply,
     msg.RequestPreVoteReply,
@@ -117,7 +117,7 @@ _ROUTINE = (
     core.RuleApplied,
     core.TimerArmed,
 )
-"""What is not worth telling of all that comes of something."""
+"""Events that ``effects`` omits."""
 _STEPS = (
     core.RoleChanged,
     core.TermChanged,
@@ -142,28 +142,28 @@ class Causes:
     events: list[CausalEvent] = field(default_factory=list)
     messages: list[Transmission] = field(default_factory=list)
     steps: list[CausalEvent] = field(default_factory=list)
-    """Those by which servers come and go, change their roles, and leaders append and commit."""
+    """The events in which a process or a role changes, or a leader appends or commits."""
     _under_way: dict[int, Transmission] = field(default_factory=dict)
     _moments: dict[ServerId, _Moment] = field(default_factory=dict)
     _answers: dict[tuple[ServerId, ServerId], int] = field(default_factory=dict)
-    """What the first server did last because of a request of the second one."""
+    """By (server, requester), the server's latest event in response to a request."""
     _appended: dict[ServerId, tuple[int, int]] = field(default_factory=dict)
-    """The first index that a server appended last, and that event."""
+    """By server, the first index and the sequence number of its latest append."""
     _asked: dict[str, int] = field(default_factory=dict)
-    """What clients asked for, by its text in the log."""
+    """The sequence numbers of clients' writes, by the text of their log entries."""
     _operations: dict[int, tuple[int, bool]] = field(default_factory=dict)
-    """The open operations: when they began, and whether they write."""
+    """For each pending operation, the sequence number of its invocation and whether it writes."""
     _committed: int = 0
-    """When a leader committed something last."""
+    """The sequence number of the latest commit by a leader."""
     _leaders: dict[ServerId, ServerId] = field(default_factory=dict)
-    """Whom each server followed last."""
+    """The latest leader that each server followed."""
     _elections: dict[ServerId, int] = field(default_factory=dict)
-    """When each server stood for election last."""
+    """The sequence number at which each server last started an election."""
     _silence: dict[tuple[ServerId, ServerId], int] = field(default_factory=dict)
-    """Since when the second server (0: any) hears nothing of the first: the event."""
+    """By (sender, receiver), the event that interrupted their traffic; receiver 0 means all."""
 
     def apply(self, event: ev.Event, view: ClusterView, text: str) -> None:
-        """Take note of an event, which ``text`` tells; the view must not have seen it yet."""
+        """Record an event with its description ``text``; ``view`` is the cluster just before it."""
         what, server = event.what, event.source
         match what:
             case ev.MessageSent(number, message, due):
@@ -191,27 +191,27 @@ class Causes:
             del self.events[:KEPT]
 
     def _of_leader(self, deed: CausalEvent) -> bool:
-        """Tell whether a leader appended or committed something."""
+        """Return whether the event is an append or a commit by a leader."""
         leads = deed.event in (self._committed, self._appended.get(deed.server, (0, 0))[1])
         return leads and self._leaders.get(deed.server) == deed.server
 
-    # --- Looking back ------------------------------------------------------------------------
+    # --- Queries -----------------------------------------------------------------------------
 
     def find(self, event: int) -> CausalEvent | None:
-        """Return an event that is remembered."""
+        """Return the event with this sequence number, or None if it is no longer kept."""
         place = bisect_left(self.events, event, key=lambda deed: deed.event)
         found = self.events[place] if place < len(self.events) else None
         return found if found is not None and found.event == event else None
 
     def ancestors(self, event: int) -> Iterator[CausalEvent]:
-        """Yield what led to an event: its cause, the cause of that, and so on."""
+        """Yield an event's cause, then the cause of that, and so on."""
         deed = self.find(event)
         while deed is not None and deed.cause:
             if (deed := self.find(deed.cause)) is not None:
                 yield deed
 
     def effects(self, event: int) -> Iterator[CausalEvent]:
-        """Yield what came of an event, as far as to the next messages that were sent for it."""
+        """Yield an event's effects, up to and including the next messages that it caused."""
         place = bisect_left(self.events, event, key=lambda deed: deed.event)
         is_message = place < len(self.events) and isinstance(
             self.events[place].what, ev.MessageSent
@@ -243,7 +243,7 @@ class Causes:
             del self.messages[:KEPT_MESSAGES]
 
     def _end(self, number: int, event: ev.Event) -> tuple[int, ServerId]:
-        """Note that a message arrived or was lost; return the event that sent it, and where."""
+        """Record a delivery or drop. Return the event that sent the message, and the receiver."""
         passage = self._under_way.pop(number, None)
         if passage is None:
             return 0, ServerId(0)
@@ -307,13 +307,13 @@ class Causes:
         return cause
 
     def _adopt(self, server: ServerId, event: ev.Event) -> None:
-        """Let what a server told just before go back to its election: it enters a term for it."""
+        """Make an election the cause of the events that just preceded it, such as the new term."""
         for deed in self.events[-3:]:
             if (deed.server, deed.at, deed.cause) == (server, event.virtual_time, 0):
                 deed.cause = event.sequence
 
     def _take_role(self, server: ServerId, role: core.Role, event: int) -> None:
-        """Note an election, and when the others hear nothing more of a leader."""
+        """Record the start of an election, or that a leader stepped down and so fell silent."""
         if role in (core.Role.CANDIDATE, core.Role.PRE_CANDIDATE):
             self._elections[server] = event
         elif role is core.Role.LEADER:
@@ -322,9 +322,10 @@ class Causes:
             self._silence[server, ServerId(0)] = event
 
     def _why_stood(self, server: ServerId, what: core.RoleChanged, view: ClusterView) -> int:
-        """Return why a server's timer ran out, 0 if that is not known.
+        """Return the event that caused an election timeout, or 0 if it is unknown.
 
-        It won no election before, or something keeps the leader's messages away.
+        That is the server's previous, failed election, or the event that cut it off from the
+        leader.
         """
         if what.reason is not core.RoleReason.ELECTION_TIMEOUT:
             return 0
@@ -341,7 +342,7 @@ class Causes:
         texts = (text for entry in what.entries for text in command_text(entry).split(", "))
         return next((self._asked[text] for text in texts if text in self._asked), 0)
 
-    # --- Clients and the laboratory ----------------------------------------------------------
+    # --- Clients and the lab -----------------------------------------------------------------
 
     def _serve(self, what: ev.OperationInvoked | ev.OperationReturned, event: ev.Event) -> int:
         if isinstance(what, ev.OperationReturned):
@@ -361,7 +362,7 @@ class Causes:
         return 0
 
     def _of_lab(self, event: ev.Event) -> ServerId:
-        """Note which servers nobody hears of any more; return the one that something befell."""
+        """Record that a server stopped or resumed sending. Return that server, or else 0."""
         match event.what:
             case ev.ServerExited(server) | ev.ServerPaused(server):
                 self._silence[server, ServerId(0)] = event.sequence
@@ -373,7 +374,7 @@ class Causes:
 
 
 def _which(what: ev.Payload, arrived: list[Transmission]) -> Transmission | None:
-    """Return which of the messages that arrived brought a server to do something."""
+    """Return the message in ``arrived`` that caused the event, if any."""
     return next((one for one in arrived if _brings(one.message, what)), None)
 
 

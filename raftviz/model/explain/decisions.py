@@ -1,4 +1,4 @@
-"""Why servers decided as they did: what they told of it, with what came of it, in their order."""
+"""Pairs each rule that a server applied with the event that resulted from it."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from raftviz.model.text.events import LONG, describe
 from raftviz.model.view import ClusterView
 
 MOST = 500
-"""Decisions that are remembered."""
+"""The number of decisions that are kept."""
 
 
 @dataclass(slots=True)
 class Decision:
-    """A server decided something by a rule, at ``at`` (virtual seconds).
+    """A server applied a rule at the simulated time ``at``.
 
-    ``text`` says what; it is empty until that is known.
+    ``text`` describes the outcome, and is empty until that is known.
     """
 
     at: float
@@ -31,7 +31,7 @@ class Decision:
     text: str
 
     def explains(self, at: float, reason: core.RuleApplied) -> bool:
-        """Tell whether the next rule only went on from what this one had wrongly said."""
+        """Return whether ``reason`` merely follows from the wrong result of this broken rule."""
         mine = self.reason
         is_wrong = mine.broken and mine.result != mine.right
         follows = reason.rule in _GOES_ON.get(mine.rule, ())
@@ -40,20 +40,20 @@ class Decision:
 
 @value
 class _Rule:
-    """What a rule demands, as Figure 2 does, and what of it one sees."""
+    """How a rule is explained: its statement, and the events that show its outcome."""
 
     says: str
     leads_to: tuple[type, ...]
-    """The events that tell what was decided by it ..."""
+    """The events that can report the outcome."""
     otherwise: str = ""
-    """... or what to say if none follows; without it, that is not worth telling."""
+    """The outcome if no such event follows. If empty, the decision is then omitted."""
 
 
 _VOTES = (core.VoteCast, core.PreVoteCast)
 _ROLES = (core.TermChanged, core.RoleChanged)
 
 _GOES_ON = {"quorum": ("is_quorum", "may_commit"), "may_vote_for": ("is_log_up_to_date",)}
-"""The rules that run after another one on the way to the same decision."""
+"""For each rule, the rules that use its result in the same decision."""
 
 _RULES = {
     "quorum": _Rule(
@@ -107,7 +107,7 @@ _RULES = {
 
 
 def rule_statement(rule: str) -> str:
-    """Return in one sentence what a rule demands, with its section; empty if it is not known."""
+    """Return a rule's one-sentence statement with its section, or "" for an unknown rule."""
     return _RULES[rule].says if rule in _RULES else ""
 
 
@@ -125,10 +125,10 @@ class Decisions:
 
     all: deque[Decision] = field(default_factory=lambda: deque(maxlen=MOST))
     _open: dict[ServerId, Decision] = field(default_factory=dict)
-    """The last one of each server: what it tells next may say what was decided."""
+    """Each server's latest decision, whose outcome its next events may report."""
 
     def apply(self, event: Event, view: ClusterView) -> None:
-        """Take note of an event; the view must not have seen it yet."""
+        """Record an event; ``view`` is the cluster just before it."""
         what, begun = event.what, self._open.get(event.source)
         if isinstance(what, core.RuleApplied):
             if begun is None or not begun.explains(event.virtual_time, what):
@@ -146,5 +146,5 @@ class Decisions:
             begun.text = describe(event, view)
 
     def of(self, server: ServerId | None) -> Sequence[Decision]:
-        """Return the decisions of one server, or of all."""
+        """Return the decisions of ``server``, or of all servers if it is None."""
         return [one for one in self.all if server in (None, one.server)]

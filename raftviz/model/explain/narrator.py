@@ -1,4 +1,4 @@
-"""A laboratory in plain sentences, for those who cannot see the picture: ``watch --plain``."""
+"""Narrates a run in plain sentences for screen readers: ``watch --plain``."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from raftviz.model.text.events import Weight, describe, weight_of
 from raftviz.model.view import ClusterView
 
 WORDS_PER_SECOND = 4.0
-"""As a screen reader speaks."""
+"""The assumed speed of a screen reader."""
 MAX_WAITING = 6
-"""Sentences that wait to be told. Of more, those that matter least are left out, and counted."""
+"""The length of the queue of sentences. On overflow the least important is dropped and counted."""
 SPOKEN = str.maketrans({"→": "to", "↔": "and", "»": "command", "×": "times ", "§": "section "})
 _WEIGHTS: dict[type, int] = {CommandGiven: Weight.TURN, Verdict: Weight.TURN + 1}
-"""What matters more to a listener than to a viewer, who has other places for it."""
+"""Events that matter more to a listener, since the screen shows them in places of their own."""
 
 
 @value
@@ -23,18 +23,18 @@ class _Sentence:
 
 
 class Narrator:
-    """Chooses what to tell, so that the story is never far behind the cluster."""
+    """Selects the events to narrate, so that the narration keeps up with the cluster."""
 
     def __init__(self) -> None:
         self._view = ClusterView()
         self._waiting: list[_Sentence] = []
         self._left_out = 0
         self._began = 0
-        """The number of the events that tell how things stand."""
+        """The sequence number shared by the events that describe the initial state."""
         self._is_introduced = True
 
     def on_event(self, event: Event) -> None:
-        """Take in the next event."""
+        """Queue a sentence for the event if it is important enough."""
         weight = _WEIGHTS.get(type(event.what)) or weight_of(event, self._view)
         if isinstance(event.what, LabStarted):
             self._began, self._is_introduced = event.sequence, False
@@ -47,7 +47,7 @@ class Narrator:
         self._view.apply(event)
 
     def next_sentence(self) -> str | None:
-        """Return what to say now; None: all is told."""
+        """Return the next sentence, or None if there is nothing to report."""
         if not self._is_introduced:
             self._is_introduced = True
             return self._state()

@@ -1,4 +1,4 @@
-"""What came of a run, in a few numbers."""
+"""Summary statistics of a run."""
 
 from __future__ import annotations
 
@@ -16,24 +16,23 @@ _WRITES = EntryKind.COMMAND, EntryKind.BATCH
 
 @dataclass(slots=True)
 class RunSummary:
-    """The fold of a run's events."""
+    """Leaders, downtime and the outcomes of writes, accumulated from a run's events."""
 
     view: ClusterView = field(default_factory=ClusterView)
     leaders: list[tuple[ServerId, Term]] = field(default_factory=list)
-    """Who won an election, in order."""
+    """The winners of elections, in order."""
     without_leader: float = 0.0
-    """Seconds during which no server led."""
+    """The total time without a leader, in simulated seconds."""
     writes: dict[Outcome, int] = field(default_factory=lambda: dict.fromkeys(Outcome, 0))
-    """How many puts and deletes of clients ended how."""
+    """The number of clients' puts and deletes, by outcome."""
     lost: set[int] = field(default_factory=set)
     """The indexes of commands that were committed, and then replaced by others."""
     refused: list[str] = field(default_factory=list)
-    """The commands that were: what was possible in one run may not be in another."""
+    """The commands that were refused. A command that is valid in one run may not be in another."""
     _committed: dict[int, Entry] = field(default_factory=dict)
     _looked_at: dict[ServerId, int] = field(default_factory=dict)
 
     def apply(self, event: Event) -> None:
-        """Take in the next event."""
         before = self.view.time
         led = self.view.leader is not None
         self.view.apply(event)
@@ -42,7 +41,7 @@ class RunSummary:
         match event.what:
             case RoleChanged(role=Role.LEADER, term=term):
                 self.leaders.append((event.source, term))
-            case CommandGiven(text, ok=False, number=number) if number:  # else it was chaos
+            case CommandGiven(text, ok=False, number=number) if number:  # chaos has number 0
                 self.refused.append(text)
             case OperationReturned(number, outcome):
                 known = self.view.operation(number)
@@ -64,7 +63,7 @@ class RunSummary:
                 self.lost.add(index)
 
     def rows(self) -> dict[str, str]:
-        """Return all of it in words, by what it is."""
+        """Return the statistics as text, by label."""
         led = [f"S{server} ({term})" for server, term in self.leaders]
         more = [f"and {len(led) - MAX_LEADERS} more"] if len(led) > MAX_LEADERS else []
         violated = [name for name, (_, one) in self.view.verdicts.items() if one.violated]

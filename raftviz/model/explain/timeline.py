@@ -1,4 +1,4 @@
-"""The marks by which one finds one's way through the time of a laboratory."""
+"""The marks on the timeline, between which a viewer can jump."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from raftviz.model.events import (
 
 
 class MarkKind(enum.IntEnum):
-    """What a mark stands for; where several fall together, the highest is shown."""
+    """The kind of a mark. Where marks overlap, the timeline shows the highest kind."""
 
     COMMAND = 1
     FAULT = 2
@@ -30,15 +30,15 @@ class MarkKind(enum.IntEnum):
 
 @value
 class Mark:
-    """An event worth going to."""
+    """A notable event on the timeline."""
 
     event: int
-    """Its number."""
+    """The event's sequence number."""
     time: float
-    """When it was, in the cluster's time."""
+    """In simulated seconds."""
     kind: MarkKind
     term: int = 0
-    """Of a leader."""
+    """The new leader's term, for ``MarkKind.LEADER``."""
 
 
 def mark_of(event: Event) -> Mark | None:
@@ -60,4 +60,4 @@ def mark_of(event: Event) -> Mark | None:
 
 
 MAX_MARKS = 5000
-"""The newest ones are told to viewers."""
+"""A viewer receives at most this many of the latest marks."""

@@ -1,8 +1,8 @@
-"""Every event in plain words, and which of them tell the story.
+"""Describes each event in one line, and ranks events by importance.
 
-``describe`` and ``noteworthy`` take the view *just before* the event is applied to it: who
-stepped down, which message was lost and whose timer ran out is known there and gone after.
-Everything foreign (keys, values, words from elsewhere) goes through ``raft.printable``.
+``describe`` and ``noteworthy`` take the view *just before* the event: the previous role, the
+dropped message and the expired timer are known only there. All untrusted text (keys, values, text
+from other programs) passes through ``raft.printable``.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ from raftviz.model.text.links import describe_link, end_text
 from raftviz.model.view import ClusterView, OperationView, ServerView
 
 SHORT = 24
-"""Characters of a key, a value or a command in a line about something else."""
+"""The maximum length of a key, value or command that is quoted inside a line."""
 LONG = 200
 ENTRIES_NAMED = 3
 
@@ -49,7 +49,7 @@ _NOBODY = ServerView(ServerId(0))
 
 
 class MessageKind(enum.Enum):
-    """What a message is to a person who watches, and what it is called."""
+    """The category under which a message is shown. The value is its display name."""
 
     REQUEST_VOTE = "request for a vote"
     VOTE_GRANTED = "vote"
@@ -73,7 +73,7 @@ _TOLD = (MessageKind.APPEND, MessageKind.APPEND_REFUSED, MessageKind.TIMEOUT_NOW
 
 
 def kind_of(message: Message) -> MessageKind:
-    """Return what a message is to a person who watches."""
+    """Classify a message for display."""
     match message:
         case RequestVote():
             return MessageKind.REQUEST_VOTE
@@ -108,7 +108,7 @@ def kind_of(message: Message) -> MessageKind:
 
 
 def message_name(message: Message) -> str:
-    """Return what a message is called, by its sender: ``S2's heartbeat``."""
+    """Return a message's display name with its sender, as ``S2's heartbeat``."""
     name = f"S{message.src}'s {kind_of(message).value}"
     if isinstance(message, AppendEntries) and message.entries:
         return f"{name} with {entries_text(len(message.entries))}"
@@ -116,30 +116,30 @@ def message_name(message: Message) -> str:
 
 
 class Weight(enum.IntEnum):
-    """How much an event matters to people who watch; where many happen, the heaviest is told."""
+    """The importance of an event. Where only one of several fits, the heaviest is shown."""
 
     ROUTINE = 0
-    """Heartbeats and their answers, timers, whatever goes on all the time."""
+    """Constant background activity: heartbeats, their replies, timers."""
     DETAIL = 1
-    """Part of the story for who reads all of it: messages with entries, commands."""
+    """Of interest in the full feed: messages with entries, commands."""
     EVENT = 2
-    """A server did something: it voted, or stored or committed an entry."""
+    """A server voted, or appended or committed an entry."""
     NEWS = 3
-    """It decides what comes next: an election, a refusal, a commit by the leader, a restart."""
+    """An event that shapes the run: an election, a refusal, a leader's commit, a restart."""
     TURN = 4
-    """A leader comes or goes, or a server is lost."""
+    """A leader was elected or stepped down, a server exited, or a property was violated."""
 
 
 def noteworthy(event: ev.Event, view: ClusterView | None = None) -> bool:
-    """Tell whether an event is part of the story (elections, entries, commits, faults, refusals).
+    """Return whether an event is more than routine: an election, an entry, a commit, a fault.
 
-    Others are routine. Of a message that is lost or duplicated, only the ``view`` can tell.
+    Without ``view``, every dropped or duplicated message counts as routine.
     """
     return weight_of(event, view) is not Weight.ROUTINE
 
 
 def weight_of(event: ev.Event, view: ClusterView | None = None) -> Weight:
-    """Return how much an event matters; ``view`` is the cluster just before it."""
+    """Return an event's importance; ``view`` is the cluster just before it."""
     before = view.servers.get(event.source, _NOBODY) if view else _NOBODY
     match event.what:
         case ev.MessageSent(message=message):
@@ -205,7 +205,7 @@ _DETAILS = (
 
 
 def unused_programs(view: ClusterView) -> list[str]:
-    """Return a sentence for each program of somebody's own whose server is not there."""
+    """Return a warning for each ``--program`` whose server does not exist."""
     return [
         f"there is no S{one.server}: its program starts with `add {one.server}`"
         for one in view.settings.programs
@@ -214,25 +214,25 @@ def unused_programs(view: ClusterView) -> list[str]:
 
 
 def program_warnings(view: ClusterView) -> list[str]:
-    """Return what went wrong with such programs before any viewer could hear of it."""
+    """Return warnings about programs that failed before a viewer attached, or are unused."""
     dead = (one for one in view.servers.values() if one.exited_unexpectedly and not one.pid)
     failed = [f"S{one.id} did not start: {printable(one.exit or '', LONG)}" for one in dead]
     return failed + unused_programs(view)
 
 
 def clock_text(seconds: float) -> str:
-    """Return a moment of the cluster's time as ``00:12.340`` (minutes, seconds)."""
+    """Format a simulated time as minutes and seconds: ``00:12.340``."""
     milliseconds = round(seconds * 1000)
     return f"{milliseconds // 60_000:02d}:{milliseconds % 60_000 / 1000:06.3f}"
 
 
 def duration_text(seconds: float) -> str:
-    """Return a length of time as ``214 ms`` or ``1.50 s``."""
+    """Format a duration as ``214 ms`` or ``1.50 s``."""
     return f"{seconds * 1000:.0f} ms" if seconds < 1 else f"{seconds:.2f} s"
 
 
 def verdict_text(verdict: ev.Verdict) -> str:
-    """Return a verdict in one line, safe to show."""
+    """Format a verdict as one line that is safe to print."""
     finding = "violated" if verdict.violated else "undecided"
     return printable(
         f"{verdict.promise} is {finding}: {verdict.text} ({verdict.section})", 2 * LONG
@@ -240,12 +240,12 @@ def verdict_text(verdict: ev.Verdict) -> str:
 
 
 def proof_lines(verdict: ev.Verdict) -> list[str]:
-    """Return the events that a verdict quotes, safe to show beneath it."""
+    """Return the indented lines of a verdict's proof, safe to print."""
     return [f"  │ {printable(line, 2 * LONG)}" for line in verdict.proof.splitlines()[:10]]
 
 
 def describe(event: ev.Event, view: ClusterView | None = None) -> str:
-    """Say in one line what happened; ``view`` is the cluster just before it."""
+    """Describe an event in one line; ``view`` is the cluster just before it."""
     view = view or ClusterView()
     what = event.what
     match what:
@@ -310,7 +310,7 @@ def _of_lab(
 
 
 def exit_text(how: str, *, simulated: bool) -> str:
-    """Return how a server ended; a ``simulated`` one gets no signals."""
+    """Return how a server exited, without the signal if its process is ``simulated``."""
     return how.removesuffix(" (SIGKILL)") if simulated else how
 
 
@@ -319,7 +319,7 @@ def _of_process(
     *,
     simulated: bool,
 ) -> str:
-    """Say what became of a server's process; a ``simulated`` one has no number and no signals."""
+    """Describe a process event. A ``simulated`` process has no pid and receives no signals."""
     me = f"S{what.server}"
     match what:
         case ev.ServerSpawned(pid=pid, address=address):
@@ -393,7 +393,7 @@ def _of_client(what: ev.OperationInvoked | ev.OperationReturned, view: ClusterVi
 
 
 def operation_text(operation: OperationView) -> str:
-    """Return what a client asked for, as ``put x=1``, ``get x``, ``delete x``."""
+    """Format an operation as ``put x=1``, ``get x`` or ``delete x``."""
     return _request(operation.kind, operation.key, operation.value, operation.consistency)
 
 
@@ -470,7 +470,7 @@ def _role_change(what: core.RoleChanged, before: ServerView) -> str:
 
 
 def _holders(leader: ServerView, index: int) -> str:
-    """Return whose copies let a leader commit an entry, as ``: S1 S3 S4 have it``."""
+    """List the servers whose copies let a leader commit an entry: ``: S1 S3 S4 have it``."""
     followers = [server for server, known in leader.progress.items() if known.match_index >= index]
     if leader.role is not core.Role.LEADER or not followers:
         return ""
@@ -480,7 +480,7 @@ def _holders(leader: ServerView, index: int) -> str:
 def _count_votes(
     what: core.VoteReceived | core.PreVoteReceived, me: ServerId, view: ClusterView
 ) -> str:
-    """Return how many voters are for a candidate now, as `` (2 of 5)``; nothing for a refusal."""
+    """Return a candidate's tally after this vote, as `` (2 of 5)``, or "" for a refusal."""
     if me not in view.servers or not isinstance(what.outcome, Granted):
         return ""
     granted = {*view.servers[me].granted, what.voter}
@@ -502,7 +502,7 @@ def _entries(first_index: int, entries: Sequence[Entry]) -> str:
 
 
 def enabled_options(began: ev.LabStarted) -> list[str]:
-    """Return the names of the options that are switched on."""
+    """Return the names of the enabled options, and the user's programs."""
     switches = {
         "pre-vote": began.pre_vote,
         "check-quorum": began.check_quorum,
@@ -518,7 +518,7 @@ def enabled_options(began: ev.LabStarted) -> list[str]:
 
 
 def settings_text(began: ev.LabStarted) -> str:
-    """Return all that was chosen when a laboratory began."""
+    """Describe the settings that a cluster started with."""
     low, high = milliseconds(began.election_timeout_min), milliseconds(began.election_timeout_max)
     return ", ".join(
         (
@@ -532,7 +532,7 @@ def settings_text(began: ev.LabStarted) -> str:
 
 
 def milliseconds(seconds: float) -> str:
-    """Return a duration as whole milliseconds, with its unit; tenths where it is short."""
+    """Format a duration in milliseconds, with one decimal below 10 ms."""
     value = max(seconds, 0.0) * 1000
     return f"{value:.1f} ms" if 0 < value < 10 else f"{value:.0f} ms"
 

@@ -1,4 +1,4 @@
-"""Faults of servers, load and chaos in plain words."""
+"""Formats the events of ``raftviz.model.faults`` as text."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ LONG = 200
 
 
 def of_server(what: faults.ServerFault) -> str:
-    """Say in one line what is done to a server."""
+    """Describe a change to a server's disk, power, clock or rules in one line."""
     me = f"S{what.server}"
     match what:
         case faults.DiskChanged():
@@ -32,7 +32,7 @@ def of_server(what: faults.ServerFault) -> str:
 
 
 def disk_text(disk: faults.DiskChanged) -> str:
-    """Say what is wrong with a disk, as what it does."""
+    """Describe a disk's faults as a predicate, such as ``is full``."""
     wrong = []
     if disk.delay:
         wrong.append(f"takes {disk.delay * 1000:g} ms longer for each fsync")
@@ -46,7 +46,7 @@ def disk_text(disk: faults.DiskChanged) -> str:
 
 
 def disk_mark(disk: faults.DiskChanged) -> str:
-    """Say the same in a word or two."""
+    """Return a short label for a disk's faults, such as ``disk +50ms full``."""
     marks = []
     if disk.delay:
         marks.append(f"+{disk.delay * 1000:g}ms")
@@ -60,7 +60,7 @@ def disk_mark(disk: faults.DiskChanged) -> str:
 
 
 def of_lab(what: faults.LabActivity) -> str:
-    """Say in one line what is told of load, of chaos, or of servers that come and go."""
+    """Describe a change of load or chaos, or an added or removed server, in one line."""
     match what:
         case faults.ServerAdded(server):
             return f"the laboratory has one more server, S{server}"

@@ -1,13 +1,13 @@
-"""Events as JSON, one a line, for other programs to read.
+"""Formats events as JSON Lines for other programs.
 
-An event is ``{"sequence", "time", "monotonic", "source", "event"}``; ``time`` is its virtual and
-``monotonic`` its monotonic time, ``event`` what happened, with the fields that
-``raftviz.model.events`` gives it. What may be of several types says which by ``"type"``: the
-event, a message, an outcome. Members of enumerations are their names in lower case, nobody is
-``null``, and an entry tells its ``command`` in words beside its ``data``. Bytes are a text if
-they are UTF-8, else ``{"base64": ...}``, and an infinite rate is ``"max"``. While servers break
-rules of Raft on purpose, every line says so: ``"broken": {"S2": ["vote-twice"]}``. The text is
-ASCII, without control characters.
+Each line has ``sequence``, ``time`` (simulated), ``monotonic``, ``source`` and ``event``, the
+payload with the fields defined in ``raftviz.model.events``. A value that can have several types,
+such as a payload, a message or an outcome, names its own in ``"type"``.
+
+Enum members are lower-case names, an absent server is ``null``, and an infinite rate is ``"max"``.
+Bytes are a string if they are valid UTF-8, else ``{"base64": ...}``. An entry has a readable
+``command`` beside its ``data``. While servers break rules on purpose, every line lists them:
+``"broken": {"S2": ["vote-twice"]}``. The output is ASCII without control characters.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from raftviz.model.events import Event
 from raftviz.model.key_value import command_text
 
 HOST_FIELDS = frozenset({"pid", "in_process"})
-"""The fields that differ between two runs of one seed: all others tell the story."""
+"""The fields that can differ between two runs with the same seed."""
 
 _ALWAYS_OF_ONE_TYPE = (Entry, FollowerProgress, RuleValue)
 
@@ -38,10 +38,10 @@ def event_json(
     *,
     comparable: bool = False,
 ) -> str:
-    """Return one event as one line of JSON, without the line's end.
+    """Return an event as one line of JSON, without a newline.
 
-    ``broken`` are the servers that break rules on purpose at that moment. ``comparable`` leaves out
-    what is of the machine, and not of the story.
+    ``broken`` lists the rules that each server currently breaks. ``comparable`` omits
+    ``HOST_FIELDS``.
     """
     line: dict[str, Any] = {
         "sequence": event.sequence,
@@ -58,7 +58,7 @@ def event_json(
 
 
 def message_json(message: Message) -> str:
-    """Return a message as servers could send it if they spoke JSON: entries with their commands."""
+    """Return a message as JSON, with the readable command of each entry instead of its bytes."""
     plain = _parts(message)
     for entry in plain.get("entries", ()):
         del entry["kind"], entry["data"]

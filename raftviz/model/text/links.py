@@ -1,4 +1,4 @@
-"""The rules of links in words: what they do, and what that means to Raft."""
+"""Describes the rules of a link, and their consequences for Raft, as text."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def delay_text(rules: LinkRules) -> str:
 
 
 def rules_text(rules: LinkRules) -> str:
-    """Return what these rules do to messages: ``10 ms, loses 50 %``."""
+    """Summarize the rules, as ``10 ms, loses 50 %``."""
     told = [
         word
         for word, holds in (
@@ -68,7 +68,7 @@ def rules_text(rules: LinkRules) -> str:
 
 
 def describe_link(what: ev.LinkChanged, view: ClusterView) -> str:
-    """Say what a change of a link's rules does, and what follows from it for Raft."""
+    """Describe a change of a link's rules and its consequence for Raft."""
     link = f"the link {end_text(what.src)} → {end_text(what.dst)}"
     rules = what.rules
     which = f"for {what.kind} " if what.kind else ""
@@ -81,7 +81,7 @@ def describe_link(what: ev.LinkChanged, view: ClusterView) -> str:
 
 
 def _blocking(rules: LinkRules) -> str:
-    """Say how a link lets nothing through; empty if it does let something."""
+    """Describe how the link is blocked, or return "" if it is not."""
     if rules.reset:
         return "is reset: its connection is broken, with all that was on it"
     if rules.cut:
@@ -94,7 +94,7 @@ def _blocking(rules: LinkRules) -> str:
 
 
 def _meaning(what: ev.LinkChanged, view: ClusterView) -> str:
-    """Say what follows when nothing gets from one server to another."""
+    """Describe the consequence of blocking this direction, or return "" if there is none."""
     src, dst = view.servers.get(what.src), view.servers.get(what.dst)
     if what.kind or src is None or dst is None or not (src.alive and dst.alive):
         return ""

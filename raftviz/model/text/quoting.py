@@ -8,10 +8,10 @@ _QUOTED = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*\"""", re.DOTALL)
 
 
 def blanked(text: str) -> str:
-    """Return ``text``, as long as it is, with spaces for everything in quotes."""
+    """Replace each quoted string in ``text`` with as many spaces."""
     return _QUOTED.sub(lambda match: " " * len(match[0]), text)
 
 
 def on_one_line(text: str) -> str:
-    """Return a command or a condition that means the same, without line breaks."""
+    """Return an equivalent command or condition without line breaks."""
     return _QUOTED.sub(lambda match: match[0].replace("\n", r"\n"), text).replace("\n", " ")
