@@ -84,7 +84,7 @@ CHAOS_SPECS: tuple[CommandSpec[ChaosCommand], ...] = (
     CommandSpec(
         "chaos",
         "chaos on | off",
-        "cause faults at random, decided by a seed: [seed 7] [kinds kill cut] [every 2s]",
+        "inject random faults, determined by a seed: [seed 7] [kinds kill cut] [every 2s]",
         "chaos on seed 7",
         Takes.CHAOS,
         _chaos,

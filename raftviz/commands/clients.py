@@ -99,7 +99,7 @@ SPECS: tuple[CommandSpec[ClientCommand], ...] = (
     CommandSpec(
         "put",
         "put KEY VALUE [once | @SERVER]",
-        "store a value; once: sent again until answered; @SERVER asks that server alone",
+        "write a key; once: retry in a session, applied once; @SERVER: ask only that server",
         "put x 1",
         Takes.KEY,
         _put,
@@ -109,7 +109,7 @@ SPECS: tuple[CommandSpec[ClientCommand], ...] = (
     CommandSpec(
         "get",
         "get KEY [lease | stale] [@SERVER]",
-        "read a key; lease: by the leader's lease; stale: as a server has applied it",
+        "read a key; lease: rely on the leader's lease; stale: read a server's local state",
         "get x @2",
         Takes.KEY,
         _get,

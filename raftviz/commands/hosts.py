@@ -88,7 +88,7 @@ HostCommand = Power | Disk | Clock
 
 _FAULTS = {fault.value: fault for fault in DiskFault}
 _OFFSET = re.compile(r"#([0-9]{1,9})")
-_CLOCK = f"ok, or how fast it runs (x1.5, x1/2: from {SLOWEST:g} to {FASTEST:g})"
+_CLOCK = f"ok, or a clock speed (x1.5, x1/2: from {SLOWEST:g} to {FASTEST:g})"
 
 
 def _disk(reader: Reader) -> Disk:
@@ -112,9 +112,9 @@ def _flip(reader: Reader) -> Flip:
     if reader.at_end:
         return Flip(file, None)
     column = reader.column
-    match = _OFFSET.fullmatch(reader.word("the number of a byte (#120)").text)
+    match = _OFFSET.fullmatch(reader.word("a byte offset (#120)").text)
     if match is None:
-        raise ReadingError(column, "the number of a byte (#120)")
+        raise ReadingError(column, "a byte offset (#120)")
     return Flip(file, int(match[1]))
 
 
@@ -136,7 +136,7 @@ SPECS: tuple[CommandSpec[HostCommand], ...] = (
     CommandSpec(
         "power",
         "power SERVERS",
-        "cut the power: what was not synced to disk is lost (a kill loses nothing)",
+        "cut the power: unlike kill, this loses writes that were not synced to disk",
         "power leader",
         Takes.SERVERS,
         on_servers(Power),
@@ -144,7 +144,7 @@ SPECS: tuple[CommandSpec[HostCommand], ...] = (
     CommandSpec(
         "disk",
         "disk SERVERS FAULT",
-        "let a disk be slow 50ms, full, failsync, tear, or ok; of a dead server: flip FILE, wipe",
+        "set a disk fault: slow 50ms, full, failsync, tear, ok; on a dead server: flip FILE, wipe",
         "disk 3 slow 50ms",
         Takes.DISK,
         _disk,
@@ -153,7 +153,7 @@ SPECS: tuple[CommandSpec[HostCommand], ...] = (
     CommandSpec(
         "clock",
         "clock SERVERS xRATE | ok",
-        "let the clocks of servers run faster or slower than the cluster's",
+        "make servers' clocks run faster or slower than the cluster's",
         "clock 3 x1.5",
         Takes.CLOCK,
         _clock,

@@ -359,7 +359,7 @@ def help_text(topic: str = "") -> str:
     if spec.takes is Takes.CHAOS:
         lines.append(f"    kinds: {', '.join(chaos.CHAOS_KINDS)}")
     if spec.takes is Takes.CONDITION:
-        lines.append("    what a condition can say: help conditions")
+        lines.append("    variables and fields: help conditions")
     return "\n".join(lines)
 
 

@@ -67,9 +67,9 @@ def _per_second(rate: float) -> str:
 LoadCommand = Load | LoadOff
 
 
-_LOAD = "how much (200/s, 8 clients), or off"
+_LOAD = "a load (200/s, 8 clients), or off"
 _MIN_LOAD = 1e-6
-_LOAD_MORE = "put, get or delete with a share (put 90%), keys, sessions or size with a number"
+_LOAD_MORE = "put, get or delete with a percentage (put 90%), keys, sessions or size with a number"
 
 
 def _read_load(text: str) -> Load | None:
@@ -96,7 +96,7 @@ def _load_details(load: Load, reader: Reader) -> Load:
         column = reader.column
         word = reader.word(_LOAD_MORE).text.lower()
         if word in ("put", "get", "delete"):
-            shares[word] = reader.quantity("a share (50%)", _read_percent)
+            shares[word] = reader.quantity("a percentage (50%)", _read_percent)
         elif word == "keys":
             load = replace(load, keys=reader.count(MAX_KEYS))
         elif word == "sessions":
@@ -109,7 +109,7 @@ def _load_details(load: Load, reader: Reader) -> Load:
     if not shares:
         return load
     if sum(shares.values()) != 100:
-        raise ReadingError(first, "shares that add up to 100%")
+        raise ReadingError(first, "percentages that add up to 100%")
     return replace(load, mix=Mix(**{"put": 0, "get": 0, "delete": 0, **shares}))
 
 
@@ -122,7 +122,7 @@ LOAD_SPECS: tuple[CommandSpec[LoadCommand], ...] = (
     CommandSpec(
         "load",
         "load RATE/s | COUNT clients | off",
-        "let clients read and write: [put 90% get 10%] [keys 10] [sessions 5] [size 100]",
+        "run a client workload: [put 90% get 10%] [keys 10] [sessions 5] [size 100]",
         "load 200/s",
         Takes.LOAD,
         _load,

@@ -126,7 +126,7 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
     CommandSpec(
         "add",
         "add SERVER [as learner]",
-        "start one more server and let it join, with a vote once it has the log",
+        "start a new server; it becomes a voter once it has caught up with the log",
         "add 6",
         Takes.SERVERS,
         _add,
@@ -135,7 +135,7 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
     CommandSpec(
         "promote",
         "promote SERVERS [by force]",
-        "give learners a vote, all of them in one change",
+        "make learners voters, all in one configuration change",
         "promote 6",
         Takes.SERVERS,
         _change(Promote, Reader.servers_then),
@@ -144,7 +144,7 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
     CommandSpec(
         "demote",
         "demote SERVER [by force]",
-        "make a voter a learner, which gets the log and has no vote",
+        "make a voter a learner, which receives the log but does not vote",
         "demote 3",
         Takes.SERVERS,
         _change(Demote),
@@ -152,7 +152,7 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
     CommandSpec(
         "remove",
         "remove SERVER [by force]",
-        "take a server out of the cluster, and end it once that is committed",
+        "remove a server from the configuration, and stop it once that is committed",
         "remove 3",
         Takes.SERVERS,
         _change(Remove),
@@ -161,7 +161,7 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
     CommandSpec(
         "replace",
         "replace OLD NEW",
-        "add a new server, and remove an old one once the new one has a vote",
+        "add a new server, and remove the old one once the new one is a voter",
         "replace 3 6",
         Takes.SERVERS,
         lambda reader: Replace(reader.one_server(), _new_server(reader)),
@@ -169,7 +169,7 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
     CommandSpec(
         "transfer",
         "transfer SERVER",
-        "let another server lead (thesis §3.10)",
+        "transfer leadership to a server (thesis §3.10)",
         "transfer 4",
         Takes.SERVERS,
         lambda reader: Transfer(reader.one_server()),

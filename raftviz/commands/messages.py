@@ -93,7 +93,7 @@ def _messages(reader: Reader) -> Messages:
     if reader.has_message:
         return Numbered(reader.messages())
     if reader.at_end:
-        reader.fail("messages (#12), or where they are (2 -> 3)")
+        reader.fail("messages (#12), or a link (2 -> 3)")
     return read_links(reader, one_side=True)
 
 
@@ -108,7 +108,7 @@ SPECS: tuple[CommandSpec[MessageCommand], ...] = (
     CommandSpec(
         "deliver",
         "deliver #MESSAGE … | deliver [KIND] A -> B",
-        "let messages in flight arrive now, even before others that are due sooner",
+        "deliver messages in flight now, even ahead of those that are due sooner",
         "deliver #12",
         Takes.MESSAGES,
         lambda reader: Deliver(_messages(reader)),
@@ -117,7 +117,7 @@ SPECS: tuple[CommandSpec[MessageCommand], ...] = (
     CommandSpec(
         "drop",
         "drop #MESSAGE … | drop [KIND] A -> B",
-        "lose messages that are in flight",
+        "drop messages in flight",
         "drop #12",
         Takes.MESSAGES,
         lambda reader: Drop(_messages(reader)),
@@ -125,8 +125,8 @@ SPECS: tuple[CommandSpec[MessageCommand], ...] = (
     ),
     CommandSpec(
         "duplicate",
-        "duplicate #MESSAGE … | duplicate [KIND] A -> B [SHARE]",
-        "copy messages in flight; with a SHARE, copy that share of all later ones",
+        "duplicate #MESSAGE … | duplicate [KIND] A -> B [PERCENT]",
+        "duplicate messages in flight, or a percentage of all future ones",
         "duplicate #12",
         Takes.MESSAGES,
         _duplicate,
@@ -135,7 +135,7 @@ SPECS: tuple[CommandSpec[MessageCommand], ...] = (
     CommandSpec(
         "hold",
         "hold #MESSAGE … | hold [KIND] A -> B",
-        "let messages wait: those with these numbers, or all on a link from now on",
+        "hold messages until they are released: by number, or all on a link from now on",
         "hold AppendEntries 2 -> 3",
         Takes.MESSAGES,
         lambda reader: Hold(_messages(reader)),
@@ -144,7 +144,7 @@ SPECS: tuple[CommandSpec[MessageCommand], ...] = (
     CommandSpec(
         "release",
         "release #MESSAGE … | release [KIND] A -> B | release all",
-        "let held messages go on; on links, hold no more",
+        "release held messages, and stop holding on the given links",
         "release all",
         Takes.MESSAGES,
         lambda reader: Release(_messages(reader)),
@@ -161,7 +161,7 @@ SPECS: tuple[CommandSpec[MessageCommand], ...] = (
     CommandSpec(
         "bytes",
         "bytes #MESSAGE … | bytes [KIND] A -> B",
-        "show the bytes of messages in flight, what each of them says, and the same as JSON",
+        "show messages in flight as annotated bytes and as JSON",
         "bytes #12",
         Takes.MESSAGES,
         lambda reader: ShowBytes(_messages(reader)),

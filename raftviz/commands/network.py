@@ -177,7 +177,7 @@ NetworkCommand = (
 def _reset(reader: Reader) -> Reset:
     column, links = reader.column, read_links(reader)
     if links.kind:
-        raise ReadingError(column, "a link (a connection breaks for messages of every kind)")
+        raise ReadingError(column, "a link (a reset affects every kind of message)")
     return Reset(links)
 
 
@@ -234,7 +234,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "cut",
         "cut [KIND] A B | cut [KIND] A -> B",
-        "lose every message between two servers, both ways or one way",
+        "drop every message between two servers, both ways or one way",
         "cut 1 -> 2",
         Takes.LINKS,
         lambda reader: Cut(read_links(reader)),
@@ -243,7 +243,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "stall",
         "stall [KIND] A B | stall [KIND] A -> B",
-        "hold messages back until the link is healed; they arrive late, as with TCP",
+        "stall messages until the link is healed; they then arrive late, as with TCP",
         "stall 1 -> 2",
         Takes.LINKS,
         lambda reader: Stall(read_links(reader)),
@@ -251,7 +251,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "reset",
         "reset A B | reset A -> B",
-        "break the connection, with all that is on it, until the link is healed",
+        "close the connection, losing its messages, until the link is healed",
         "reset 1 2",
         Takes.LINKS,
         _reset,
@@ -259,7 +259,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "heal",
         "heal [KIND] [A [B] | A -> B]",
-        "make links normal again: all, those of a server, or one",
+        "restore all links, those of one server, or a single link",
         "heal all",
         Takes.LINKS,
         _heal,
@@ -268,7 +268,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "partition",
         "partition SERVERS | SERVERS …",
-        "cut every link between the groups; servers not named form one more group",
+        "cut every link between the groups; unlisted servers form one more group",
         "partition 1 2 | 3 4 5",
         Takes.LINKS,
         lambda reader: Partition(_groups(reader)),
@@ -277,7 +277,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "isolate",
         "isolate SERVERS",
-        "cut every link of each of these servers to the others, both ways",
+        "cut each of these servers off from all others, both ways",
         "isolate leader",
         Takes.SERVERS,
         on_servers(Isolate),
@@ -285,7 +285,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "ring",
         "ring [SERVERS]",
-        "let each server reach only its two neighbours, in this order",
+        "connect each server only to its two neighbours in this order",
         "ring",
         Takes.SERVERS,
         _ring,
@@ -303,7 +303,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "delay",
         "delay [[KIND] A [B] | A -> B] DURATION [±DURATION [uniform | normal | exponential]]",
-        "set how long messages take, in the cluster's time",
+        "set the latency of messages, in simulated time",
         "delay 20ms",
         Takes.LINKS,
         _delay,
@@ -312,8 +312,8 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     ),
     CommandSpec(
         "loss",
-        "loss [KIND] A [B] | A -> B SHARE",
-        "lose a share of the messages",
+        "loss [KIND] A [B] | A -> B PERCENT",
+        "drop a percentage of messages at random",
         "loss all 10%",
         Takes.LINKS,
         lambda reader: Loss(_ruled(reader), reader.share()),
@@ -322,8 +322,8 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     ),
     CommandSpec(
         "reorder",
-        "reorder [KIND] A [B] | A -> B SHARE",
-        "delay a share of the messages by up to 100 ms, so that others overtake them",
+        "reorder [KIND] A [B] | A -> B PERCENT",
+        "delay a percentage of messages by up to 100 ms, so that others overtake them",
         "reorder all 20%",
         Takes.LINKS,
         lambda reader: Reorder(_ruled(reader), reader.share()),
@@ -332,7 +332,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "bandwidth",
         "bandwidth [KIND] A [B] | A -> B BYTES",
-        "limit the bytes that pass in a second of the cluster's time",
+        "limit the bytes that a link carries per simulated second",
         "bandwidth 1 -> 2 10kB/s",
         Takes.LINKS,
         lambda reader: Bandwidth(_ruled(reader), reader.bandwidth()),
@@ -342,7 +342,7 @@ SPECS: tuple[CommandSpec[NetworkCommand], ...] = (
     CommandSpec(
         "links",
         "links",
-        "list the links that are cut, slow, or not normal in another way",
+        "list the links that are cut, slow or otherwise faulty",
         "links",
         Takes.NOTHING,
         alone(ShowLinks),

@@ -80,7 +80,7 @@ SPECS: tuple[CommandSpec[RuleCommand], ...] = (
     CommandSpec(
         "break",
         "break RULE [in SERVERS]",
-        "restart servers, on their data, so that they break a rule of Raft on purpose",
+        "restart servers, keeping their data, so that they break a rule of Raft",
         "break vote-twice in 2 3",
         Takes.RULE,
         lambda reader: Break(read_rule(reader), _in(reader)),
@@ -88,7 +88,7 @@ SPECS: tuple[CommandSpec[RuleCommand], ...] = (
     CommandSpec(
         "mend",
         "mend [RULE] [in SERVERS]",
-        "restart servers so that they keep a rule again, or all rules",
+        "restart servers so that they follow a broken rule again, or all rules",
         "mend",
         Takes.RULE,
         _mend,

@@ -67,7 +67,7 @@ SPECS: tuple[CommandSpec[ScriptCommand], ...] = (
     CommandSpec(
         "wait",
         "wait DURATION | wait until TIME | wait CONDITION [within DURATION]",
-        f"let the cluster's time pass, or wait (up to {WAIT_SECONDS:g} s) for a condition",
+        f"wait for simulated time to pass, or (up to {WAIT_SECONDS:g} s) for a condition",
         "wait leader != 0",
         Takes.CONDITION,
         _wait,
@@ -77,7 +77,7 @@ SPECS: tuple[CommandSpec[ScriptCommand], ...] = (
     CommandSpec(
         "expect",
         "expect CONDITION [within DURATION]",
-        "fail unless a condition holds now, or becomes true within a time",
+        "fail unless a condition holds now, or becomes true within the duration",
         "expect leaders == 1 within 5s",
         Takes.CONDITION,
         lambda reader: Expect(*reader.condition_within(0.0)),

@@ -42,7 +42,7 @@ SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(
         "kill",
         "kill SERVERS",
-        "end server processes at once (SIGKILL)",
+        "crash server processes (SIGKILL)",
         "kill leader",
         Takes.SERVERS,
         on_servers(Kill),
@@ -50,7 +50,7 @@ SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(
         "stop",
         "stop SERVERS",
-        "ask server processes to end (SIGTERM): a leader hands over first",
+        "shut servers down (SIGTERM); a leader first transfers its leadership",
         "stop leader",
         Takes.SERVERS,
         on_servers(Stop),
@@ -58,7 +58,7 @@ SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(
         "restart",
         "restart SERVERS",
-        "start dead servers again, each on its own data",
+        "restart dead servers from the data on their disks",
         "restart all",
         Takes.SERVERS,
         on_servers(Restart),
@@ -66,7 +66,7 @@ SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(
         "pause",
         "pause SERVERS",
-        "stop processes where they are (SIGSTOP); their connections stay open",
+        "suspend server processes (SIGSTOP); their connections stay open",
         "pause 2",
         Takes.SERVERS,
         on_servers(Pause),
@@ -74,7 +74,7 @@ SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(
         "resume",
         "resume SERVERS",
-        "let paused processes go on (SIGCONT)",
+        "resume paused processes (SIGCONT)",
         "resume 2",
         Takes.SERVERS,
         on_servers(Resume),
@@ -82,7 +82,7 @@ SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(
         "timeout",
         "timeout SERVERS",
-        "let election timers run out now",
+        "trigger an election timeout now",
         "timeout 3",
         Takes.SERVERS,
         on_servers(Timeout),

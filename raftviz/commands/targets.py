@@ -29,7 +29,7 @@ def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
             return tuple(view.servers)
         case Selector.LEADER:
             if view.leader is None:
-                raise CommandRefused("nobody leads at the moment")
+                raise CommandRefused("there is no leader at the moment")
             return (view.leader,)
         case Selector.FOLLOWERS:
             return _in_role(_ROLES[servers], "there is no live follower at the moment", view)

@@ -34,7 +34,7 @@ SPECS: tuple[CommandSpec[Teach], ...] = (
     CommandSpec(
         "teach",
         "teach LESSON STEP [NOTES] | off",
-        "tell everybody who watches which step is being taught; lessons do so by themselves",
+        "announce the current lesson step to all viewers; lessons do this automatically",
         'teach Elections "step 2 of 8" "Let them guess first."',
         Takes.NOTHING,
         _teach,

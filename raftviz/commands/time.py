@@ -161,7 +161,7 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
     CommandSpec(
         "rate",
         "rate RATE",
-        "set how fast the cluster's time runs: 1 is real time, 0 stands still, max is all it can",
+        "set the speed of simulated time: 1 is real time, 0 is frozen, max is full speed",
         "rate 1/20",
         Takes.RATE,
         lambda reader: Rate(reader.rate()),
@@ -169,8 +169,7 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
     CommandSpec(
         "freeze",
         "freeze [at violation | at nothing]",
-        "let time stand still, now or when a promise of Raft is violated: nothing arrives, no "
-        "timer fires",
+        "freeze time, now or when an invariant is violated: no message arrives and no timer fires",
         "freeze",
         Takes.NOTHING,
         _freeze,
@@ -180,7 +179,7 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
     CommandSpec(
         "thaw",
         "thaw",
-        "let time run again, as fast as before",
+        "resume time at its previous rate",
         "thaw",
         Takes.NOTHING,
         alone(Thaw),
@@ -188,8 +187,8 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
     CommandSpec(
         "step",
         "step [server SERVER] [message | timer | event] [COUNT] | step until CONDITION",
-        "while frozen: go on to the next thing that is due, a message or a timer; or to the next "
-        "event: a vote, a new leader, an entry that is stored or committed",
+        "while frozen: advance to the next message or timer, or to the next notable "
+        "event (a vote, a new leader, an appended or committed entry)",
         "step",
         Takes.STEP,
         _step,
@@ -199,7 +198,7 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
     CommandSpec(
         "advance",
         "advance DURATION",
-        "while frozen: let everything happen that is due within a time, one after the other",
+        "while frozen: run everything that is due within the duration, in order",
         "advance 50ms",
         Takes.DURATION,
         lambda reader: Advance(reader.duration()),
@@ -207,7 +206,7 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
     CommandSpec(
         "run",
         "run until CONDITION [within DURATION]",
-        f"let time run, and freeze it when a condition holds (or after {RUN_SECONDS:g} s)",
+        f"resume time, and freeze it when a condition holds (or after {RUN_SECONDS:g} s)",
         "run until leader != 0",
         Takes.RUN,
         _run,
@@ -216,7 +215,7 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
     CommandSpec(
         "fire",
         "fire SERVERS",
-        "let the timers of servers run out now, for an election or a heartbeat",
+        "fire the election or heartbeat timers of servers now",
         "fire leader",
         Takes.SERVERS,
         on_servers(Fire),

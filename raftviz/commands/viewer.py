@@ -128,15 +128,9 @@ def _share(reader: Reader) -> Share | ShareCommands:
     if reader.take("commands"):
         return ShareCommands(not reader.take("off"))
     address = (
-        ""
-        if reader.at_end or reader.comes(_PAGE)
-        else reader.word("an address of this machine").text
+        "" if reader.at_end or reader.comes(_PAGE) else reader.word("an address of this host").text
     )
-    page = (
-        reader.word("the folder that raftviz page has written").value
-        if reader.take("page")
-        else b""
-    )
+    page = reader.word("a folder written by raftviz page").value if reader.take("page") else b""
     if not reader.take("tls"):
         return Share(address, page)
     return Share(address, page, b"" if reader.at_end else reader.word("a PEM file").value)
@@ -152,7 +146,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "back",
         "back until CONDITION",
-        "show the last moment of the past at which a condition held",
+        "rewind to the last moment at which a condition held",
         "back until leaders == 2",
         Takes.RUN,
         _back,
@@ -162,7 +156,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "live",
         "live",
-        "show the present again",
+        "return to the present",
         "live",
         Takes.NOTHING,
         alone(Live),
@@ -171,7 +165,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "compare",
         "compare",
-        "say where this cluster and the one before it part, and what came of each",
+        "show where this run diverges from the previous one, and the outcome of each",
         "compare",
         Takes.NOTHING,
         alone(Compare),
@@ -180,8 +174,8 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "save",
         "save FILE",
-        "save all that you did as a scenario, for raftviz run; or, as FILE.md, a lesson that opens "
-        "at the moment that is shown",
+        "save your commands as a scenario for raftviz run; with FILE.md, as a lesson that "
+        "opens at the moment on screen",
         "save demo.txt",
         Takes.NOTHING,
         _save,
@@ -190,7 +184,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "select",
         "select SERVER",
-        "show the whole state of a server",
+        "show the full state of a server",
         "select leader",
         Takes.SERVERS,
         lambda reader: Select(reader.one_server()),
@@ -199,7 +193,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "find",
         "find [WORDS]",
-        "filter what happened by words",
+        "show only the events that contain these words",
         "find vote s3",
         Takes.NOTHING,
         lambda reader: Find(" ".join(reader.rest().split())),
@@ -208,7 +202,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "lesson",
         "lesson [NAME | off]",
-        "open a lesson in this laboratory, or leave it; without a name, choose one",
+        "open or leave a lesson; without a name, choose one from a list",
         "lesson elections",
         Takes.LESSON,
         lambda reader: Learn(reader.rest()),
@@ -218,10 +212,10 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "share",
         "share [ADDRESS] [page FOLDER] [tls [FILE]] | commands [off] | off",
-        "show this screen to a room: whoever opens the link watches, and votes. ADDRESS is one of "
-        "this machine's, with a port or without; if there is none, no other machine is let in. "
-        "With the FOLDER that `raftviz page` has written, guests can look around alone, too. "
-        "tls encrypts, with the certificate in FILE or a new one; then `share commands` lets them "
+        "share this screen: guests who open the link can watch and vote. ADDRESS is an address "
+        "of this host, with an optional port; without it, only this host can connect. "
+        "With a FOLDER written by `raftviz page`, guests can also explore on their own. "
+        "tls encrypts, with the certificate in FILE or a new one; `share commands` then lets guests "
         "kill servers, cut links, and write",
         "share 192.168.1.20",
         Takes.NOTHING,
@@ -243,7 +237,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
     CommandSpec(
         "quit",
         "quit",
-        "leave; all servers end when the one who started them leaves",
+        "exit; if this viewer started the lab, all servers stop too",
         "quit",
         Takes.NOTHING,
         alone(Quit),

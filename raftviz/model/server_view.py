@@ -266,7 +266,7 @@ class ServerView:
             yield LAB, ev.ServerPaused(self.id)
 
     def _machines(self) -> Iterator[ev.MachineKnown]:
-        """Yield the state machine before the known entries and, if far from that, the current one."""
+        """Yield the state machine before the known entries, and the current one if far ahead."""
         forgotten, past = Index(self.known_from - 1), self.compacted
         if forgotten and past.machine is not None:
             yield ev.MachineKnown(self.id, forgotten, past.term_before, past.machine.snapshot())

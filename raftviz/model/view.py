@@ -293,7 +293,7 @@ class ClusterView:
         self.monotonic = max(self.monotonic, event.monotonic_time)
 
     def _leading_to(self, index: Index, term: Term) -> CompactedPrefix | None:
-        """Return the log prefix that ends at ``index`` and ``term``, from any server that has it."""
+        """Return the log prefix that ends at ``index`` and ``term``, if any server has it."""
         known = (server.prefix_through(index, term) for server in self.servers.values())
         return next((past for past in known if past is not None and past.machine is not None), None)
 

@@ -65,9 +65,9 @@ DURATION = f"a duration with its unit (200ms, 1.5s; at most {MAX_DURATION:.0f}s)
 TIME = f"a time with its unit (200ms, 1.5s; at most {MAX_TIME:.0f}s)"
 UNGROUPED = "without a thousands separator (write 1500 or 1.5, not 1,500)"
 RATE = f"a rate (1/20, 0.5, 2: from 1/1000 to {MAX_RATE:g}; 0, or max)"
-SHARE = "a share of the messages (10%: from 0% to 100%)"
-BANDWIDTH = "bytes in a second (500B/s, 10kB/s, 1.5MB/s, unlimited)"
-TIMEOUTS = "durations from the shortest to the longest (150ms..300ms)"
+SHARE = "a percentage of messages (10%: from 0% to 100%)"
+BANDWIDTH = "bytes per second (500B/s, 10kB/s, 1.5MB/s, unlimited)"
+TIMEOUTS = "a range of durations (150ms..300ms)"
 MESSAGE = "the number of a message (#12)"
 
 
@@ -245,7 +245,7 @@ class Reader:
         try:
             return Word(text, column, value.encode("utf-8", "surrogateescape"))
         except UnicodeEncodeError:
-            raise ReadingError(column, "characters of Unicode") from None
+            raise ReadingError(column, "valid Unicode") from None
 
     # --- Servers -------------------------------------------------------------------------------
 
@@ -320,7 +320,7 @@ class Reader:
             more = self._group("the number of a server (a role stands alone)", (), client=client)
             assert not isinstance(more, Selector)
             if set(more) & set(numbers):
-                raise ReadingError(column, "a server that is not named yet")
+                raise ReadingError(column, "a server that is not already listed")
             numbers += more
         return tuple(numbers)
 

@@ -31,7 +31,7 @@ class Expression:
         """The functions and methods that it calls."""
 
     def execute(self, values: Mapping[str, Any]) -> Any:
-        """Return its value. Raises one of ``cel_operations.MISSING``, TypeError or RuntimeError."""
+        """Return its value. Raises one of ``operations.MISSING``, TypeError or RuntimeError."""
         return self._evaluate(Activation(values))
 
 

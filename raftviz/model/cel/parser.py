@@ -61,7 +61,7 @@ class Parser:
     """A recursive-descent parser for one expression. Raises ParseError."""
 
     def __init__(self, text: str, tolerant: Collection[str]) -> None:
-        """See ``expressions.Program`` for ``tolerant``."""
+        """See ``Expression`` for ``tolerant``."""
         if len(text) > MAX_LENGTH:
             raise ParseError(MAX_LENGTH + 1, f"an expression has at most {MAX_LENGTH} characters")
         self.variables: dict[str, None] = {}

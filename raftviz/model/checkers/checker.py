@@ -71,11 +71,11 @@ class Checker:
         if (text := self._histories.judge_next()) is not None:
             yield linearizability_verdict(text, self._histories)
         elif self._histories.undecided:
-            text = "too many operations on one key overlap to find their order"
+            text = "too many concurrent operations on one key to check"
             yield Verdict(LINEARIZABILITY, "§8", text, violated=False)
 
     def _evidence(self, violation: Violation) -> Iterator[Event]:
-        """Yield the events in which the servers involved won, appended the entry, and committed it."""
+        """Yield the events in which the servers involved won, appended and committed."""
         index = violation.index
         for server in violation.servers:
             if server in self._victories and violation.property in _OF_LEADERS:

@@ -1,8 +1,8 @@
-"""Log prefixes, each with a number of its own, the same for every server that has it.
+"""Numbers log prefixes, so that two logs of any length can be compared in one step.
 
-Equal numbers stand for equal logs, whatever their length. What no log has any more is forgotten, so
-the beginning of a prefix may not be known; then two prefixes are equal unless something says
-otherwise (an entry's index and term name all that leads up to it, §5.3)::
+Equal prefixes have the same number on every server. Prefixes that no log contains are discarded, so
+the start of a prefix may be unknown. Two prefixes that end at the same index and term then count as
+equal (Log Matching, §5.3) unless their known entries differ::
 
     S1   …  x=1 ── y=2 ── z=3          prefixes 7 8 9
     S2                 └─ q=7 ── z=3   prefixes 7 8 10 11: the same last entry, not the same log
@@ -26,7 +26,7 @@ FORGOTTEN: Prefix = -1
 
 @dataclass(slots=True)
 class Known:
-    """What is known of a prefix."""
+    """The end of a log prefix, linked to the prefix before it."""
 
     index: Index
     """The index of the last entry."""

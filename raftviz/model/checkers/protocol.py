@@ -137,10 +137,10 @@ class ProtocolChecker:
         self._campaigned = max(self._campaigned, state.term)
         last = state.first_index - 1 + len(state.entries)
         if (vote := known.vote) and (state.term, bool(state.voted_for)) < (vote.number, True):
-            text = f"S{server.id} starts without the vote that it gave in term {vote.number}"
+            text = f"S{server.id} restarts without the vote that it cast in term {vote.number}"
             return ProtocolViolation(ProtocolProperty.DURABILITY, text, (vote.event,))
         if (stored := known.stored) and last < stored.number:
-            text = f"S{server.id} starts without entry {stored.number}, which it has acknowledged"
+            text = f"S{server.id} restarts without entry {stored.number}, which it acknowledged"
             return ProtocolViolation(ProtocolProperty.DURABILITY, text, (stored.event,))
         return _out_of_order(server, state.last_applied, state.commit_index, last)
 
@@ -169,7 +169,8 @@ class ProtocolChecker:
             )
         if what.term < server.term:
             return ProtocolViolation(
-                ProtocolProperty.TERMS, f"S{server.id} goes from term {server.term} to {what.term}"
+                ProtocolProperty.TERMS,
+                f"S{server.id} goes back from term {server.term} to {what.term}",
             )
         return None
 
@@ -225,7 +226,8 @@ class ProtocolChecker:
                 )
             case msg.AlreadyVoted(cast.candidate):
                 return ProtocolViolation(
-                    ProtocolProperty.ONE_VOTE, f"{me} refuses {other} the vote that it gave to it"
+                    ProtocolProperty.ONE_VOTE,
+                    f"{me} refuses {other}, although it voted for {other}",
                 )
         return None
 
@@ -233,7 +235,7 @@ class ProtocolChecker:
         self, server: ServerView, cast: core.PreVoteCast
     ) -> ProtocolViolation | None:
         if server.term > self._campaigned:
-            text = f"S{server.id} has entered term {server.term}, of which it was only asked"
+            text = f"S{server.id} entered term {server.term} on a mere pre-vote request"
             return ProtocolViolation(ProtocolProperty.UNDISTURBED, text)
         return self._disturbed(server, cast.candidate) if cast.outcome == msg.Granted() else None
 
@@ -245,9 +247,7 @@ class ProtocolChecker:
         # Two messages that arrive at the same time may be read in either order.
         if not _MARGIN < since * server.clock < self._view.settings.election_timeout_min - _MARGIN:
             return None
-        text = (
-            f"S{server.id} supports S{candidate}, {since * 1000:.0f} ms after it heard its leader"
-        )
+        text = f"S{server.id} supports S{candidate}, {since * 1000:.0f} ms after hearing its leader"
         return ProtocolViolation(ProtocolProperty.UNDISTURBED, text)
 
     def _role_changed(self, server: ServerView, what: core.RoleChanged) -> ProtocolViolation | None:
@@ -275,7 +275,7 @@ class ProtocolChecker:
         known = server.progress.get(heir)
         if known is None or server.transferee != heir or known.match_index >= index:
             return None
-        text = f"S{server.id} hands over before it knows that S{heir} has entry {index}"
+        text = f"S{server.id} transfers leadership before it knows that S{heir} has entry {index}"
         return ProtocolViolation(ProtocolProperty.TRANSFER, text)
 
     # --- Replication -------------------------------------------------------------------------
@@ -298,11 +298,11 @@ class ProtocolChecker:
         if index > min(server.last_index, leader.last_index) or (
             mine and theirs and mine != theirs
         ):
-            text = f"S{server.id} tells S{leader.id} that their logs are equal up to entry {index}"
-            return ProtocolViolation(ProtocolProperty.ACKNOWLEDGED, f"{text}, and they are not")
+            text = f"S{server.id} reports to S{leader.id} that their logs match up to index {index}"
+            return ProtocolViolation(ProtocolProperty.ACKNOWLEDGED, f"{text}, but they do not")
         ours, wanted = server.configuration, leader.configuration
         if server.last_index == index >= wanted.index > 0 and ours.voters != wanted.voters:
-            text = f"S{server.id} has the log of S{leader.id}, and goes by other voters"
+            text = f"S{server.id} has the log of S{leader.id}, but uses another configuration"
             return ProtocolViolation(ProtocolProperty.MEMBERS, text)
         return None
 
@@ -316,7 +316,7 @@ class ProtocolChecker:
         reply: msg.AppendEntriesReply | msg.InstallSnapshotReply,
         index: int,
     ) -> bool:
-        """Record an acknowledgement up to ``index``. Return whether it is the highest of its term."""
+        """Record an acknowledgement up to ``index``. Return whether it is the term's highest."""
         copies = self._of[server.id].copies
         if reply.recovery or (reply.term in copies and copies[reply.term].number >= index):
             return False
@@ -336,12 +336,12 @@ class ProtocolChecker:
             if (copy := known.copies.get(term)) and copy.number >= index
         }
         if (lack := _lack(server, copies)) is not None and not self._is_forgotten(term):
-            text = f"{me} commits entry {index} with the copies of {lack}"
+            text = f"{me} commits entry {index} when it is stored on only {lack}"
             return ProtocolViolation(ProtocolProperty.REPLICATED, text, tuple(copies.values()))
         if entry.term != term:
-            text = f"{me} leads term {term}, and commits entry {index} of term {entry.term}"
+            text = f"{me} leads term {term} and commits entry {index} of term {entry.term}"
             return ProtocolViolation(
-                ProtocolProperty.OWN_TERM, f"{text} by its copies", tuple(copies.values())
+                ProtocolProperty.OWN_TERM, f"{text} by counting replicas", tuple(copies.values())
             )
         return None
 
@@ -352,17 +352,17 @@ class ProtocolChecker:
         if server.role is not core.Role.LEADER or new.index <= old.index:
             return None
         if old.index > server.commit_index:
-            fault = f"before the change of entry {old.index} is committed"
+            fault = f"before the configuration at index {old.index} is committed"
         elif old.outgoing:
             return None
         elif not server.commit_index or (committed and committed.term != server.term):
             fault = "before it has committed an entry of its own term"
         elif not new.outgoing and len({*old.voters} ^ {*new.voters}) > 1:
-            fault = "so that old and new majorities need not meet"
+            fault = "so that old and new majorities need not overlap"
         else:
             return None
         return ProtocolViolation(
-            ProtocolProperty.MEMBERS, f"S{server.id} changes the members {fault}"
+            ProtocolProperty.MEMBERS, f"S{server.id} changes the configuration {fault}"
         )
 
 
@@ -395,9 +395,9 @@ def _out_of_order(
     server: ServerView, applied: int, committed: int, last: int
 ) -> ProtocolViolation | None:
     if committed > last:
-        text = f"S{server.id} calls entry {committed} committed, and its log ends at {last}"
+        text = f"S{server.id} has commitIndex {committed}, but its log ends at {last}"
     elif applied > committed:
-        text = f"S{server.id} applies entry {applied}, and its commitIndex is {committed}"
+        text = f"S{server.id} applies entry {applied}, but its commitIndex is {committed}"
     else:
         return None
     return ProtocolViolation(ProtocolProperty.ORDER, text)

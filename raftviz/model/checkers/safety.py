@@ -166,7 +166,7 @@ class SafetyChecker:
             return
         entry = self._prefixes.entry(committed)
         text = (
-            f"{entry}, which S{knower} knew to be committed in term {term}, is in no log any more"
+            f"{entry}, which S{knower} knew to be committed in term {term}, is no longer in any log"
         )
         index = self._prefixes[committed].index
         self._violated(SafetyProperty.LEADER_COMPLETENESS, (knower, server), index, text)
@@ -236,7 +236,7 @@ class SafetyChecker:
             both = (known.server, server)
             text = (
                 f"the logs of S{both[0]} and S{both[1]} both have an entry of term {known.term} "
-                f"at index {known.index}, and differ up to there"
+                f"at index {known.index}, but differ up to that index"
             )
             self._violated(SafetyProperty.LOG_MATCHING, both, known.index, text)
 

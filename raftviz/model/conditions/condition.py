@@ -92,14 +92,14 @@ class Condition:
         except RuntimeError as error:
             raise ConditionError(1, printable(str(error), 120)) from None
         if not isinstance(result, int):  # bool is a subclass of int
-            raise ConditionError(1, f"this is neither true nor false but {shown(result)}")
+            raise ConditionError(1, f"the result is neither true nor false but {shown(result)}")
         return result != 0
 
     def explain(self, view: ClusterView, extra: Mapping[str, Any] | None = None) -> str:
         """Return the values that the condition refers to, as ``leader = 0, term = 3``."""
         values = self._values(view, extra or {}, tuple(SERVER_FIELDS))
         seen = [f"{path}{_seen(path, values)}" for path in self._paths()]
-        return ", ".join(seen) or "it looks at nothing in the cluster"
+        return ", ".join(seen) or "it refers to no variable"
 
     def _paths(self) -> list[str]:
         """Return the parts of the text that name a value of the cluster, each once."""
@@ -122,7 +122,7 @@ class Condition:
             elif name in VALUES:
                 values[name] = VALUES[name](view)
             elif name in NAMES:
-                self._fail(name, f"{name} is known in lessons only")
+                self._fail(name, f"{name} is available only in lessons")
             else:
                 values[name] = server_values(self._named_server(name, view), view, fields)
         return values
@@ -210,7 +210,7 @@ def _compile(text: str) -> Expression:
 
 
 _MISMATCH = (
-    "these values do not fit together: && and || need true or false (leader != 0), "
+    "mismatched types: && and || need true or false (leader != 0), "
     "< and + need two numbers of one kind (time > 1.5, term > 1)"
 )
 
@@ -220,7 +220,7 @@ def _unknown(name: str, known: Sequence[str]) -> str:
     if not known:
         return f"a number or list has no {name}"
     near = difflib.get_close_matches(name.lower(), known, 1)
-    hint = f"did you mean {near[0]}?" if near else "help conditions lists what there is"
+    hint = f"did you mean {near[0]}?" if near else "help conditions lists all names"
     return f"there is no {name}: {hint}"
 
 
@@ -228,9 +228,9 @@ def _seen(path: str, values: Mapping[str, Any]) -> str:
     try:
         value = _compile(path).execute(values)
     except (KeyError, IndexError):
-        return " is not there"
+        return " is missing"
     except (TypeError, ConditionError):
-        return " cannot be asked for"
+        return " cannot be evaluated"
     return f" = {printable(shown(value), SHOWN)}"
 
 
@@ -257,11 +257,11 @@ def complete_condition(text: str, servers: Sequence[ServerId]) -> list[str]:
 def condition_help() -> str:
     """Return the help on conditions, which lists every variable and field."""
     sections = (
-        ("a condition is true or false, or a whole number that is not 0; it can ask for", NAMES),
-        ("and of a server, as s1.role or servers.exists(s, s.role == ...)", SERVER_FIELDS),
-        ("of an operation, as last.outcome", OPERATION_FIELDS),
-        ("of a message, as messages.exists(m, m.kind == ...)", MESSAGE_FIELDS),
-        ("of an entry, as s1.log[0].term", ENTRY_FIELDS),
+        ("a condition holds if it is true or a nonzero integer; its variables are", NAMES),
+        ("fields of a server, as s1.role or servers.exists(s, s.role == ...)", SERVER_FIELDS),
+        ("fields of an operation, as last.outcome", OPERATION_FIELDS),
+        ("fields of a message, as messages.exists(m, m.kind == ...)", MESSAGE_FIELDS),
+        ("fields of an entry, as s1.log[0].term", ENTRY_FIELDS),
     )
     return "\n\n".join(
         "\n".join((f"{title}:", *(f"  {name:<11} {what}" for name, what in fields.items())))

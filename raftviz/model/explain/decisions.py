@@ -57,49 +57,49 @@ _GOES_ON = {"quorum": ("is_quorum", "may_commit"), "may_vote_for": ("is_log_up_t
 
 _RULES = {
     "quorum": _Rule(
-        "A majority of all servers must agree: any two majorities share a server (§5.2).",
+        "A decision needs a majority of the servers: any two majorities overlap (§5.2).",
         (*_ROLES, core.CommitAdvanced),
     ),
     "is_newer_term": _Rule(
-        "Whoever hears of a higher term enters it, and is a follower there (§5.1).", _ROLES
+        "A server that sees a higher term adopts it and becomes a follower (§5.1).", _ROLES
     ),
     "is_stale_request": _Rule(
-        "A request of an older term is refused: its sender is behind the times (§5.1).",
+        "A server rejects a request with a stale term (§5.1).",
         _VOTES,
-        "refuses a request of an older term",
+        "rejects a request with a stale term",
     ),
     "is_quorum": _Rule(
-        "Only the votes of a majority win: two majorities always share a server (§5.2).", _ROLES
+        "A candidate needs votes from a majority: any two majorities overlap (§5.2).", _ROLES
     ),
-    "may_vote_for": _Rule("A server has one vote in each term, and keeps to it (§5.2).", _VOTES),
+    "may_vote_for": _Rule("A server votes for at most one candidate per term (§5.2).", _VOTES),
     "is_log_up_to_date": _Rule(
-        "A vote is only for a log that is at least as up-to-date as one's own: the later last term "
-        "wins; if they are equal, the longer log (§5.4.1).",
+        "A server votes only for a log at least as up-to-date as its own: the later last term "
+        "wins; with equal last terms, the longer log wins (§5.4.1).",
         _VOTES,
     ),
     "is_disruptive": _Rule(
-        "Who hears from a leader gives no vote, and ignores the term of who asks (thesis §4.2.3).",
+        "A server that hears from a leader ignores RequestVote and its term (thesis §4.2.3).",
         _VOTES,
     ),
     "pre_vote": _Rule(
-        "Who hears from a leader, or is in that term already, encourages nobody to start an "
-        "election (thesis §9.6).",
+        "A server refuses a pre-vote if it hears from a leader or has already reached that "
+        "term (thesis §9.6).",
         _VOTES,
     ),
     "matches": _Rule(
-        "New entries are only taken if the one before them is the same in both logs, by its index "
-        "and its term (§5.3).",
+        "A follower accepts entries only if its log has the preceding entry, with the same index "
+        "and term (§5.3).",
         (core.EntriesAppended,),
-        "refuses the leader's entries",
+        "rejects the leader's entries",
     ),
     "may_commit": _Rule(
-        "A leader commits by counting copies only what is of its own term: an older entry can "
-        "still be replaced, though a majority has it (§5.4.2).",
+        "A leader commits by counting replicas only entries of its current term: an older entry "
+        "can be overwritten even if a majority stores it (§5.4.2).",
         (core.CommitAdvanced,),
-        "does not commit what a majority has",
+        "does not commit an entry that a majority stores",
     ),
     "follower_commit": _Rule(
-        "A follower commits what the leader has committed, as far as their logs are known to "
+        "A follower commits up to the leader's commitIndex, as far as their logs are known to "
         "match (§5.3).",
         (core.CommitAdvanced,),
     ),
@@ -112,7 +112,7 @@ def rule_statement(rule: str) -> str:
 
 
 def _otherwise(rule: str) -> str:
-    return _RULES[rule].otherwise if rule in _RULES else f"decides by {printable(rule, LONG)}"
+    return _RULES[rule].otherwise if rule in _RULES else f"applies rule {printable(rule, LONG)}"
 
 
 def _leads_to(rule: str) -> tuple[type, ...]:

@@ -54,15 +54,15 @@ class Narrator:
         if self._waiting:
             return self._waiting.pop(0).text.translate(SPOKEN)
         left_out, self._left_out = self._left_out, 0
-        return f"{left_out} more left out. Now {self._state()}" if left_out else None
+        return f"{left_out} more skipped. Now {self._state()}" if left_out else None
 
     def _state(self) -> str:
         view = self._view
         alive = sum(server.alive for server in view.servers.values())
-        leader = f"S{view.leader}" if view.leader else "nobody"
+        leader = f"S{view.leader} leads" if view.leader else "there is no leader"
         violated = (
             f"; {name} is violated" for name, (_, one) in view.verdicts.items() if one.violated
         )
-        still = "" if view.clock.rate else "; time stands still"
-        state = f"{alive} of {len(view.servers)} servers are alive, and {leader} leads"
+        still = "" if view.clock.rate else "; time is frozen"
+        state = f"{alive} of {len(view.servers)} servers are alive, and {leader}"
         return f"{state}; the term is {view.term}{still}{''.join(violated)}"

@@ -76,7 +76,7 @@ class RunSummary:
             "writes without effect": str(self.writes[Outcome.FAILED]),
             "writes of unknown outcome": str(self.writes[Outcome.UNKNOWN]),
             "committed writes lost": str(len(self.lost)),
-            "promises violated": violated[0] + others if violated else "none",
+            "invariants violated": violated[0] + others if violated else "none",
             "commands that failed": str(len(self.refused)),
             "ends at": clock_text(self.view.time),
         }

@@ -51,16 +51,16 @@ _NOBODY = ServerView(ServerId(0))
 class MessageKind(enum.Enum):
     """The category under which a message is shown. The value is its display name."""
 
-    REQUEST_VOTE = "request for a vote"
+    REQUEST_VOTE = "vote request"
     VOTE_GRANTED = "vote"
-    VOTE_REFUSED = "refusal of a vote"
+    VOTE_REFUSED = "vote refusal"
     HEARTBEAT = "heartbeat"
     APPEND = "AppendEntries"
     APPEND_OK = "acknowledgement"
-    APPEND_REFUSED = "refusal of entries"
-    REQUEST_PRE_VOTE = "request for a pre-vote"
+    APPEND_REFUSED = "rejection of entries"
+    REQUEST_PRE_VOTE = "pre-vote request"
     PRE_VOTE_GRANTED = "pre-vote"
-    PRE_VOTE_REFUSED = "refusal of a pre-vote"
+    PRE_VOTE_REFUSED = "pre-vote refusal"
     TIMEOUT_NOW = "TimeoutNow"
     SNAPSHOT = "InstallSnapshot"
     SNAPSHOT_OK = "InstallSnapshotReply"
@@ -168,7 +168,7 @@ def weight_of(event: ev.Event, view: ClusterView | None = None) -> Weight:
 
 
 FORGOTTEN_ADVICE = (
-    ". This ends when the others commit an entry without it. If they cannot, remove it, and add a "
+    ". It recovers when the others commit an entry without it. If they cannot, replace it with a "
     "new server"
 )
 
@@ -262,9 +262,9 @@ def describe(event: ev.Event, view: ClusterView | None = None) -> str:
         case ev.ServerSpawned() | ev.ServerExited() | ev.ServerPaused() | ev.ServerResumed():
             return _of_process(what, simulated=view.settings.in_process)
         case ev.MachineKnown(server, index):
-            return f"what S{server}'s state machine held at entry {index} is known"
+            return f"S{server}'s state machine at index {index} is known"
         case ev.LabStarted() if event.virtual_time > 0:
-            return f"{_size(what)} as they stood then"
+            return f"{_size(what)}, restored to that moment"
         case ev.LabStarted() | ev.ClockChanged() | ev.CommandGiven() | ev.Warned():
             return _of_lab(what, view)
         case ev.CommandBegun(text=text):
@@ -273,7 +273,7 @@ def describe(event: ev.Event, view: ClusterView | None = None) -> str:
             return verdict_text(what)
         case ev.StepTaught(lesson, step):
             taught = f"{printable(lesson, LONG)}, {printable(step, LONG)}"
-            return f"the lesson is at {taught}" if lesson else "no lesson is taught any more"
+            return f"the lesson is at {taught}" if lesson else "the lesson has ended"
         case _ if isinstance(what, faults.ServerFault):
             return fault_text.of_server(what)
         case _ if isinstance(what, faults.LabActivity):
@@ -294,11 +294,11 @@ def _of_lab(
     match what:
         case ev.LabStarted(seed=seed):
             chosen = ", ".join((f"seed {seed}", *enabled_options(what)))
-            return f"a laboratory of {_size(what)} starts ({chosen})"
+            return f"a cluster of {_size(what)} starts ({chosen})"
         case ev.ClockChanged(virtual, _, 0) if view.clock.rate == 0:
             return f"frozen time steps to {clock_text(virtual)}"
         case ev.ClockChanged(rate=0):
-            return "time stands still"
+            return "time is frozen"
         case ev.ClockChanged(rate=rate):
             return f"time runs at {rate_text(rate)}"
         case ev.CommandGiven(text, ok, answer):
@@ -327,13 +327,15 @@ def _of_process(
             return f"{me} starts {process}at {printable(address, LONG)}"
         case ev.ServerExited(how=how, expected=expected):
             how = exit_text(how, simulated=simulated)
-            return f"{me} {'is dead' if expected else 'died by itself'}: {printable(how, LONG)}"
+            return (
+                f"{me} {'is dead' if expected else 'exited unexpectedly'}: {printable(how, LONG)}"
+            )
         case ev.ServerPaused():
-            how = ": it" if simulated else " (SIGSTOP): its process"
-            return f"{me} is paused{how} stops where it is"
+            signal = "" if simulated else " (SIGSTOP)"
+            return f"{me} is paused{signal}: its connections stay open"
         case ev.ServerResumed():
             signal = "" if simulated else " (SIGCONT)"
-            return f"{me} goes on{signal}: to itself, no time has passed"
+            return f"{me} resumes{signal}: its clock did not advance"
 
 
 def _of_message(
@@ -354,7 +356,7 @@ def _of_handled(
     line = _message_line_of(what.message_id, view)
     match what:
         case ev.MessageDuplicated(copy_id=copy):
-            return f"sent once more, as #{copy}: {line}"
+            return f"duplicated as #{copy}: {line}"
         case ev.MessageHeld():
             return f"held: {line}"
         case ev.MessageRescheduled(due=due):
@@ -363,10 +365,10 @@ def _of_handled(
 
 _LOST = {
     ev.DropReason.LINK_CUT: "the link is cut",
-    ev.DropReason.SERVER_DOWN: "nobody was there to take it",
-    ev.DropReason.BY_HAND: "dropped by hand",
-    ev.DropReason.LOSS: "by the share of messages that its link loses",
-    ev.DropReason.LINK_RESET: "its connection was broken",
+    ev.DropReason.SERVER_DOWN: "the receiver is down",
+    ev.DropReason.BY_HAND: "dropped by a command",
+    ev.DropReason.LOSS: "the link is lossy",
+    ev.DropReason.LINK_RESET: "the connection was reset",
 }
 
 
@@ -408,12 +410,12 @@ def _result(returned: ev.OperationReturned, known: OperationView | None) -> str:
     detail = printable(returned.detail, LONG)
     match returned.outcome:
         case ev.Outcome.FAILED:
-            return f"nothing was done ({detail})"
+            return f"failed with no effect ({detail})"
         case ev.Outcome.UNKNOWN:
             return f"the outcome is unknown ({detail})"
     if known is None or known.kind is not ev.OperationKind.GET:
         return "done"
-    return printable(returned.value, LONG) if returned.found else "there is none"
+    return printable(returned.value, LONG) if returned.found else "not found"
 
 
 # --- Servers -----------------------------------------------------------------------------------
@@ -446,18 +448,18 @@ def _of_server(
         case core.PromisesForgotten(forgotten):
             return f"{me} {event_text(what, source)}{FORGOTTEN_ADVICE if forgotten else ''}"
         case DiskBusy(0):
-            return f"{me}'s slow disk has stored what it was given"
+            return f"{me}'s slow disk has finished writing"
         case DiskBusy(until):
-            return f"{me}'s slow disk works until {clock_text(until)}"
+            return f"{me}'s slow disk is busy until {clock_text(until)}"
         case ServerState():
             entries_told = entries_text(len(what.entries))
             place = f" from {what.first_index} on" if what.first_index > 1 else ""
             if (known := view.servers.get(source)) is not None and not known.alive:
-                return f"{me} is dead, and has on its disk: term {what.term}, {entries_told}{place}"
+                return f"{me} is dead; its disk has term {what.term}, {entries_told}{place}"
             role = role_name(what.role)
-            return f"{me} tells its state: {role} in term {what.term}, {entries_told}{place}"
+            return f"{me} reports its state: {role} in term {what.term}, {entries_told}{place}"
         case ObservationsLost(count):
-            return f"{count} events of {me} were lost: they came faster than they could be read"
+            return f"{count} events of {me} were lost: the lab could not read them fast enough"
     return f"{me} {event_text(what, source)}"
 
 
@@ -506,9 +508,9 @@ def enabled_options(began: ev.LabStarted) -> list[str]:
     switches = {
         "pre-vote": began.pre_vote,
         "check-quorum": began.check_quorum,
-        "one entry a message": began.one_entry,
+        "one entry per message": began.one_entry,
         "in one process": began.in_process,
-        "in real time: this run cannot be repeated": began.real_time,
+        "in real time: this run is not reproducible": began.real_time,
     }
     programs = (
         f"{f'S{one.server}' if one.server else 'all servers'}: {printable(one.command, SHORT)}"
@@ -525,7 +527,7 @@ def settings_text(began: ev.LabStarted) -> str:
             f"seed {began.seed}",
             f"election timeouts from {low} to {high}",
             f"a heartbeat every {milliseconds(began.heartbeat_interval)}",
-            f"messages take {milliseconds(began.delay)} at first",
+            f"initial message delay {milliseconds(began.delay)}",
             *(enabled_options(began) or ["no pre-vote, no check-quorum"]),
         )
     )

@@ -18,17 +18,17 @@ def of_server(what: faults.ServerFault) -> str:
         case faults.DiskChanged():
             return f"the disk of {me} {disk_text(what)}"
         case faults.DiskDamaged(what=damage):
-            return f"on the disk of {me} {printable(damage, LONG)}"
+            return f"on the disk of {me}, {printable(damage, LONG)}"
         case faults.PowerCut():
-            return f"the power of {me} is cut: what it has not synced is lost"
+            return f"{me} loses power: its unsynced writes are lost"
         case faults.ServerClockChanged(factor=1):
-            return f"the clock of {me} runs like those of the others again"
+            return f"the clock of {me} runs at normal speed again"
         case faults.ServerClockChanged(factor=factor):
             return f"the clock of {me} runs {factor:g} times as fast as the others"
         case faults.RuleBroken(rule=rule):
-            return f"{me} breaks a rule of Raft on purpose from here on: {printable(rule, LONG)}"
+            return f"{me} now breaks a rule of Raft on purpose: {printable(rule, LONG)}"
         case faults.RuleMended(rule=rule):
-            return f"{me} keeps the rule again: {printable(rule, LONG)}"
+            return f"{me} follows the rule again: {printable(rule, LONG)}"
 
 
 def disk_text(disk: faults.DiskChanged) -> str:
@@ -42,7 +42,7 @@ def disk_text(disk: faults.DiskChanged) -> str:
         wrong.append("fails the next fsync")
     if disk.tears:
         wrong.append("loses power in the middle of its next write")
-    return " and ".join(wrong) or "is in order"
+    return " and ".join(wrong) or "is healthy"
 
 
 def disk_mark(disk: faults.DiskChanged) -> str:
@@ -63,19 +63,19 @@ def of_lab(what: faults.LabActivity) -> str:
     """Describe a change of load or chaos, or an added or removed server, in one line."""
     match what:
         case faults.ServerAdded(server):
-            return f"the laboratory has one more server, S{server}"
+            return f"S{server} is added to the lab"
         case faults.ServerRemoved(server):
-            return f"S{server} has left the laboratory"
+            return f"S{server} is removed from the lab"
         case faults.LoadChanged(""):
             return "the load is off"
         case faults.LoadChanged(text):
-            return f"clients begin to work: {printable(text, LONG)}"
+            return f"the load starts: {printable(text, LONG)}"
         case faults.LoadMeasured():
             return f"load: {load_text(what)}"
         case faults.ChaosChanged(""):
             return "chaos is off"
         case faults.ChaosChanged(text):
-            return f"faults come at random: {printable(text, LONG)}"
+            return f"random faults start: {printable(text, LONG)}"
 
 
 def load_text(load: faults.LoadMeasured) -> str:

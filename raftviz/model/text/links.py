@@ -57,7 +57,7 @@ def rules_text(rules: LinkRules) -> str:
     told.append(delay_text(rules))
     for words, share in (
         ("loses", rules.loss),
-        ("doubles", rules.duplication),
+        ("duplicates", rules.duplication),
         ("reorders", rules.reordering),
     ):
         if share:
@@ -75,7 +75,7 @@ def describe_link(what: ev.LinkChanged, view: ClusterView) -> str:
     does = _blocking(rules)
     if not does:
         shaped = rules_text(LinkRules(delay=rules.delay)) != rules_text(rules)
-        state = f"is open, {rules_text(rules)}" if shaped else f"is open, {delay_text(rules)} long"
+        state = f"is open, {rules_text(rules)}" if shaped else f"is open, delay {delay_text(rules)}"
         return f"{link} {which}{state}"
     return f"{link} {which}{does}{_meaning(what, view)}"
 
@@ -83,13 +83,13 @@ def describe_link(what: ev.LinkChanged, view: ClusterView) -> str:
 def _blocking(rules: LinkRules) -> str:
     """Describe how the link is blocked, or return "" if it is not."""
     if rules.reset:
-        return "is reset: its connection is broken, with all that was on it"
+        return "is reset: its connection closes and messages in flight are lost"
     if rules.cut:
         return "is cut: every message on it is lost"
     if rules.stalled:
-        return "stalls: what is sent waits, and arrives late"
+        return "stalls: messages wait and arrive late"
     if rules.held:
-        return "holds every message until somebody releases it"
+        return "holds every message until you release it"
     return ""
 
 
@@ -102,9 +102,9 @@ def _meaning(what: ev.LinkChanged, view: ClusterView) -> str:
     if src.role is Role.LEADER and src.id == view.leader:
         if dst.id in learners:
             return f"; S{dst.id} gets no entries from the leader"
-        return f"; S{dst.id} hears no heartbeat, and will start an election"
+        return f"; S{dst.id} gets no heartbeats and will start an election"
     if src.id in learners or dst.id in learners:
         return ""
     if dst.role is Role.LEADER and dst.id == view.leader:
-        return f"; the leader S{dst.id} cannot count S{src.id} into a majority"
-    return f"; S{dst.id} hears nothing of S{src.id}, and gets no vote from it"
+        return f"; the leader S{dst.id} cannot count S{src.id} towards a majority"
+    return f"; S{dst.id} gets no messages or votes from S{src.id}"
