@@ -13,8 +13,9 @@ from collections.abc import Iterable, Iterator
 from raft.core.events import CommitAdvanced, EntriesAppended, Role, RoleChanged
 from raft.core.messages import ServerId
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
+from raftviz.model.checkers.properties import ClientProperty, Property, SafetyProperty
 from raftviz.model.checkers.protocol import ProtocolChecker
-from raftviz.model.checkers.safety import SafetyChecker, SafetyProperty, Violation
+from raftviz.model.checkers.safety import SafetyChecker, Violation
 from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict
 from raftviz.model.text.events import clock_text, describe
 from raftviz.model.view import ClusterView
@@ -32,11 +33,9 @@ class Checker:
         self._begin()
 
     def _begin(self) -> None:
-        self._promises, self._invariants, self._histories = (
-            ProtocolChecker(),
-            SafetyChecker(),
-            Histories(),
-        )
+        self._promises = ProtocolChecker()
+        self._invariants = SafetyChecker()
+        self._histories = Histories()
         self._told: set[tuple[str, bool]] = set()
         self._victories: dict[ServerId, Event] = {}
         self._deeds: deque[Event] = deque(maxlen=KEPT_EVENTS)
@@ -50,12 +49,11 @@ class Checker:
             self._victories[event.source] = event
         elif isinstance(what, LabStarted):
             self._begin()
-        if (breach := self._promises.apply(event, view)) is not None:
-            name, section = breach.promise.value
-            found.append(Verdict(name, section, breach.text, _quoted((*breach.proof, event))))
+        if (cause := self._promises.apply(event, view)) is not None:
+            found.append(_verdict(cause.property, cause.text, _quoted((*cause.proof, event))))
         for violation in self._invariants.apply(event, view):
-            broken, proof = violation.property, _quoted((*self._evidence(violation), event))
-            found.append(Verdict(broken.value, broken.section, violation.text, proof))
+            proof = _quoted((*self._evidence(violation), event))
+            found.append(_verdict(violation.property, violation.text, proof))
         self._histories.apply(event)
         if isinstance(what, OperationReturned) and (LINEARIZABILITY, True) not in self._told:
             found += self._on_answers()
@@ -72,7 +70,7 @@ class Checker:
             yield linearizability_verdict(text, self._histories)
         elif self._histories.undecided:
             text = "too many concurrent operations on one key to check"
-            yield Verdict(LINEARIZABILITY, "§8", text, violated=False)
+            yield _verdict(ClientProperty.LINEARIZABILITY, text, violated=False)
 
     def _evidence(self, violation: Violation) -> Iterator[Event]:
         """Yield the events in which the servers involved won, appended and committed."""
@@ -100,7 +98,11 @@ _OF_LEADERS = (
 
 def linearizability_verdict(text: str, histories: Histories) -> Verdict:
     """Return the verdict for the violation that ``histories`` has reported as ``text``."""
-    return Verdict(LINEARIZABILITY, "§8", text, "\n".join(histories.proof[-MAX_QUOTED:]))
+    return _verdict(ClientProperty.LINEARIZABILITY, text, "\n".join(histories.proof[-MAX_QUOTED:]))
+
+
+def _verdict(property_: Property, text: str, proof: str = "", *, violated: bool = True) -> Verdict:
+    return Verdict(property_.value, property_.section, text, proof, violated)
 
 
 def _quoted(events: Iterable[Event]) -> str:

@@ -17,6 +17,7 @@ from raft.core.events import EntriesAppended
 from raft.printable import printable
 from raft.testing.linearizability import Undecided
 from raft.wire.frames import Consistency, ServerState
+from raftviz.model.checkers.properties import ClientProperty
 from raftviz.model.checkers.register import RegisterChecker
 from raftviz.model.events import (
     Event,
@@ -28,7 +29,7 @@ from raftviz.model.events import (
 )
 from raftviz.model.text.events import clock_text
 
-LINEARIZABILITY = "Linearizability"
+LINEARIZABILITY = ClientProperty.LINEARIZABILITY.value
 MAX_KEPT = 100_000
 """Keys plus unacknowledged or unchecked operations. Beyond this, the run is undecided."""
 LIVE_STEPS = 100_000

@@ -7,7 +7,6 @@ of ``raft.core.rules`` and checks a user's program like any other server.
 
 from __future__ import annotations
 
-import enum
 from collections import defaultdict
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
@@ -19,34 +18,18 @@ from raft.core.messages import ServerId
 from raft.core.value import value
 from raft.wire.frames import ServerState
 from raftviz.model import events as ev
+from raftviz.model.checkers.properties import ProtocolProperty
 from raftviz.model.view import ClusterView, ServerView
 
 KEPT_TERMS = 100
 """The number of terms for which each server's votes and acknowledgements are kept."""
 
 
-class ProtocolProperty(enum.Enum):
-    """Each with its name, and where the paper or the thesis asks for it."""
-
-    ORDER = "Order of Indexes", "Figure 2"
-    TERMS = "Rising Terms", "§5.1"
-    DURABILITY = "Stable Storage", "Figure 2"
-    ONE_VOTE = "One Vote a Term", "§5.2"
-    RESTRICTION = "Election Restriction", "§5.4.1"
-    ELECTED = "Majority of Votes", "§5.2"
-    ACKNOWLEDGED = "True Acknowledgement", "§5.3"
-    REPLICATED = "Majority of Copies", "§5.3"
-    OWN_TERM = "Commit in Own Term", "§5.4.2"
-    MEMBERS = "Safe Change of Members", "§6"
-    UNDISTURBED = "Undisturbed Leader", "thesis §4.2.3, §9.6"
-    TRANSFER = "Prepared Transfer", "thesis §3.10"
-
-
 @value
 class ProtocolViolation:
     """A violation of a protocol property by the latest event."""
 
-    promise: ProtocolProperty
+    property: ProtocolProperty
     text: str
     """A description that is safe to print."""
     proof: tuple[ev.Event, ...] = ()
@@ -110,7 +93,7 @@ class ProtocolChecker:
         breach = check(self, view.servers[source], told)
         # In real time, the events of two servers may arrive out of order.
         is_certain = not view.settings.real_time or (
-            breach and breach.promise is ProtocolProperty.ORDER
+            breach and breach.property is ProtocolProperty.ORDER
         )
         return breach if is_certain else None
 

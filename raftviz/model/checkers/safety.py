@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import enum
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
@@ -15,42 +14,9 @@ from raft.core.messages import Entry, Index, ServerId, Term
 from raft.core.value import value
 from raft.wire.frames import ServerState
 from raftviz.model.checkers.prefixes import KnownLog, Prefix, Prefixes
+from raftviz.model.checkers.properties import SafetyProperty as SafetyProperty
 from raftviz.model.events import Event, LabStarted, ServerRemoved
 from raftviz.model.view import ClusterView
-
-
-class SafetyProperty(enum.Enum):
-    """The five properties of Figure 3, by their names there."""
-
-    ELECTION_SAFETY = "Election Safety"
-    """At most one leader is elected in a term (§5.2)."""
-    LEADER_APPEND_ONLY = "Leader Append-Only"
-    """A leader never overwrites or removes entries of its log (§5.3)."""
-    LOG_MATCHING = "Log Matching"
-    """Two logs with the same term at an index are equal up to there (§5.3)."""
-    LEADER_COMPLETENESS = "Leader Completeness"
-    """An entry committed in a term is in the logs of the leaders of all later terms (§5.4)."""
-    STATE_MACHINE_SAFETY = "State Machine Safety"
-    """No two servers apply different entries at the same index (§5.4.3)."""
-
-    @property
-    def word(self) -> str:
-        """The property in one word, for a narrow place."""
-        return _WORDS[self][0]
-
-    @property
-    def section(self) -> str:
-        """Where the paper speaks of it."""
-        return _WORDS[self][1]
-
-
-_WORDS = {
-    SafetyProperty.ELECTION_SAFETY: ("election", "§5.2"),
-    SafetyProperty.LEADER_APPEND_ONLY: ("append-only", "§5.3"),
-    SafetyProperty.LOG_MATCHING: ("matching", "§5.3"),
-    SafetyProperty.LEADER_COMPLETENESS: ("completeness", "§5.4"),
-    SafetyProperty.STATE_MACHINE_SAFETY: ("machine", "§5.4.3"),
-}
 
 
 @value
