@@ -243,8 +243,8 @@ def _corrections(text: str, error: ReadingError) -> Iterator[str]:
     yield text[:start]
 
 
-def _word_at(text: str, place: int) -> str:
-    return next(iter(text[place:].split()), "")
+def _word_at(text: str, position: int) -> str:
+    return next(iter(text[position:].split()), "")
 
 
 def format_command(command: Command) -> str:

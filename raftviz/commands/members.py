@@ -109,10 +109,10 @@ def _add(reader: Reader) -> Add:
 
 
 def _change(
-    kind: type[Made], whom: Callable[[Reader], Servers] = Reader.one_server
+    kind: type[Made], read_servers: Callable[[Reader], Servers] = Reader.one_server
 ) -> Callable[[Reader], Made]:
     def read(reader: Reader) -> Made:
-        server = whom(reader)
+        server = read_servers(reader)
         if not reader.take("by"):
             return kind(server)
         if not reader.take("force"):

@@ -48,8 +48,10 @@ def select(servers: Servers, view: ClusterView) -> ServerId | None:
     if servers is Selector.LEADER:
         return view.leader
     roles = _ROLES.get(servers)
-    meant = (s.id for s in view.servers.values() if roles is None or (s.alive and s.role in roles))
-    return next(meant, None)
+    selected = (
+        s.id for s in view.servers.values() if roles is None or (s.alive and s.role in roles)
+    )
+    return next(selected, None)
 
 
 def eligible(
@@ -87,8 +89,8 @@ def names(servers: Iterable[ServerId]) -> str:
     return f"{', '.join(others)} and {last}" if others else last
 
 
-def _in_role(roles: set[Role], nobody: str, view: ClusterView) -> tuple[ServerId, ...]:
+def _in_role(roles: set[Role], refusal: str, view: ClusterView) -> tuple[ServerId, ...]:
     found = tuple(s.id for s in view.servers.values() if s.alive and s.role in roles)
     if not found:
-        raise CommandRefused(nobody)
+        raise CommandRefused(refusal)
     return found

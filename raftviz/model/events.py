@@ -310,8 +310,8 @@ class LinkChanged:
 
 def link_changed(src: ServerId, dst: ServerId, rules: LinkRules, kind: str = "") -> LinkChanged:
     """Return the event that announces these rules."""
-    told = {field.name: getattr(rules, field.name) for field in fields(LinkRules)}
-    return LinkChanged(src, dst, kind=kind, **told)
+    values = {field.name: getattr(rules, field.name) for field in fields(LinkRules)}
+    return LinkChanged(src, dst, kind=kind, **values)
 
 
 # --- Clients of the lab ----------------------------------------------------------------------

@@ -56,10 +56,10 @@ class CompactedPrefix:
         del self.entries[: len(old)]
 
 
-Elsewhere = Callable[[Index, Term], CompactedPrefix | None]
+PrefixLookup = Callable[[Index, Term], CompactedPrefix | None]
 """Finds the log prefix that ends at an index and term; returns None if no server has it."""
 
-MAX_APPLIED_AGAIN = 200
+MAX_REAPPLIED = 200
 """A late viewer applies at most this many entries; beyond that it receives the state machine."""
 
 MAX_SNAPSHOT = MAX_OBSERVATION // 2
@@ -68,7 +68,7 @@ MAX_SNAPSHOT = MAX_OBSERVATION // 2
 NO_MEMBERS = core.ConfigurationChanged(Index(0), (), (), ())
 
 
-def unknown(index: Index, term: Term) -> CompactedPrefix | None:
+def no_prefix(index: Index, term: Term) -> CompactedPrefix | None:
     """Return None: the ``PrefixLookup`` of a view without other servers."""
     return None
 
@@ -89,6 +89,8 @@ class ServerView:
     paused: bool = False
     exit: str | None = None
     """How the last process exited, as text; None while it runs and before the first start."""
+    exit_status: int = 0
+    """The ``status`` of the ``ServerExited`` event that set ``exit``."""
     exited_unexpectedly: bool = False
     """Whether the last process exited without being killed or stopped."""
 
@@ -201,16 +203,16 @@ class ServerView:
 
         By Log Matching (§5.3), every server with that entry has the same prefix.
         """
-        forgotten, past = self.known_from - 1, self.compacted
+        base, prefix = self.known_from - 1, self.compacted
         last = self.known_entry(index)
-        if (past.term_before if index == forgotten else last and last.term) != term:
+        if (prefix.term_before if index == base else last and last.term) != term:
             return None
-        machine = past.machine and KnownMachine(past.machine.snapshot())
-        return CompactedPrefix(self.known[: index - forgotten], past.term_before, machine)
+        machine = prefix.machine and KnownMachine(prefix.machine.snapshot())
+        return CompactedPrefix(self.known[: index - base], prefix.term_before, machine)
 
     # --- Folding -----------------------------------------------------------------------------
 
-    def apply(self, what: object, elsewhere: Elsewhere = unknown) -> None:
+    def apply(self, what: object, find_prefix: PrefixLookup = no_prefix) -> None:
         """Apply an event about this server; ignore any other object.
 
         ``find_prefix`` looks in other servers' logs for the entries that a snapshot replaced.
@@ -220,27 +222,33 @@ class ServerView:
         """
         kind = type(what)
         if isinstance(what, core.SnapshotInstalled):
-            what = Installed(what, elsewhere(what.index, what.term))
+            what = Installed(what, find_prefix(what.index, what.term))
             kind = Installed
-        if kind in _OF_PROCESS:
-            _OF_PROCESS[kind](self, what)
-        elif kind in _OF_SERVER and (
-            self.timer_kind is not None or (self.exit is not None and kind in _ON_DISK)
+        if kind in _PROCESS_HANDLERS:
+            _PROCESS_HANDLERS[kind](self, what)
+        elif kind in _CORE_HANDLERS and (
+            self.timer_kind is not None or (self.exit is not None and kind in _PERSISTENT)
         ):
-            _OF_SERVER[kind](self, what)
+            _CORE_HANDLERS[kind](self, what)
 
     def as_events(self) -> Iterator[tuple[ServerId, ev.Payload]]:
         """Yield the (source, payload) pairs from which a new view rebuilds this one."""
-        yield from self._told_of_machine()
+        yield from self._host_events()
         if not self.alive and self.exit is None:
             return
-        exited = ev.ServerExited(self.id, self.pid, self.exit or "", not self.exited_unexpectedly)
+        exited = ev.ServerExited(
+            self.id, self.pid, self.exit or "", not self.exited_unexpectedly, self.exit_status
+        )
         if not self.pid:  # the program could not be started
             yield LAB, exited
             return
         spawned = ev.ServerSpawned(self.id, self.pid, self.address)
         yield LAB, spawned
-        yield from ((LAB, known) for known in self._machines() if len(known.data) <= MAX_SNAPSHOT)
+        yield from (
+            (LAB, known)
+            for known in self._state_machine_events()
+            if len(known.data) <= MAX_SNAPSHOT
+        )
         yield self.id, self._state()
         if self.snapshot is not None:
             yield self.id, core.LogCompacted(*self.snapshot, self.first_index)
@@ -265,16 +273,16 @@ class ServerView:
         if self.paused:
             yield LAB, ev.ServerPaused(self.id)
 
-    def _machines(self) -> Iterator[ev.MachineKnown]:
+    def _state_machine_events(self) -> Iterator[ev.MachineKnown]:
         """Yield the state machine before the known entries, and the current one if far ahead."""
-        forgotten, past = Index(self.known_from - 1), self.compacted
-        if forgotten and past.machine is not None:
-            yield ev.MachineKnown(self.id, forgotten, past.term_before, past.machine.snapshot())
+        base, prefix = Index(self.known_from - 1), self.compacted
+        if base and prefix.machine is not None:
+            yield ev.MachineKnown(self.id, base, prefix.term_before, prefix.machine.snapshot())
         index, last = self.last_applied, self.known_entry(self.last_applied)
-        if index - forgotten > MAX_APPLIED_AGAIN and last is not None and not self.unknown_through:
+        if index - base > MAX_REAPPLIED and last is not None and not self.unknown_through:
             yield ev.MachineKnown(self.id, index, last.term, self.machine.snapshot(), current=True)
 
-    def _told_of_machine(self) -> Iterator[tuple[ServerId, ev.Payload]]:
+    def _host_events(self) -> Iterator[tuple[ServerId, ev.Payload]]:
         if self.disk is not None:
             yield LAB, self.disk
         if self.clock != 1:
@@ -317,7 +325,7 @@ class ServerView:
             snapshot_term=Term(0),
         )
 
-    def _forget(self) -> None:
+    def _reset_volatile_state(self) -> None:
         """Reset the volatile state."""
         self.paused = False
         self.role = core.Role.FOLLOWER
@@ -332,14 +340,15 @@ class ServerView:
     # --- The process -------------------------------------------------------------------------
 
     def _spawned(self, what: ev.ServerSpawned) -> None:
-        self._forget()
+        self._reset_volatile_state()
         self.alive, self.exit, self.exited_unexpectedly = True, None, False
+        self.exit_status = 0
         self.pid, self.address = what.pid, what.address
 
     def _exited(self, what: ev.ServerExited) -> None:
-        self._forget()
+        self._reset_volatile_state()
         self.alive, self.exit, self.exited_unexpectedly = False, what.how, not what.expected
-        self.pid = what.pid
+        self.pid, self.exit_status = what.pid, what.status
 
     def _paused(self, what: ev.ServerPaused) -> None:
         self.paused = self.alive
@@ -372,13 +381,13 @@ class ServerView:
     def _rule_mended(self, what: ev.RuleMended) -> None:
         self.broken = tuple(rule for rule in self.broken if rule != what.rule)
 
-    def _whole_state(self, what: ServerState) -> None:
+    def _state_reported(self, what: ServerState) -> None:
         if not self.alive and self.exit is None:
             return
         has_machine = self.timer_kind is None and self.last_applied == what.last_applied
         self.term, self.voted_for = what.term, what.voted_for
         before = Index(what.first_index - 1)
-        self._begin_log(before, what.snapshot_term, self.prefix_through(before, what.snapshot_term))
+        self._start_log(before, what.snapshot_term, self.prefix_through(before, what.snapshot_term))
         self.log = [*what.entries[:-SHARED], *map(shared, what.entries[-SHARED:])]
         self.configuration, self.forgotten = what.configuration, what.forgotten
         if not self.alive:
@@ -393,7 +402,7 @@ class ServerView:
         self.refused = self.transferee = None
         self.commit_index = what.commit_index
         if not has_machine:
-            self._apply_anew(what.last_applied)
+            self._reapply(what.last_applied)
 
     def _machine_known(self, what: ev.MachineKnown) -> None:
         with suppress(DecodeError):
@@ -401,7 +410,7 @@ class ServerView:
             if what.current:
                 self.machine, self.last_applied = machine, what.index
             else:
-                self._begin_log(what.index, what.term, CompactedPrefix([], what.term, machine))
+                self._start_log(what.index, what.term, CompactedPrefix([], what.term, machine))
 
     # --- Events of the Raft core -------------------------------------------------------------
 
@@ -475,14 +484,14 @@ class ServerView:
             self._compact(Index(index + 1))
             self.snapshot = (index, term)
         else:
-            self._begin_log(index, term, what.past)
-            self._apply_anew(self.last_applied)
+            self._start_log(index, term, what.prefix)
+            self._reapply(self.last_applied)
         if self.alive:
             self.commit_index = index
 
-    def _begin_log(self, before: Index, term: Term, past: CompactedPrefix | None) -> None:
+    def _start_log(self, before: Index, term: Term, prefix: CompactedPrefix | None) -> None:
         """Start an empty log after the entry with index ``before`` and ``term``."""
-        self.compacted = past or CompactedPrefix([], term, None if before else KnownMachine())
+        self.compacted = prefix or CompactedPrefix([], term, None if before else KnownMachine())
         self.first_index, self.log = Index(before + 1), []
         self.compacted.add(self.first_index, ())
         self.snapshot = (before, term) if before else None
@@ -507,19 +516,17 @@ class ServerView:
     def _applied(self, what: core.Applied) -> None:
         self._apply_to(what.index)
 
-    def _apply_anew(self, index: Index) -> None:
+    def _reapply(self, index: Index) -> None:
         self.machine, self.unknown_through, self.last_applied = KnownMachine(), Index(0), Index(0)
         self._apply_to(index)
 
     def _apply_to(self, index: Index) -> None:
-        forgotten = Index(self.known_from - 1)
-        if self.last_applied < forgotten:  # a snapshot was restored
-            known = self.compacted.machine if index >= forgotten else None
+        base = Index(self.known_from - 1)
+        if self.last_applied < base:  # a snapshot was restored
+            known = self.compacted.machine if index >= base else None
             self.machine = KnownMachine(known.snapshot() if known else b"")
-            self.unknown_through = Index(0) if known else min(index, forgotten)
-        for applied in range(
-            max(self.last_applied, forgotten) + 1, min(index, self.last_index) + 1
-        ):
+            self.unknown_through = Index(0) if known else min(index, base)
+        for applied in range(max(self.last_applied, base) + 1, min(index, self.last_index) + 1):
             if (entry := self.known_entry(applied)) is not None:
                 self.machine.apply(applied, entry)
         self.last_applied = index
@@ -535,24 +542,24 @@ class Installed:
     """An installed snapshot, with the log prefix that it replaces if that is known."""
 
     event: core.SnapshotInstalled
-    past: CompactedPrefix | None
+    prefix: CompactedPrefix | None
 
 
 _Handler = Callable[[ServerView, Any], None]
 
-_OF_PROCESS: dict[type, _Handler] = {
+_PROCESS_HANDLERS: dict[type, _Handler] = {
     ev.ServerSpawned: ServerView._spawned,
     ev.ServerExited: ServerView._exited,
     ev.ServerPaused: ServerView._paused,
     ev.ServerResumed: ServerView._resumed,
     ev.MachineKnown: ServerView._machine_known,
-    ServerState: ServerView._whole_state,
+    ServerState: ServerView._state_reported,
     ev.DiskChanged: ServerView._disk_changed,
     ev.RuleBroken: ServerView._rule_broken,
     ev.RuleMended: ServerView._rule_mended,
 }
 
-_OF_SERVER: dict[type, _Handler] = {
+_CORE_HANDLERS: dict[type, _Handler] = {
     core.RoleChanged: ServerView._role_changed,
     core.TermChanged: ServerView._term_changed,
     core.VoteCast: ServerView._vote_cast,
@@ -573,7 +580,7 @@ _OF_SERVER: dict[type, _Handler] = {
     Installed: ServerView._installed,
 }
 
-_ON_DISK = frozenset(
+_PERSISTENT = frozenset(
     {
         core.TermChanged,
         core.VoteCast,

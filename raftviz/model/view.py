@@ -117,14 +117,14 @@ class OperationView:
     returned: float | None = None
 
 
-_NOTHING = ev.LabStarted("", (), 0.0, 0.0, 0.0, 0)
+_NO_SETTINGS = ev.LabStarted("", (), 0.0, 0.0, 0.0, 0)
 
 
 @dataclass(slots=True)
 class ClusterView:
     """The state of a lab after the event numbered ``sequence``."""
 
-    settings: ev.LabStarted = _NOTHING
+    settings: ev.LabStarted = _NO_SETTINGS
     """The settings that the cluster started with; its ``servers`` field is empty."""
     servers: dict[ServerId, ServerView] = field(default_factory=dict)
     links: dict[tuple[ServerId, ServerId], LinkView] = field(default_factory=dict)
@@ -184,8 +184,10 @@ class ClusterView:
         Known entries include compacted ones, so logs can be compared from this index even if only
         some servers have taken a snapshot.
         """
-        pasts = (server for server in self.servers.values() if server.compacted.machine is not None)
-        return max((server.known_from for server in pasts), default=Index(1))
+        complete = (
+            server for server in self.servers.values() if server.compacted.machine is not None
+        )
+        return max((server.known_from for server in complete), default=Index(1))
 
     @property
     def commit_index(self) -> Index:
@@ -233,10 +235,10 @@ class ClusterView:
             return []
         return [
             ev.Event(self.sequence, self.time if at is None else at, self.monotonic, source, what)
-            for source, what, at in self._told()
+            for source, what, at in self._timed_payloads()
         ]
 
-    def _told(self) -> Iterator[tuple[ServerId, ev.Payload, float | None]]:
+    def _timed_payloads(self) -> Iterator[tuple[ServerId, ev.Payload, float | None]]:
         """Yield (source, payload, simulated time); a time of None means ``self.time``."""
         yield LAB, replace(self.settings, servers=tuple(self.servers)), None
         clock = self.clock
@@ -267,9 +269,9 @@ class ClusterView:
                     op.returned,
                 )
         yield from ((LAB, verdict, at) for at, verdict in self.verdicts.values())
-        yield from ((LAB, what, None) for what in self._told_of_goings_on())
+        yield from ((LAB, what, None) for what in self._activity_payloads())
 
-    def _told_of_goings_on(self) -> Iterator[ev.Payload]:
+    def _activity_payloads(self) -> Iterator[ev.Payload]:
         if self.load:
             yield ev.LoadChanged(self.load)
         if self.measured is not None:
@@ -283,19 +285,21 @@ class ClusterView:
 
     def apply(self, event: ev.Event) -> None:
         """Apply the next event of the stream. ``LabStarted`` resets the view."""
-        handler = _OF_LAB.get(type(event.what))
+        handler = _HANDLERS.get(type(event.what))
         if handler is not None:
             handler(self, event, event.what)
         elif (server := self.servers.get(event.source)) is not None:
-            server.apply(event.what, self._leading_to)
+            server.apply(event.what, self._find_prefix)
         self.sequence = event.sequence
         self.time = max(self.time, event.virtual_time)
         self.monotonic = max(self.monotonic, event.monotonic_time)
 
-    def _leading_to(self, index: Index, term: Term) -> CompactedPrefix | None:
+    def _find_prefix(self, index: Index, term: Term) -> CompactedPrefix | None:
         """Return the log prefix that ends at ``index`` and ``term``, if any server has it."""
         known = (server.prefix_through(index, term) for server in self.servers.values())
-        return next((past for past in known if past is not None and past.machine is not None), None)
+        return next(
+            (prefix for prefix in known if prefix is not None and prefix.machine is not None), None
+        )
 
     def _lab_started(self, event: ev.Event, what: ev.LabStarted) -> None:
         self.settings = replace(what, servers=())
@@ -311,7 +315,7 @@ class ClusterView:
     def _clock_changed(self, event: ev.Event, what: ev.ClockChanged) -> None:
         self.clock = ClockView(what.virtual, what.monotonic, what.rate)
 
-    def _process_changed(self, event: ev.Event, what: _OfProcess) -> None:
+    def _server_changed(self, event: ev.Event, what: _ServerEvent) -> None:
         if (server := self.servers.get(what.server)) is not None:
             server.apply(what)
 
@@ -340,7 +344,7 @@ class ClusterView:
     def _chaos_changed(self, event: ev.Event, what: ev.ChaosChanged) -> None:
         self.chaos = what.text
 
-    def _judged(self, event: ev.Event, what: ev.Verdict) -> None:
+    def _verdict_reached(self, event: ev.Event, what: ev.Verdict) -> None:
         self.verdicts[what.promise] = event.virtual_time, what
 
     def _step_taught(self, event: ev.Event, what: ev.StepTaught) -> None:
@@ -349,9 +353,9 @@ class ClusterView:
     def _link_changed(self, event: ev.Event, what: ev.LinkChanged) -> None:
         link = (what.src, what.dst)
         if link in self.links:
-            self.links[link] = _ruled(self.links[link], what)
+            self.links[link] = _with_rules(self.links[link], what)
         elif CLIENT in link:
-            ruled = _ruled(self.client_links.pop(link, LinkView()), what)
+            ruled = _with_rules(self.client_links.pop(link, LinkView()), what)
             if ruled != LinkView():
                 self.client_links[link] = ruled
 
@@ -428,11 +432,11 @@ class ClusterView:
 
     def _operation_returned(self, event: ev.Event, what: ev.OperationReturned) -> None:
         newest = reversed(range(len(self.operations)))
-        ids = (place for place in newest if self.operations[place].id == what.operation_id)
-        if (place := next(ids, None)) is None:
+        ids = (index for index in newest if self.operations[index].id == what.operation_id)
+        if (index := next(ids, None)) is None:
             return
-        self.operations[place] = replace(
-            self.operations[place],
+        self.operations[index] = replace(
+            self.operations[index],
             outcome=what.outcome,
             found=what.found,
             answer=what.value,
@@ -441,7 +445,7 @@ class ClusterView:
         )
 
 
-def _ruled(link: LinkView, what: ev.LinkChanged) -> LinkView:
+def _with_rules(link: LinkView, what: ev.LinkChanged) -> LinkView:
     if not what.kind:
         return _only(what.rules)
     kinds = {**dict(link.kinds), what.kind: what.rules}
@@ -454,7 +458,7 @@ def _only(rules: LinkRules) -> LinkView:
     return LinkView(*astuple(rules))
 
 
-_OfProcess = (
+_ServerEvent = (
     ev.ServerSpawned
     | ev.ServerExited
     | ev.ServerPaused
@@ -465,24 +469,24 @@ _OfProcess = (
     | ev.MachineKnown
 )
 
-_OF_LAB: dict[type, Callable[[ClusterView, ev.Event, Any], None]] = {
+_HANDLERS: dict[type, Callable[[ClusterView, ev.Event, Any], None]] = {
     ev.LabStarted: ClusterView._lab_started,
     ev.ClockChanged: ClusterView._clock_changed,
-    ev.ServerSpawned: ClusterView._process_changed,
-    ev.ServerExited: ClusterView._process_changed,
-    ev.ServerPaused: ClusterView._process_changed,
-    ev.ServerResumed: ClusterView._process_changed,
-    ev.DiskChanged: ClusterView._process_changed,
-    ev.RuleBroken: ClusterView._process_changed,
-    ev.RuleMended: ClusterView._process_changed,
-    ev.MachineKnown: ClusterView._process_changed,
+    ev.ServerSpawned: ClusterView._server_changed,
+    ev.ServerExited: ClusterView._server_changed,
+    ev.ServerPaused: ClusterView._server_changed,
+    ev.ServerResumed: ClusterView._server_changed,
+    ev.DiskChanged: ClusterView._server_changed,
+    ev.RuleBroken: ClusterView._server_changed,
+    ev.RuleMended: ClusterView._server_changed,
+    ev.MachineKnown: ClusterView._server_changed,
     ev.ServerClockChanged: ClusterView._server_clock_changed,
     ev.ServerAdded: ClusterView._server_added,
     ev.ServerRemoved: ClusterView._server_removed,
     ev.LoadChanged: ClusterView._load_changed,
     ev.LoadMeasured: ClusterView._load_measured,
     ev.ChaosChanged: ClusterView._chaos_changed,
-    ev.Verdict: ClusterView._judged,
+    ev.Verdict: ClusterView._verdict_reached,
     ev.StepTaught: ClusterView._step_taught,
     ev.MessageDuplicated: ClusterView._message_duplicated,
     ev.MessageHeld: ClusterView._message_held,

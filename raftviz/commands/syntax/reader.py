@@ -159,33 +159,33 @@ MAX_RANGE = 100
 class Reader:
     """Consumes a command from left to right. Methods raise ReadingError on unexpected input."""
 
-    def __init__(self, text: str, place: int = 0) -> None:
+    def __init__(self, text: str, position: int = 0) -> None:
         self._typed = text
         """Keys, values and file names keep their exact characters, so they are read from here."""
         self._text = normalize(text)
-        self._place = place
+        self._position = position
         self._skip_space()
 
     def _skip_space(self) -> None:
-        match = _SPACE.match(self._text, self._place)
+        match = _SPACE.match(self._text, self._position)
         assert match is not None
-        self._place = match.end()
+        self._position = match.end()
 
     @property
     def column(self) -> int:
         """The column (from 1) of the next token."""
-        return self._place + 1
+        return self._position + 1
 
     @property
     def at_end(self) -> bool:
         """Whether nothing but a comment is left."""
-        return self._place == len(self._text)
+        return self._position == len(self._text)
 
     @property
     def _comment(self) -> int:
         """Where the comment begins, or the end of the text."""
         unquoted = _QUOTED_WORD.sub(lambda word: "_" * len(word[0]), self._text)
-        match = _COMMENT.search(unquoted, self._place)
+        match = _COMMENT.search(unquoted, self._position)
         assert match is not None  # it matches the end, too
         return match.start()
 
@@ -200,22 +200,22 @@ class Reader:
 
     def comes(self, pattern: re.Pattern[str]) -> bool:
         """Return whether the remaining text starts with this pattern."""
-        return pattern.match(self._text, self._place) is not None
+        return pattern.match(self._text, self._position) is not None
 
     def rest(self) -> str:
         """Consume the rest of the text verbatim, without the comment."""
-        rest = self._typed[self._place : self._comment].rstrip().rstrip(INVISIBLE).rstrip()
-        self._place = len(self._text)
+        rest = self._typed[self._position : self._comment].rstrip().rstrip(INVISIBLE).rstrip()
+        self._position = len(self._text)
         return rest
 
     def condition(self) -> str:
         """Consume a condition, up to an unquoted ``within`` or comment."""
-        match = _AFTER_CONDITION.search(blanked(self._text), self._place)
+        match = _AFTER_CONDITION.search(blanked(self._text), self._position)
         assert match is not None  # it matches the end, too
-        condition = self._text[self._place : match.start()].rstrip()
+        condition = self._text[self._position : match.start()].rstrip()
         if not condition:
             self.fail("a condition (leader != 0)")
-        self._place = match.start()
+        self._position = match.start()
         self._skip_space()
         return condition
 
@@ -231,14 +231,14 @@ class Reader:
         if self.at_end:
             self.fail(expected)
         column = self.column
-        quoted = STRING.match(self._typed, self._place)
-        if quoted is None and self._typed[self._place] in _QUOTES:
-            self.fail(f"a closing {self._typed[self._place]}")
-        match = quoted or _BARE.match(self._typed, self._place)
+        quoted = STRING.match(self._typed, self._position)
+        if quoted is None and self._typed[self._position] in _QUOTES:
+            self.fail(f"a closing {self._typed[self._position]}")
+        match = quoted or _BARE.match(self._typed, self._position)
         assert match is not None  # spaces have been skipped
-        text = self._text[self._place : match.end()].rstrip()
-        self._place = match.end()
-        if quoted and self._text[self._place : self._place + 1].strip():
+        text = self._text[self._position : match.end()].rstrip()
+        self._position = match.end()
+        if quoted and self._text[self._position : self._position + 1].strip():
             self.fail("a space after the closing quote")
         value = _unescaped(match[0][1:-1]) if quoted else match[0].rstrip(INVISIBLE)
         self._skip_space()
@@ -250,7 +250,7 @@ class Reader:
     # --- Servers -------------------------------------------------------------------------------
 
     def _next_symbol(self) -> str:
-        match = _SYMBOL.match(self._text, self._place)
+        match = _SYMBOL.match(self._text, self._position)
         return match[0] if match else ""
 
     def take(self, symbol: str) -> bool:
@@ -258,14 +258,14 @@ class Reader:
         found = self._next_symbol()
         if found.lower() != symbol.lower() and not (symbol == "->" and _ARROW.fullmatch(found)):
             return False
-        self._place += len(found)
+        self._position += len(found)
         self._skip_space()
         return True
 
     @property
     def has_arrow(self) -> bool:
         """Whether the remaining text contains an arrow."""
-        return _ARROW.search(self._text, self._place, self._comment) is not None
+        return _ARROW.search(self._text, self._position, self._comment) is not None
 
     def one_server(self) -> Servers:
         """Consume one id, ``leader`` or ``candidate``."""
@@ -310,12 +310,12 @@ class Reader:
         word = self._next_symbol().lower()
         return _numbered(word, client=True) is not None or word in ROLES
 
-    def _groups(self, goes_on: Callable[[], bool], *, client: bool = False) -> Servers:
+    def _groups(self, continues: Callable[[], bool], *, client: bool = False) -> Servers:
         first = self._group(END if client else SERVER, ROLES, client=client)
         if isinstance(first, Selector):
             return first
         numbers = list(first)
-        while goes_on():
+        while continues():
             column = self.column
             more = self._group("the number of a server (a role stands alone)", (), client=client)
             assert not isinstance(more, Selector)
@@ -334,7 +334,7 @@ class Reader:
             found = Selector(word.lower())
         else:
             self.fail(expected, (*roles, _CLIENT) if client else roles)
-        self._place += len(word)
+        self._position += len(word)
         self._skip_space()
         return found
 
@@ -344,9 +344,9 @@ class Reader:
 
     def destination(self) -> Servers | None:
         """Consume ``@`` and one server. Return None if ``@`` is not next."""
-        if self.at_end or self._text[self._place] != "@":
+        if self.at_end or self._text[self._position] != "@":
             return None
-        self._place += 1
+        self._position += 1
         return self.one_server()
 
     # --- Messages ------------------------------------------------------------------------------
@@ -400,10 +400,10 @@ class Reader:
 
     def jitter(self) -> float:
         """Consume ``±`` and a duration. Return 0 if ``±`` is not next."""
-        match = _JITTER.match(self._text, self._place)
+        match = _JITTER.match(self._text, self._position)
         if match is None:
             return 0.0
-        self._place = match.end()
+        self._position = match.end()
         return self.duration()
 
     def share(self) -> float:
@@ -430,10 +430,10 @@ class Reader:
 
         ``words`` are the keywords that would also be valid here.
         """
-        ahead = islice(_QUANTITY_WORD.finditer(self._text, self._place), _MAX_QUANTITY_WORDS)
+        ahead = islice(_QUANTITY_WORD.finditer(self._text, self._position), _MAX_QUANTITY_WORDS)
         for end in reversed([word.end() for word in ahead]):
-            if (found := read(self._text[self._place : end])) is not None:
-                self._place = end
+            if (found := read(self._text[self._position : end])) is not None:
+                self._position = end
                 self._skip_space()
                 return found
         grouped = self.comes(GROUPED)

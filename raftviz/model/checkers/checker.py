@@ -30,42 +30,42 @@ class Checker:
     """Reports the first violation of each property. ``LabStarted`` resets it."""
 
     def __init__(self) -> None:
-        self._begin()
+        self._reset()
 
-    def _begin(self) -> None:
-        self._promises = ProtocolChecker()
-        self._invariants = SafetyChecker()
+    def _reset(self) -> None:
+        self._protocol = ProtocolChecker()
+        self._safety = SafetyChecker()
         self._histories = Histories()
-        self._told: set[tuple[str, bool]] = set()
-        self._victories: dict[ServerId, Event] = {}
-        self._deeds: deque[Event] = deque(maxlen=KEPT_EVENTS)
+        self._reported: set[tuple[str, bool]] = set()
+        self._elections: dict[ServerId, Event] = {}
+        self._log_events: deque[Event] = deque(maxlen=KEPT_EVENTS)
 
     def apply(self, event: Event, view: ClusterView) -> list[Verdict]:
         """Return the verdicts on the next event; ``view`` is the cluster just before it."""
         what, found = event.what, []
-        if isinstance(what, _DEEDS):
-            self._deeds.append(event)
+        if isinstance(what, _LOG_EVENTS):
+            self._log_events.append(event)
         elif isinstance(what, RoleChanged) and what.role is Role.LEADER:
-            self._victories[event.source] = event
+            self._elections[event.source] = event
         elif isinstance(what, LabStarted):
-            self._begin()
-        if (cause := self._promises.apply(event, view)) is not None:
+            self._reset()
+        if (cause := self._protocol.apply(event, view)) is not None:
             found.append(_verdict(cause.property, cause.text, _quoted((*cause.proof, event))))
-        for violation in self._invariants.apply(event, view):
+        for violation in self._safety.apply(event, view):
             proof = _quoted((*self._evidence(violation), event))
             found.append(_verdict(violation.property, violation.text, proof))
         self._histories.apply(event)
-        if isinstance(what, OperationReturned) and (LINEARIZABILITY, True) not in self._told:
-            found += self._on_answers()
-        return found and list(filter(self._is_news, found))
+        if isinstance(what, OperationReturned) and (LINEARIZABILITY, True) not in self._reported:
+            found += self._check_history()
+        return found and list(filter(self._is_first, found))
 
-    def _is_news(self, verdict: Verdict) -> bool:
+    def _is_first(self, verdict: Verdict) -> bool:
         key = verdict.promise, verdict.violated
-        is_news = key not in self._told
-        self._told.add(key)
-        return is_news
+        is_first = key not in self._reported
+        self._reported.add(key)
+        return is_first
 
-    def _on_answers(self) -> Iterator[Verdict]:
+    def _check_history(self) -> Iterator[Verdict]:
         if (text := self._histories.judge_next()) is not None:
             yield linearizability_verdict(text, self._histories)
         elif self._histories.undecided:
@@ -76,20 +76,20 @@ class Checker:
         """Yield the events in which the servers involved won, appended and committed."""
         index = violation.index
         for server in violation.servers:
-            if server in self._victories and violation.property in _OF_LEADERS:
-                yield self._victories[server]
+            if server in self._elections and violation.property in _LEADER_PROPERTIES:
+                yield self._elections[server]
             appended = committed = None
-            for deed in self._deeds if index else ():
-                match deed.what if deed.source == server else None:
+            for earlier in self._log_events if index else ():
+                match earlier.what if earlier.source == server else None:
                     case EntriesAppended(first, entries) if first <= index < first + len(entries):
-                        appended = deed
+                        appended = earlier
                     case CommitAdvanced(last) if last >= index:
-                        committed = committed or deed
+                        committed = committed or earlier
             yield from filter(None, (appended, committed))
 
 
-_DEEDS = EntriesAppended, CommitAdvanced
-_OF_LEADERS = (
+_LOG_EVENTS = EntriesAppended, CommitAdvanced
+_LEADER_PROPERTIES = (
     SafetyProperty.ELECTION_SAFETY,
     SafetyProperty.LEADER_APPEND_ONLY,
     SafetyProperty.LEADER_COMPLETENESS,

@@ -166,9 +166,9 @@ class Histories:
         """How often a budget was exceeded."""
         self.proof: list[str] = []
         """The operations that led to the latest violation, as text."""
-        self._begin()
+        self._reset()
 
-    def _begin(self) -> None:
+    def _reset(self) -> None:
         """Start a new cluster, which has no keys."""
         self._keys: dict[bytes, _Key] = {}
         self._pending: dict[int, ClientOperation] = {}
@@ -178,25 +178,25 @@ class Histories:
         self._is_reported = False
         self._has_appended = False
         """Until then, any entry in a server's log comes from an earlier lab."""
-        self._ends = False
+        self._has_stopped = False
         """Checking has ended: at a violation, at ``MAX_KEPT``, or for data of an earlier lab."""
 
     def apply(self, event: Event) -> None:
         """Check the next event."""
         match event.what:
             case LabStarted():
-                self._begin()
+                self._reset()
             case ServerState(entries=entries, first_index=first):
-                self._ends |= not self._has_appended and bool(entries or first > 1)
+                self._has_stopped |= not self._has_appended and bool(entries or first > 1)
             case EntriesAppended():
                 self._has_appended = True
             case OperationInvoked(consistency=consistency) as invoked:
                 self.begun += 1
-                if consistency is Consistency.LINEARIZABLE and not self._ends:
+                if consistency is Consistency.LINEARIZABLE and not self._has_stopped:
                     self._invoke(invoked, event.virtual_time)
             case OperationReturned(number, outcome) as returned:
                 self.answered += outcome is Outcome.OK
-                if (operation := self._pending.pop(number, None)) and not self._ends:
+                if (operation := self._pending.pop(number, None)) and not self._has_stopped:
                     self._respond(operation, returned, event.virtual_time)
 
     def violation(self) -> str | None:
@@ -219,14 +219,14 @@ class Histories:
 
     def _invoke(self, invoked: OperationInvoked, time: float) -> None:
         if self._kept >= MAX_KEPT:
-            self._ends = True
+            self._has_stopped = True
             self.undecided += 1
             return
         if invoked.key not in self._keys:
             self._keys[invoked.key] = _Key(self._budget)
             self._kept += 1
         is_write = invoked.kind is not OperationKind.GET
-        value = _held(invoked.value, found=invoked.kind is OperationKind.PUT)
+        value = _register_value(invoked.value, found=invoked.kind is OperationKind.PUT)
         operation = ClientOperation(invoked.key, is_write, value, self._now + 1, time)
         self._pending[invoked.operation_id] = operation
         self._enqueue(operation)
@@ -236,7 +236,7 @@ class Histories:
         if how.outcome is Outcome.OK:
             operation.answered = time
         if not operation.is_write:
-            operation.value = _held(how.value, found=how.found)
+            operation.value = _register_value(how.value, found=how.found)
             self._keys[operation.key].foresee(operation)
         self._enqueue(operation)
 
@@ -263,8 +263,8 @@ class Histories:
         self.proof = list(map(str, (*sorted(before, key=lambda one: one.invoked), culprit)))
         name = printable(culprit.key, 80)
         self._violation = f"no order of the operations on {name} explains their answers"
-        self._ends = True
+        self._has_stopped = True
 
 
-def _held(value: bytes, *, found: bool) -> bytes:
+def _register_value(value: bytes, *, found: bool) -> bytes:
     return b"=" + value if found else NOTHING

@@ -25,7 +25,7 @@ FORGOTTEN: Prefix = -1
 
 
 @dataclass(slots=True)
-class Known:
+class PrefixNode:
     """The end of a log prefix, linked to the prefix before it."""
 
     index: Index
@@ -43,8 +43,8 @@ class Prefixes:
     """Assigns a number to each distinct log prefix."""
 
     def __init__(self) -> None:
-        nobody = ServerId(0)
-        self._known = {0: Known(Index(0), Term(0), nobody)}
+        no_server = ServerId(0)
+        self._known = {0: PrefixNode(Index(0), Term(0), no_server)}
         self._first: dict[tuple[Index, Term], Prefix] = {}
         """The first prefix seen that ends at each index and term."""
         self._others: dict[tuple[Prefix, Entry], Prefix] = {}
@@ -54,33 +54,35 @@ class Prefixes:
     def __len__(self) -> int:
         return len(self._known)
 
-    def __getitem__(self, prefix: Prefix) -> Known:
+    def __getitem__(self, prefix: Prefix) -> PrefixNode:
         """Return the node of a prefix. Raises KeyError if ``keep`` discarded it."""
         return self._known[prefix]
 
-    def longer(self, prefix: Prefix, entry: Entry, server: ServerId) -> Prefix:
+    def extended(self, prefix: Prefix, entry: Entry, server: ServerId) -> Prefix:
         """Return the number of ``prefix`` followed by ``entry``, which ``server`` appended."""
         index = Index(self[prefix].index + 1)
         first = self._first.get((index, entry.term))
         if first is None:
-            return self._add(Known(index, entry.term, server, prefix, entry))
+            return self._add(PrefixNode(index, entry.term, server, prefix, entry))
         known = self._known[first]
         if known.entry in (None, entry) and known.before not in self._known:
             known.before, known.entry = prefix, entry
         if (known.before, known.entry) == (prefix, entry):
             return first
         if (prefix, entry) not in self._others:
-            self._others[prefix, entry] = self._add(Known(index, entry.term, server, prefix, entry))
+            self._others[prefix, entry] = self._add(
+                PrefixNode(index, entry.term, server, prefix, entry)
+            )
         return self._others[prefix, entry]
 
-    def behind(self, index: Index, term: Term, server: ServerId) -> Prefix:
+    def of_snapshot(self, index: Index, term: Term, server: ServerId) -> Prefix:
         """Return the prefix that a snapshot with this last index and term replaces."""
         if index == 0:
             return 0
         first = self._first.get((index, term))
-        return self._add(Known(index, term, server)) if first is None else first
+        return self._add(PrefixNode(index, term, server)) if first is None else first
 
-    def _add(self, known: Known) -> Prefix:
+    def _add(self, known: PrefixNode) -> Prefix:
         self._newest += 1
         self._known[self._newest] = known
         self._first.setdefault((known.index, known.term), self._newest)
@@ -91,7 +93,7 @@ class Prefixes:
         known = self._known[prefix]
         return self._first[known.index, known.term]
 
-    def begins_with(self, prefix: Prefix, beginning: Prefix) -> bool:
+    def starts_with(self, prefix: Prefix, beginning: Prefix) -> bool:
         """Return whether ``prefix`` starts with ``beginning``; True if that is no longer known."""
         length = self[beginning].index
         while prefix in self._known and self[prefix].index > length:
@@ -114,7 +116,7 @@ class Prefixes:
     def keep(self, kept: Container[Prefix]) -> None:
         """Discard all prefixes except ``kept``."""
         self._known = {n: known for n, known in self._known.items() if n == 0 or n in kept}
-        self._first = {place: n for place, n in self._first.items() if n in self._known}
+        self._first = {end_at: n for end_at, n in self._first.items() if n in self._known}
         self._others = {end: n for end, n in self._others.items() if n in self._known}
 
 

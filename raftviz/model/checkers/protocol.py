@@ -37,7 +37,7 @@ class ProtocolViolation:
 
 
 @value
-class _Said:
+class _Observed:
     """A term, index or server id, with the event in which it was observed."""
 
     number: int
@@ -48,21 +48,21 @@ class _Said:
 class _Record:
     """The checker's record of the messages that one server has sent and received."""
 
-    votes: dict[int, _Said] = field(default_factory=dict)
+    votes: dict[int, _Observed] = field(default_factory=dict)
     """The candidate that it voted for, by term."""
-    copies: dict[int, _Said] = field(default_factory=dict)
+    copies: dict[int, _Observed] = field(default_factory=dict)
     """The highest index that it acknowledged, by term, except while recovering from disk loss."""
-    vote: _Said | None = None
+    vote: _Observed | None = None
     """The term of its latest vote, which must be on its disk."""
-    stored: _Said | None = None
+    stored: _Observed | None = None
     """The index of its last acknowledged entry, which must be on its disk."""
-    entered: _Said | None = None
+    entered: _Observed | None = None
     """The latest term that its current process entered."""
-    void_until: int = 0
+    damaged_in_term: int = 0
     """Its disk was damaged in this term, so it cannot know its votes up to then."""
-    asked: dict[ServerId, msg.RequestVote] = field(default_factory=dict)
+    vote_requests: dict[ServerId, msg.RequestVote] = field(default_factory=dict)
     """The latest RequestVote that it received from each candidate."""
-    led: _Said | None = None
+    last_leader: _Observed | None = None
     """The leader that it last heard from."""
 
 
@@ -70,7 +70,7 @@ class ProtocolChecker:
     """Checks the protocol properties. It must see a cluster's stream from the start."""
 
     def __init__(self) -> None:
-        self._of: defaultdict[ServerId, _Record] = defaultdict(_Record)
+        self._records: defaultdict[ServerId, _Record] = defaultdict(_Record)
         self._view = ClusterView()
         self._event: ev.Event
         self._campaigned = 0
@@ -79,44 +79,44 @@ class ProtocolChecker:
     def apply(self, event: ev.Event, view: ClusterView) -> ProtocolViolation | None:
         """Check the next event; ``view`` is the cluster just before it."""
         what, source = event.what, event.source
-        told: object = what
+        subject: object = what
         if isinstance(what, ev.MessageSent):
-            told, source = what.message, what.message.src
+            subject, source = what.message, what.message.src
         elif isinstance(what, ev.MessageDelivered):
-            self._arrived(event, view, what.message_id)
+            self._delivered(event, view, what.message_id)
             return None
         elif not source:
             source = getattr(what, "server", source)
-        if (check := _CHECKS.get(type(told))) is None or source not in view.servers:
+        if (check := _CHECKS.get(type(subject))) is None or source not in view.servers:
             return None
         self._event, self._view = event, view
-        breach = check(self, view.servers[source], told)
+        violation = check(self, view.servers[source], subject)
         # In real time, the events of two servers may arrive out of order.
         is_certain = not view.settings.real_time or (
-            breach and breach.property is ProtocolProperty.ORDER
+            violation and violation.property is ProtocolProperty.ORDER
         )
-        return breach if is_certain else None
+        return violation if is_certain else None
 
-    def _arrived(self, event: ev.Event, view: ClusterView, number: int) -> None:
+    def _delivered(self, event: ev.Event, view: ClusterView, number: int) -> None:
         """Record a delivered message. The receiver handles it at once unless it is paused."""
         flight = view.flights.get(number)
         if flight is None or (server := view.servers.get(flight.dst)) is None:
             return
         message = flight.message
         if isinstance(message, msg.RequestVote):
-            self._of[server.id].asked[message.src] = message
+            self._records[server.id].vote_requests[message.src] = message
         elif (
             isinstance(message, msg.AppendEntries)
             and message.term == server.term
             and server.is_running
         ):
-            self._of[server.id].led = _Said(message.src, event)
+            self._records[server.id].last_leader = _Observed(message.src, event)
 
     # --- A server's own state ----------------------------------------------------------------
 
     def _state(self, server: ServerView, state: ServerState) -> ProtocolViolation | None:
-        known = self._of[server.id]
-        known.led = known.entered = None
+        known = self._records[server.id]
+        known.last_leader = known.entered = None
         self._campaigned = max(self._campaigned, state.term)
         last = state.first_index - 1 + len(state.entries)
         if (vote := known.vote) and (state.term, bool(state.voted_for)) < (vote.number, True):
@@ -128,22 +128,25 @@ class ProtocolChecker:
         return _out_of_order(server, state.last_applied, state.commit_index, last)
 
     def _disk_damaged(self, server: ServerView, _: ev.DiskDamaged) -> None:
-        known = self._of[server.id]
+        known = self._records[server.id]
         known.vote = known.stored = None
-        known.void_until = self._view.term
+        known.damaged_in_term = self._view.term
 
     def _leader_changed(self, server: ServerView, what: core.LeaderChanged) -> None:
         if what.leader is not None and what.leader != server.id:
-            self._of[server.id].led = _Said(what.leader, self._event)
+            self._records[server.id].last_leader = _Observed(what.leader, self._event)
 
     def _clock_changed(self, server: ServerView, _: ev.ServerClockChanged) -> None:
-        self._of[server.id].led = None
+        self._records[server.id].last_leader = None
 
     def _term_changed(self, server: ServerView, what: core.TermChanged) -> ProtocolViolation | None:
-        known = self._of[server.id]
-        if known.led and self._event.virtual_time - known.led.event.virtual_time < _MARGIN:
-            known.led = None  # the leader's message may have arrived just too late
-        before, known.entered = known.entered, _Said(what.term, self._event)
+        known = self._records[server.id]
+        if (
+            known.last_leader
+            and self._event.virtual_time - known.last_leader.event.virtual_time < _MARGIN
+        ):
+            known.last_leader = None  # the leader's message may have arrived just too late
+        before, known.entered = known.entered, _Observed(what.term, self._event)
         if before is not None and before.number == what.term:
             return ProtocolViolation(
                 ProtocolProperty.TERMS,
@@ -158,12 +161,12 @@ class ProtocolChecker:
         return None
 
     def _truncated(self, server: ServerView, what: core.EntriesTruncated) -> None:
-        known = self._of[server.id]
+        known = self._records[server.id]
         if known.stored and known.stored.number >= what.from_index:
-            known.stored = _Said(what.from_index - 1, known.stored.event)
+            known.stored = _Observed(what.from_index - 1, known.stored.event)
 
     def _installed(self, server: ServerView, _: core.SnapshotInstalled) -> None:
-        self._of[server.id].stored = None
+        self._records[server.id].stored = None
 
     def _applied(self, server: ServerView, what: core.Applied) -> ProtocolViolation | None:
         return _out_of_order(server, what.index, server.commit_index, server.last_index)
@@ -175,20 +178,20 @@ class ProtocolChecker:
     ) -> ProtocolViolation | None:
         if isinstance(message, msg.RequestVoteReply) and message.outcome != msg.Granted():
             return None
-        known, term = self._of[server.id], message.term
+        known, term = self._records[server.id], message.term
         candidate = server.id if isinstance(message, msg.RequestVote) else message.dst
-        before, known.vote = known.votes.get(term), _Said(term, self._event)
+        before, known.vote = known.votes.get(term), _Observed(term, self._event)
         if before is None:
-            _keep(known.votes, term, _Said(candidate, self._event))
+            _keep(known.votes, term, _Observed(candidate, self._event))
         elif before.number != candidate:
-            known.votes[term] = _Said(_ANYBODY, self._event)
-            if term > known.void_until and before.number != _ANYBODY:
+            known.votes[term] = _Observed(_SEVERAL, self._event)
+            if term > known.damaged_in_term and before.number != _SEVERAL:
                 text = f"S{server.id} votes for S{before.number} and S{candidate} in term {term}"
                 return ProtocolViolation(ProtocolProperty.ONE_VOTE, text, (before.event,))
         return None
 
     def _vote_cast(self, server: ServerView, cast: core.VoteCast) -> ProtocolViolation | None:
-        request = self._of[server.id].asked.get(cast.candidate)
+        request = self._records[server.id].vote_requests.get(cast.candidate)
         if request is None or request.term != cast.term:
             return None
         me, other = f"S{server.id}", f"S{cast.candidate}"
@@ -224,9 +227,11 @@ class ProtocolChecker:
 
     def _disturbed(self, server: ServerView, candidate: ServerId) -> ProtocolViolation | None:
         """Report a vote or pre-vote granted within the minimum election timeout of a heartbeat."""
-        if (led := self._of[server.id].led) is None or led.number == candidate:
+        if (
+            last_leader := self._records[server.id].last_leader
+        ) is None or last_leader.number == candidate:
             return None
-        since = self._event.virtual_time - led.event.virtual_time
+        since = self._event.virtual_time - last_leader.event.virtual_time
         # Two messages that arrive at the same time may be read in either order.
         if not _MARGIN < since * server.clock < self._view.settings.election_timeout_min - _MARGIN:
             return None
@@ -235,45 +240,47 @@ class ProtocolChecker:
 
     def _role_changed(self, server: ServerView, what: core.RoleChanged) -> ProtocolViolation | None:
         if what.role is not core.Role.FOLLOWER:
-            self._of[server.id].led = None
+            self._records[server.id].last_leader = None
         if what.role is core.Role.CANDIDATE:
             self._campaigned = max(self._campaigned, what.term)
         if what.role is not core.Role.LEADER:
             return None
         votes = {
             voter: vote.event
-            for voter, known in self._of.items()
-            if (vote := known.votes.get(what.term)) and vote.number in (server.id, _ANYBODY)
+            for voter, known in self._records.items()
+            if (vote := known.votes.get(what.term)) and vote.number in (server.id, _SEVERAL)
         }
-        if (lack := _lack(server, votes)) is None or self._is_forgotten(what.term):
+        if (tally := _short_of_majority(server, votes)) is None or self._is_discarded(what.term):
             return None
-        text = f"S{server.id} leads term {what.term} with the votes of {lack}"
+        text = f"S{server.id} leads term {what.term} with the votes of {tally}"
         return ProtocolViolation(ProtocolProperty.ELECTED, text, tuple(votes.values()))
 
-    def _is_forgotten(self, term: int) -> bool:
+    def _is_discarded(self, term: int) -> bool:
         return term <= self._view.term - KEPT_TERMS
 
-    def _handed_over(self, server: ServerView, message: msg.TimeoutNow) -> ProtocolViolation | None:
-        heir, index = message.dst, server.commit_index
-        known = server.progress.get(heir)
-        if known is None or server.transferee != heir or known.match_index >= index:
+    def _timeout_now_sent(
+        self, server: ServerView, message: msg.TimeoutNow
+    ) -> ProtocolViolation | None:
+        target, index = message.dst, server.commit_index
+        known = server.progress.get(target)
+        if known is None or server.transferee != target or known.match_index >= index:
             return None
-        text = f"S{server.id} transfers leadership before it knows that S{heir} has entry {index}"
+        text = f"S{server.id} transfers leadership before it knows that S{target} has entry {index}"
         return ProtocolViolation(ProtocolProperty.TRANSFER, text)
 
     # --- Replication -------------------------------------------------------------------------
 
-    def _answered(
+    def _append_replied(
         self, server: ServerView, reply: msg.AppendEntriesReply
     ) -> ProtocolViolation | None:
         if not isinstance(reply.outcome, msg.Appended):
             return None
-        known, index = self._of[server.id], reply.outcome.match_index
-        is_new = self._note_copy(server, reply, index)
+        known, index = self._records[server.id], reply.outcome.match_index
+        is_new = self._record_acknowledgement(server, reply, index)
         if reply.term != server.term:  # a slow disk delayed the reply; the log may have changed
             return None
         if known.stored is None or index > known.stored.number:
-            known.stored = _Said(index, self._event)
+            known.stored = _Observed(index, self._event)
         leader = self._view.servers.get(reply.dst)
         if not is_new or leader is None or not _leads(leader, reply.term):
             return None
@@ -289,21 +296,21 @@ class ProtocolChecker:
             return ProtocolViolation(ProtocolProperty.MEMBERS, text)
         return None
 
-    def _snapshot_answered(self, server: ServerView, reply: msg.InstallSnapshotReply) -> None:
+    def _snapshot_replied(self, server: ServerView, reply: msg.InstallSnapshotReply) -> None:
         if reply.installed:
-            self._note_copy(server, reply, reply.last_index)
+            self._record_acknowledgement(server, reply, reply.last_index)
 
-    def _note_copy(
+    def _record_acknowledgement(
         self,
         server: ServerView,
         reply: msg.AppendEntriesReply | msg.InstallSnapshotReply,
         index: int,
     ) -> bool:
         """Record an acknowledgement up to ``index``. Return whether it is the term's highest."""
-        copies = self._of[server.id].copies
+        copies = self._records[server.id].copies
         if reply.recovery or (reply.term in copies and copies[reply.term].number >= index):
             return False
-        _keep(copies, reply.term, _Said(index, self._event))
+        _keep(copies, reply.term, _Observed(index, self._event))
         return True
 
     def _committed(self, server: ServerView, what: core.CommitAdvanced) -> ProtocolViolation | None:
@@ -315,11 +322,13 @@ class ProtocolChecker:
             return _out_of_order(server, server.last_applied, index, server.last_index)
         copies = {
             follower: copy.event
-            for follower, known in self._of.items()
+            for follower, known in self._records.items()
             if (copy := known.copies.get(term)) and copy.number >= index
         }
-        if (lack := _lack(server, copies)) is not None and not self._is_forgotten(term):
-            text = f"{me} commits entry {index} when it is stored on only {lack}"
+        if (tally := _short_of_majority(server, copies)) is not None and not self._is_discarded(
+            term
+        ):
+            text = f"{me} commits entry {index} when it is stored on only {tally}"
             return ProtocolViolation(ProtocolProperty.REPLICATED, text, tuple(copies.values()))
         if entry.term != term:
             text = f"{me} leads term {term} and commits entry {index} of term {entry.term}"
@@ -328,7 +337,7 @@ class ProtocolChecker:
             )
         return None
 
-    def _members_changed(
+    def _configuration_changed(
         self, server: ServerView, new: core.ConfigurationChanged
     ) -> ProtocolViolation | None:
         old, committed = server.configuration, server.known_entry(server.commit_index)
@@ -349,14 +358,14 @@ class ProtocolChecker:
         )
 
 
-_ANYBODY = 0
+_SEVERAL = 0
 """Stands for the candidate when a server voted for several in one term."""
 _MARGIN = 1e-6
 """Seconds by which two clocks may differ through rounding."""
 
 
-def _keep(by_term: dict[int, _Said], term: int, said: _Said) -> None:
-    by_term[term] = said
+def _keep(by_term: dict[int, _Observed], term: int, observed: _Observed) -> None:
+    by_term[term] = observed
     if len(by_term) > KEPT_TERMS:
         del by_term[min(by_term)]
 
@@ -365,7 +374,7 @@ def _leads(server: ServerView, term: int) -> bool:
     return server.role is core.Role.LEADER and server.term == term
 
 
-def _lack(leader: ServerView, others: Collection[ServerId]) -> str | None:
+def _short_of_majority(leader: ServerView, others: Collection[ServerId]) -> str | None:
     """Return None if the leader and ``others`` are a majority, else text like "2 of 5 voters"."""
     for voters in (leader.configuration.voters, leader.configuration.outgoing):
         count = sum(voter == leader.id or voter in others for voter in voters)
@@ -400,9 +409,9 @@ _CHECKS: dict[type, Callable[[ProtocolChecker, ServerView, Any], ProtocolViolati
     core.VoteCast: ProtocolChecker._vote_cast,
     core.PreVoteCast: ProtocolChecker._pre_vote_cast,
     core.RoleChanged: ProtocolChecker._role_changed,
-    msg.TimeoutNow: ProtocolChecker._handed_over,
-    msg.AppendEntriesReply: ProtocolChecker._answered,
-    msg.InstallSnapshotReply: ProtocolChecker._snapshot_answered,
+    msg.TimeoutNow: ProtocolChecker._timeout_now_sent,
+    msg.AppendEntriesReply: ProtocolChecker._append_replied,
+    msg.InstallSnapshotReply: ProtocolChecker._snapshot_replied,
     core.CommitAdvanced: ProtocolChecker._committed,
-    core.ConfigurationChanged: ProtocolChecker._members_changed,
+    core.ConfigurationChanged: ProtocolChecker._configuration_changed,
 }

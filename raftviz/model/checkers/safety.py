@@ -36,7 +36,7 @@ KEPT_PREFIXES = 10_000
 """The checker discards nothing until it knows more prefixes than this."""
 KEPT_TERMS = 1000
 """The number of terms for which the leader and the committed prefix are kept."""
-_OF_LAB = LabStarted, ServerRemoved
+_LAB_EVENTS = LabStarted, ServerRemoved
 
 
 class SafetyChecker:
@@ -44,9 +44,9 @@ class SafetyChecker:
 
     def __init__(self) -> None:
         self.broken: dict[SafetyProperty, Violation] = {}
-        self._begin()
+        self._reset()
 
-    def _begin(self) -> None:
+    def _reset(self) -> None:
         """Reset the state: each cluster of a lab has its own logs and terms."""
         self._prefixes = Prefixes()
         self._logs: defaultdict[ServerId, KnownLog] = defaultdict(KnownLog)
@@ -58,7 +58,7 @@ class SafetyChecker:
         self._applied: dict[int, tuple[ServerId, Prefix]] = {}
         """For each index, the first server that applied it, and that server's prefix up to it."""
         self._last_applied: dict[ServerId, Index] = {}
-        self._enough = KEPT_PREFIXES
+        self._prefix_limit = KEPT_PREFIXES
         """``_forget`` runs when there are more prefixes than this."""
         self._found: list[Violation] = []
         self._time = 0.0
@@ -70,13 +70,13 @@ class SafetyChecker:
 
     def apply(self, event: Event, view: ClusterView) -> list[Violation]:
         """Check the next event; ``view`` is the cluster just before or just after it."""
-        if not event.source and not isinstance(event.what, _OF_LAB):
+        if not event.source and not isinstance(event.what, _LAB_EVENTS):
             return []
         self._time = event.virtual_time
         source = event.source
         match event.what:
             case LabStarted():
-                self._begin()
+                self._reset()
             case core.EntriesAppended(first_index, entries):
                 self._append(source, first_index, entries)
             case core.EntriesTruncated(from_index):
@@ -87,7 +87,7 @@ class SafetyChecker:
                 self._apply_to(source, index)
             case core.SnapshotInstalled(index, term, retained) if source in view.servers:
                 if not retained:
-                    self._begin_behind(source, index, term)
+                    self._start_after_snapshot(source, index, term)
                 self._logs[source].compact(index)
                 self._commit(source, view.servers[source].term, index)
             case core.LogCompacted(first_index=first_index):
@@ -95,66 +95,64 @@ class SafetyChecker:
             case ServerRemoved(server):
                 self._logs.pop(server, None)
             case core.RoleChanged(role, term):
-                self._take_role(source, role, term)
+                self._check_role(source, role, term)
             case ServerState() as state:
-                self._take_state(source, state)
-        if len(self._prefixes) > self._enough:
+                self._check_state(source, state)
+        if len(self._prefixes) > self._prefix_limit:
             self._forget()
         found, self._found = self._found, []
         return found
 
-    def _take_state(self, server: ServerId, state: ServerState) -> None:
+    def _check_state(self, server: ServerId, state: ServerState) -> None:
         """Check a ``ServerState``, which a server reports at its start and after lost events."""
         before = self._logs[server].tip
-        self._begin_behind(server, Index(state.first_index - 1), state.snapshot_term)
+        self._start_after_snapshot(server, Index(state.first_index - 1), state.snapshot_term)
         self._append(server, state.first_index, state.entries)
-        leads_on = state.role is core.Role.LEADER and self._leading.get(server) == state.term
-        if not self._prefixes.begins_with(self._logs[server].tip, before):
-            if leads_on:
+        still_leads = state.role is core.Role.LEADER and self._leading.get(server) == state.term
+        if not self._prefixes.starts_with(self._logs[server].tip, before):
+            if still_leads:
                 self._leader_changed_its_log(server, before)
             if self._committed:
-                self._find_committed(server)
-        self._take_role(server, state.role, state.term)
+                self._check_committed_survives(server)
+        self._check_role(server, state.role, state.term)
         self._commit(server, state.term, state.commit_index)
         self._last_applied[server] = Index(0)
         self._apply_to(server, state.last_applied)
 
-    def _begin_behind(self, server: ServerId, index: Index, term: Term) -> None:
+    def _start_after_snapshot(self, server: ServerId, index: Index, term: Term) -> None:
         """Replace a server's log with an empty one after a snapshot that ends at ``index``."""
-        self._logs[server] = KnownLog(index, [self._prefixes.behind(index, term, server)])
+        self._logs[server] = KnownLog(index, [self._prefixes.of_snapshot(index, term, server)])
 
-    def _find_committed(self, server: ServerId) -> None:
+    def _check_committed_survives(self, server: ServerId) -> None:
         """Check that some log still has the committed entries after ``server`` lost entries."""
         term = self._longest(self._committed)
-        knower, committed = self._committed[term]
+        committer, committed = self._committed[term]
         logs = self._logs.values()
-        if any(self._prefixes.begins_with(log.tip, committed) for log in logs):
+        if any(self._prefixes.starts_with(log.tip, committed) for log in logs):
             return
         entry = self._prefixes.entry(committed)
-        text = (
-            f"{entry}, which S{knower} knew to be committed in term {term}, is no longer in any log"
-        )
+        text = f"{entry}, which S{committer} knew to be committed in term {term}, is no longer in any log"
         index = self._prefixes[committed].index
-        self._violated(SafetyProperty.LEADER_COMPLETENESS, (knower, server), index, text)
+        self._violated(SafetyProperty.LEADER_COMPLETENESS, (committer, server), index, text)
 
     # --- Election Safety, Leader Completeness ------------------------------------------------
 
-    def _take_role(self, server: ServerId, role: core.Role, term: Term) -> None:
+    def _check_role(self, server: ServerId, role: core.Role, term: Term) -> None:
         if role is not core.Role.LEADER:
             self._leading.pop(server, None)
             return
-        leads_on = self._leading.get(server) == term
+        still_leads = self._leading.get(server) == term
         self._leading[server] = term
         winner, _ = self._elected.get(term, (server, 0))
         # A server that lost its term may win it again, and must have what it committed in it.
-        again = term in self._elected and not leads_on
+        again = term in self._elected and not still_leads
         if winner != server:
             text = f"S{winner} and S{server} both lead term {term}"
             self._violated(SafetyProperty.ELECTION_SAFETY, (winner, server), Index(0), text)
-        elif not leads_on:
+        elif not still_leads:
             self._elected[term] = (server, self._logs[server].tip)
         if earlier := [known for known in self._committed if known < term + again]:
-            self._complete(term, self._longest(earlier))
+            self._check_completeness(term, self._longest(earlier))
 
     def _commit(self, server: ServerId, term: Term, index: Index) -> None:
         """Record that a server in ``term`` knows its log to be committed up to ``index``.
@@ -169,20 +167,20 @@ class SafetyChecker:
         self._committed[term] = (server, committed)
         if term < max(self._elected, default=term):
             for later in [later for later in self._elected if later > term]:
-                self._complete(later, term)
+                self._check_completeness(later, term)
 
-    def _complete(self, term: Term, earlier: Term) -> None:
+    def _check_completeness(self, term: Term, earlier: Term) -> None:
         """Check that the leader of ``term`` started with the entries committed in ``earlier``."""
         leader, log = self._elected[term]
-        knower, committed = self._committed[earlier]
+        committer, committed = self._committed[earlier]
         index = self._prefixes[committed].index
-        if self._prefixes.begins_with(log, committed):
+        if self._prefixes.starts_with(log, committed):
             return
         text = (
             f"S{leader} leads term {term} without the entry {self._prefixes.entry(committed)}, "
-            f"which S{knower} knew to be committed in term {earlier}"
+            f"which S{committer} knew to be committed in term {earlier}"
         )
-        self._violated(SafetyProperty.LEADER_COMPLETENESS, (leader, knower), index, text)
+        self._violated(SafetyProperty.LEADER_COMPLETENESS, (leader, committer), index, text)
 
     # --- Leader Append-Only, Log Matching ------------------------------------------------------
 
@@ -192,10 +190,10 @@ class SafetyChecker:
             return  # a gap: events were lost, and a ServerState will follow
         self._truncate(server, first_index)
         for entry in entries:
-            log.prefixes.append(self._prefixes.longer(log.tip, entry, server))
-            self._match(server, log.tip)
+            log.prefixes.append(self._prefixes.extended(log.tip, entry, server))
+            self._check_log_matching(server, log.tip)
 
-    def _match(self, server: ServerId, prefix: Prefix) -> None:
+    def _check_log_matching(self, server: ServerId, prefix: Prefix) -> None:
         first = self._prefixes.first_like(prefix)
         if first != prefix:
             known = self._prefixes[first]
@@ -257,10 +255,10 @@ class SafetyChecker:
             terms = {self._longest(self._committed), *sorted(self._committed)[-KEPT_TERMS:]}
             self._committed = {term: self._committed[term] for term in terms}
         kept = {prefix for log in logs for prefix in log.prefixes}
-        for told in (self._applied, self._elected, self._committed):
-            kept.update(prefix for _, prefix in told.values())
+        for table in (self._applied, self._elected, self._committed):
+            kept.update(prefix for _, prefix in table.values())
         self._prefixes.keep(kept)
-        self._enough = max(len(self._prefixes) * 5 // 4, KEPT_PREFIXES)
+        self._prefix_limit = max(len(self._prefixes) * 5 // 4, KEPT_PREFIXES)
 
     def _longest(self, terms: Iterable[Term]) -> Term:
         """Return the one of ``terms`` with the longest committed prefix."""

@@ -27,7 +27,7 @@ KEPT = 10_000
 KEPT_MESSAGES = 3000
 KEPT_STEPS = 300
 KEPT_REQUESTS = 500
-TOGETHER = 0.002
+REAL_TIME_SLACK = 0.002
 """In real time, a server's events within this many seconds of a delivery count as its effects."""
 
 
@@ -65,16 +65,16 @@ class Transmission:
 
 
 @dataclass(slots=True)
-class _Moment:
+class _Instant:
     """A server's current instant: the messages that ``arrived``, and its next event's cause."""
 
     at: float = -1.0
     arrived: list[Transmission] = field(default_factory=list)
-    thread: int = 0
+    latest_cause: int = 0
 
 
 _FROM_LEADER = (msg.AppendEntries, msg.InstallSnapshot)
-_BROUGHT_BY: dict[type, tuple[str, tuple[type, ...]]] = {
+_TRIGGERS: dict[type, tuple[str, tuple[type, ...]]] = {
     core.VoteCast: ("candidate", (msg.RequestVote,)),
     core.PreVoteCast: ("candidate", (msg.RequestPreVote,)),
     core.VoteReceived: ("voter", (msg.RequestVoteReply,)),
@@ -86,7 +86,7 @@ _BROUGHT_BY: dict[type, tuple[str, tuple[type, ...]]] = {
     core.CommitAdvanced: ("", _FROM_LEADER),
 }
 """For each event type, the field that names the sender, and the messages that can cause it."""
-_LEADS_ON = (
+_CHAINED = (
     core.RoleChanged,
     core.EntriesAppended,
     core.EntriesTruncated,
@@ -127,7 +127,7 @@ _STEPS = (
     ev.ServerPaused,
     ev.ServerResumed,
 )
-_BY_ITSELF = (
+_SPONTANEOUS = (
     core.RoleReason.STARTED,
     core.RoleReason.ASKED,
     core.RoleReason.ELECTION_TIMEOUT,
@@ -143,13 +143,13 @@ class Causes:
     messages: list[Transmission] = field(default_factory=list)
     steps: list[CausalEvent] = field(default_factory=list)
     """The events in which a process or a role changes, or a leader appends or commits."""
-    _under_way: dict[int, Transmission] = field(default_factory=dict)
-    _moments: dict[ServerId, _Moment] = field(default_factory=dict)
+    _in_flight: dict[int, Transmission] = field(default_factory=dict)
+    _instants: dict[ServerId, _Instant] = field(default_factory=dict)
     _answers: dict[tuple[ServerId, ServerId], int] = field(default_factory=dict)
     """By (server, requester), the server's latest event in response to a request."""
     _appended: dict[ServerId, tuple[int, int]] = field(default_factory=dict)
     """By server, the first index and the sequence number of its latest append."""
-    _asked: dict[str, int] = field(default_factory=dict)
+    _writes: dict[str, int] = field(default_factory=dict)
     """The sequence numbers of clients' writes, by the text of their log entries."""
     _operations: dict[int, tuple[int, bool]] = field(default_factory=dict)
     """For each pending operation, the sequence number of its invocation and whether it writes."""
@@ -167,62 +167,62 @@ class Causes:
         what, server = event.what, event.source
         match what:
             case ev.MessageSent(number, message, due):
-                cause, server = self._why_sent(message, event.virtual_time), message.src
+                cause, server = self._send_cause(message, event.virtual_time), message.src
                 self._send(number, message, event, due, text, cause)
             case ev.MessageDelivered(number) | ev.MessageDropped(number):
                 cause, server = self._end(number, event)
-            case ev.MessageDuplicated(number, copy, due) if number in self._under_way:
-                passage = self._under_way[number]
-                cause = passage.sent
-                self._send(copy, passage.message, event, due, passage.text, cause)
+            case ev.MessageDuplicated(number, copy, due) if number in self._in_flight:
+                transmission = self._in_flight[number]
+                cause = transmission.sent
+                self._send(copy, transmission.message, event, due, transmission.text, cause)
             case ev.OperationInvoked() | ev.OperationReturned():
-                cause = self._serve(what, event)
+                cause = self._operation_cause(what, event)
             case _ if server:
-                cause = self._why_did(server, event, view)
+                cause = self._server_cause(server, event, view)
             case _:
-                cause, server = 0, self._of_lab(event)
-        deed = CausalEvent(event.sequence, event.virtual_time, server, what, text, cause)
-        self.events.append(deed)
-        if isinstance(what, _STEPS) or self._of_leader(deed):
-            self.steps.append(deed)
+                cause, server = 0, self._record_lab_event(event)
+        node = CausalEvent(event.sequence, event.virtual_time, server, what, text, cause)
+        self.events.append(node)
+        if isinstance(what, _STEPS) or self._is_leader_step(node):
+            self.steps.append(node)
             if len(self.steps) > 2 * KEPT_STEPS:
                 del self.steps[:KEPT_STEPS]
         if len(self.events) > 2 * KEPT:
             del self.events[:KEPT]
 
-    def _of_leader(self, deed: CausalEvent) -> bool:
+    def _is_leader_step(self, node: CausalEvent) -> bool:
         """Return whether the event is an append or a commit by a leader."""
-        leads = deed.event in (self._committed, self._appended.get(deed.server, (0, 0))[1])
-        return leads and self._leaders.get(deed.server) == deed.server
+        leads = node.event in (self._committed, self._appended.get(node.server, (0, 0))[1])
+        return leads and self._leaders.get(node.server) == node.server
 
     # --- Queries -----------------------------------------------------------------------------
 
     def find(self, event: int) -> CausalEvent | None:
         """Return the event with this sequence number, or None if it is no longer kept."""
-        place = bisect_left(self.events, event, key=lambda deed: deed.event)
-        found = self.events[place] if place < len(self.events) else None
+        index = bisect_left(self.events, event, key=lambda node: node.event)
+        found = self.events[index] if index < len(self.events) else None
         return found if found is not None and found.event == event else None
 
     def ancestors(self, event: int) -> Iterator[CausalEvent]:
         """Yield an event's cause, then the cause of that, and so on."""
-        deed = self.find(event)
-        while deed is not None and deed.cause:
-            if (deed := self.find(deed.cause)) is not None:
-                yield deed
+        node = self.find(event)
+        while node is not None and node.cause:
+            if (node := self.find(node.cause)) is not None:
+                yield node
 
     def effects(self, event: int) -> Iterator[CausalEvent]:
         """Yield an event's effects, up to and including the next messages that it caused."""
-        place = bisect_left(self.events, event, key=lambda deed: deed.event)
-        is_message = place < len(self.events) and isinstance(
-            self.events[place].what, ev.MessageSent
+        index = bisect_left(self.events, event, key=lambda node: node.event)
+        is_message = index < len(self.events) and isinstance(
+            self.events[index].what, ev.MessageSent
         )
         reached = {event}
-        for deed in self.events[place + 1 :]:
-            is_noted = isinstance(deed.what, core.ProgressChanged) and is_message
-            if deed.cause in reached and (is_noted or not isinstance(deed.what, _ROUTINE)):
-                yield deed
-                if not isinstance(deed.what, ev.MessageSent):
-                    reached.add(deed.event)
+        for node in self.events[index + 1 :]:
+            is_noted = isinstance(node.what, core.ProgressChanged) and is_message
+            if node.cause in reached and (is_noted or not isinstance(node.what, _ROUTINE)):
+                yield node
+                if not isinstance(node.what, ev.MessageSent):
+                    reached.add(node.event)
 
     # --- Messages ----------------------------------------------------------------------------
 
@@ -234,85 +234,85 @@ class Causes:
             answered = self.find(cause)
             routine = answered is None or isinstance(answered.what, ev.MessageSent)
             routine &= isinstance(message.outcome, msg.Appended)
-        passage = Transmission(
+        transmission = Transmission(
             number, message, text, routine, event.sequence, event.virtual_time, due
         )
-        self._under_way[number] = passage
-        self.messages.append(passage)
+        self._in_flight[number] = transmission
+        self.messages.append(transmission)
         if len(self.messages) > 2 * KEPT_MESSAGES:
             del self.messages[:KEPT_MESSAGES]
 
     def _end(self, number: int, event: ev.Event) -> tuple[int, ServerId]:
         """Record a delivery or drop. Return the event that sent the message, and the receiver."""
-        passage = self._under_way.pop(number, None)
-        if passage is None:
+        transmission = self._in_flight.pop(number, None)
+        if transmission is None:
             return 0, ServerId(0)
-        passage.ended, passage.at = event.sequence, event.virtual_time
-        src, dst = passage.message.src, passage.message.dst
+        transmission.ended, transmission.at = event.sequence, event.virtual_time
+        src, dst = transmission.message.src, transmission.message.dst
         if isinstance(event.what, ev.MessageDropped):
-            passage.lost = event.what.reason
+            transmission.lost = event.what.reason
             self._silence.setdefault((src, dst), event.sequence)
-            return passage.sent, dst
+            return transmission.sent, dst
         self._silence.pop((src, dst), None)
-        self._moment(dst, event.virtual_time).arrived.append(passage)
-        if not isinstance(passage.message, _REPLIES):
-            self._answers[dst, src] = passage.sent
-        return passage.sent, dst
+        self._instant(dst, event.virtual_time).arrived.append(transmission)
+        if not isinstance(transmission.message, _REPLIES):
+            self._answers[dst, src] = transmission.sent
+        return transmission.sent, dst
 
-    def _moment(self, server: ServerId, at: float, slack: float = 0.0) -> _Moment:
-        moment = self._moments.get(server)
-        if moment is None or at > moment.at + slack:
-            self._moments[server] = moment = _Moment(at)
-        return moment
+    def _instant(self, server: ServerId, at: float, slack: float = 0.0) -> _Instant:
+        instant = self._instants.get(server)
+        if instant is None or at > instant.at + slack:
+            self._instants[server] = instant = _Instant(at)
+        return instant
 
-    def _why_sent(self, message: Message, at: float) -> int:
+    def _send_cause(self, message: Message, at: float) -> int:
         if isinstance(message, _REPLIES):
             return self._answers.get((message.src, message.dst), 0)
         if isinstance(message, msg.AppendEntries) and message.entries:
             first, event = self._appended.get(message.src, (0, 0))
             if message.prev_log_index < first + len(message.entries) and event:
                 return event
-        moment = self._moments.get(message.src)
-        return moment.thread if moment is not None and moment.at == at else 0
+        instant = self._instants.get(message.src)
+        return instant.latest_cause if instant is not None and instant.at == at else 0
 
     # --- Servers -----------------------------------------------------------------------------
 
-    def _why_did(self, server: ServerId, event: ev.Event, view: ClusterView) -> int:
+    def _server_cause(self, server: ServerId, event: ev.Event, view: ClusterView) -> int:
         what = event.what
-        slack = TOGETHER if view.settings.real_time else 0.0
-        moment = self._moment(server, event.virtual_time, slack)
-        brought = _which(what, moment.arrived)
+        slack = REAL_TIME_SLACK if view.settings.real_time else 0.0
+        instant = self._instant(server, event.virtual_time, slack)
+        trigger = _find_trigger(what, instant.arrived)
         if isinstance(what, core.MessageIgnored):
-            return brought.sent if brought else 0
-        first = moment.arrived[0].sent if moment.arrived else 0
-        cause = brought.sent if brought else moment.thread or first
+            return trigger.sent if trigger else 0
+        first = instant.arrived[0].sent if instant.arrived else 0
+        cause = trigger.sent if trigger else instant.latest_cause or first
         if isinstance(what, core.RoleChanged):
-            if what.reason in _BY_ITSELF:
-                cause = self._why_stood(server, what, view)
+            if what.reason in _SPONTANEOUS:
+                cause = self._timeout_cause(server, what, view)
                 self._adopt(server, event)
-            self._take_role(server, what.role, event.sequence)
+            self._record_role(server, what.role, event.sequence)
         elif isinstance(what, core.EntriesAppended):
-            cause = self._why_appended(what, cause if brought else 0) or cause
+            cause = self._append_cause(what, cause if trigger else 0) or cause
             self._appended[server] = what.first_index, event.sequence
         elif isinstance(what, core.LeaderChanged) and what.leader is not None:
             self._leaders[server] = what.leader
-        elif isinstance(what, core.CommitAdvanced) and not brought:
+        elif isinstance(what, core.CommitAdvanced) and not trigger:
             self._committed = event.sequence
-        if brought is not None and isinstance(what, _ANSWERED):
-            self._answers[server, brought.message.src] = event.sequence
-        if isinstance(what, _LEADS_ON) and (brought or getattr(what, "voter", 0) != server):
-            moment.thread = event.sequence
-        elif brought is not None:
-            moment.thread = brought.sent
+        if trigger is not None and isinstance(what, _ANSWERED):
+            self._answers[server, trigger.message.src] = event.sequence
+        if isinstance(what, _CHAINED) and (trigger or getattr(what, "voter", 0) != server):
+            instant.latest_cause = event.sequence
+        elif trigger is not None:
+            instant.latest_cause = trigger.sent
         return cause
 
     def _adopt(self, server: ServerId, event: ev.Event) -> None:
         """Make an election the cause of the events that just preceded it, such as the new term."""
-        for deed in self.events[-3:]:
-            if (deed.server, deed.at, deed.cause) == (server, event.virtual_time, 0):
-                deed.cause = event.sequence
+        for node in self.events[-3:]:
+            if (node.server, node.at, node.cause) == (server, event.virtual_time, 0):
+                node.cause = event.sequence
 
-    def _take_role(self, server: ServerId, role: core.Role, event: int) -> None:
+    def _record_role(self, server: ServerId, role: core.Role, event: int) -> None:
         """Record the start of an election, or that a leader stepped down and so fell silent."""
         if role in (core.Role.CANDIDATE, core.Role.PRE_CANDIDATE):
             self._elections[server] = event
@@ -321,7 +321,7 @@ class Causes:
         elif self._leaders.get(server) == server:
             self._silence[server, ServerId(0)] = event
 
-    def _why_stood(self, server: ServerId, what: core.RoleChanged, view: ClusterView) -> int:
+    def _timeout_cause(self, server: ServerId, what: core.RoleChanged, view: ClusterView) -> int:
         """Return the event that caused an election timeout, or 0 if it is unknown.
 
         That is the server's previous, failed election, or the event that cut it off from the
@@ -336,19 +336,21 @@ class Causes:
         ways = (leader, ServerId(0)), (leader, server)
         return next((self._silence[way] for way in ways if way in self._silence), 0)
 
-    def _why_appended(self, what: core.EntriesAppended, brought: int) -> int:
-        if brought:
-            return brought
+    def _append_cause(self, what: core.EntriesAppended, trigger: int) -> int:
+        if trigger:
+            return trigger
         texts = (text for entry in what.entries for text in command_text(entry).split(", "))
-        return next((self._asked[text] for text in texts if text in self._asked), 0)
+        return next((self._writes[text] for text in texts if text in self._writes), 0)
 
     # --- Clients and the lab -----------------------------------------------------------------
 
-    def _serve(self, what: ev.OperationInvoked | ev.OperationReturned, event: ev.Event) -> int:
+    def _operation_cause(
+        self, what: ev.OperationInvoked | ev.OperationReturned, event: ev.Event
+    ) -> int:
         if isinstance(what, ev.OperationReturned):
-            asked, is_write = self._operations.pop(what.operation_id, (0, False))
+            invoked, is_write = self._operations.pop(what.operation_id, (0, False))
             is_done = is_write and what.outcome is ev.Outcome.OK
-            return self._committed if is_done and self._committed > asked else asked
+            return self._committed if is_done and self._committed > invoked else invoked
         is_write = what.kind is not ev.OperationKind.GET
         self._operations[what.operation_id] = event.sequence, is_write
         if len(self._operations) > KEPT_REQUESTS:
@@ -356,12 +358,12 @@ class Causes:
         if is_write:
             is_put = what.kind is ev.OperationKind.PUT
             command = Put(what.key, what.value) if is_put else Delete(what.key)
-            self._asked[describe_command(encode_command(command))] = event.sequence
-            if len(self._asked) > KEPT_REQUESTS:
-                del self._asked[next(iter(self._asked))]
+            self._writes[describe_command(encode_command(command))] = event.sequence
+            if len(self._writes) > KEPT_REQUESTS:
+                del self._writes[next(iter(self._writes))]
         return 0
 
-    def _of_lab(self, event: ev.Event) -> ServerId:
+    def _record_lab_event(self, event: ev.Event) -> ServerId:
         """Record that a server stopped or resumed sending. Return that server, or else 0."""
         match event.what:
             case ev.ServerExited(server) | ev.ServerPaused(server):
@@ -373,16 +375,16 @@ class Causes:
         return ServerId(0)
 
 
-def _which(what: ev.Payload, arrived: list[Transmission]) -> Transmission | None:
+def _find_trigger(what: ev.Payload, arrived: list[Transmission]) -> Transmission | None:
     """Return the message in ``arrived`` that caused the event, if any."""
-    return next((one for one in arrived if _brings(one.message, what)), None)
+    return next((one for one in arrived if _triggers(one.message, what)), None)
 
 
-def _brings(message: Message, what: ev.Payload) -> bool:
+def _triggers(message: Message, what: ev.Payload) -> bool:
     match what:
         case core.MessageIgnored(src, kind):
             return (message.src, type(message).__name__) == (src, kind)
         case core.TermChanged(term) | core.RoleChanged(core.Role.FOLLOWER, term):
             return message.term == term
-    sender, kinds = _BROUGHT_BY.get(type(what), ("", ()))
+    sender, kinds = _TRIGGERS.get(type(what), ("", ()))
     return isinstance(message, kinds) and (not sender or getattr(what, sender) == message.src)

@@ -14,7 +14,7 @@ from raftviz.model.events import Event
 from raftviz.model.text.events import LONG, describe
 from raftviz.model.view import ClusterView
 
-MOST = 500
+MAX_DECISIONS = 500
 """The number of decisions that are kept."""
 
 
@@ -34,7 +34,7 @@ class Decision:
         """Return whether ``reason`` merely follows from the wrong result of this broken rule."""
         mine = self.reason
         is_wrong = mine.broken and mine.result != mine.right
-        follows = reason.rule in _GOES_ON.get(mine.rule, ())
+        follows = reason.rule in _DEPENDENTS.get(mine.rule, ())
         return bool(is_wrong and follows and at == self.at and not self.text)
 
 
@@ -42,7 +42,7 @@ class Decision:
 class _Rule:
     """How a rule is explained: its statement, and the events that show its outcome."""
 
-    says: str
+    statement: str
     leads_to: tuple[type, ...]
     """The events that can report the outcome."""
     otherwise: str = ""
@@ -52,7 +52,7 @@ class _Rule:
 _VOTES = (core.VoteCast, core.PreVoteCast)
 _ROLES = (core.TermChanged, core.RoleChanged)
 
-_GOES_ON = {"quorum": ("is_quorum", "may_commit"), "may_vote_for": ("is_log_up_to_date",)}
+_DEPENDENTS = {"quorum": ("is_quorum", "may_commit"), "may_vote_for": ("is_log_up_to_date",)}
 """For each rule, the rules that use its result in the same decision."""
 
 _RULES = {
@@ -108,7 +108,7 @@ _RULES = {
 
 def rule_statement(rule: str) -> str:
     """Return a rule's one-sentence statement with its section, or "" for an unknown rule."""
-    return _RULES[rule].says if rule in _RULES else ""
+    return _RULES[rule].statement if rule in _RULES else ""
 
 
 def _otherwise(rule: str) -> str:
@@ -123,27 +123,27 @@ def _leads_to(rule: str) -> tuple[type, ...]:
 class Decisions:
     """The latest decisions, oldest first."""
 
-    all: deque[Decision] = field(default_factory=lambda: deque(maxlen=MOST))
+    all: deque[Decision] = field(default_factory=lambda: deque(maxlen=MAX_DECISIONS))
     _open: dict[ServerId, Decision] = field(default_factory=dict)
     """Each server's latest decision, whose outcome its next events may report."""
 
     def apply(self, event: Event, view: ClusterView) -> None:
         """Record an event; ``view`` is the cluster just before it."""
-        what, begun = event.what, self._open.get(event.source)
+        what, pending = event.what, self._open.get(event.source)
         if isinstance(what, core.RuleApplied):
-            if begun is None or not begun.explains(event.virtual_time, what):
+            if pending is None or not pending.explains(event.virtual_time, what):
                 text = _otherwise(what.rule)
-                self._open[event.source] = begun = Decision(
+                self._open[event.source] = pending = Decision(
                     event.virtual_time, event.source, what, text and f"S{event.source} {text}"
                 )
                 if text:
-                    self.all.append(begun)
-        elif begun is not None and event.virtual_time > begun.at:
+                    self.all.append(pending)
+        elif pending is not None and event.virtual_time > pending.at:
             del self._open[event.source]
-        elif begun is not None and isinstance(what, _leads_to(begun.reason.rule)):
-            if not begun.text:
-                self.all.append(begun)
-            begun.text = describe(event, view)
+        elif pending is not None and isinstance(what, _leads_to(pending.reason.rule)):
+            if not pending.text:
+                self.all.append(pending)
+            pending.text = describe(event, view)
 
     def of(self, server: ServerId | None) -> Sequence[Decision]:
         """Return the decisions of ``server``, or of all servers if it is None."""

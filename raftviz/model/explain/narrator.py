@@ -28,8 +28,8 @@ class Narrator:
     def __init__(self) -> None:
         self._view = ClusterView()
         self._waiting: list[_Sentence] = []
-        self._left_out = 0
-        self._began = 0
+        self._skipped = 0
+        self._start_sequence = 0
         """The sequence number shared by the events that describe the initial state."""
         self._is_introduced = True
 
@@ -37,13 +37,13 @@ class Narrator:
         """Queue a sentence for the event if it is important enough."""
         weight = _WEIGHTS.get(type(event.what)) or weight_of(event, self._view)
         if isinstance(event.what, LabStarted):
-            self._began, self._is_introduced = event.sequence, False
-            self._waiting, self._left_out = [], 0
-        elif weight >= Weight.EVENT and event.sequence != self._began:
+            self._start_sequence, self._is_introduced = event.sequence, False
+            self._waiting, self._skipped = [], 0
+        elif weight >= Weight.EVENT and event.sequence != self._start_sequence:
             self._waiting.append(_Sentence(weight, describe(event, self._view)))
             if len(self._waiting) > MAX_WAITING:
                 self._waiting.remove(min(self._waiting, key=lambda one: one.weight))
-                self._left_out += 1
+                self._skipped += 1
         self._view.apply(event)
 
     def next_sentence(self) -> str | None:
@@ -53,8 +53,8 @@ class Narrator:
             return self._state()
         if self._waiting:
             return self._waiting.pop(0).text.translate(SPOKEN)
-        left_out, self._left_out = self._left_out, 0
-        return f"{left_out} more skipped. Now {self._state()}" if left_out else None
+        skipped, self._skipped = self._skipped, 0
+        return f"{skipped} more skipped. Now {self._state()}" if skipped else None
 
     def _state(self) -> str:
         view = self._view
@@ -63,6 +63,6 @@ class Narrator:
         violated = (
             f"; {name} is violated" for name, (_, one) in view.verdicts.items() if one.violated
         )
-        still = "" if view.clock.rate else "; time is frozen"
+        frozen = "" if view.clock.rate else "; time is frozen"
         state = f"{alive} of {len(view.servers)} servers are alive, and {leader}"
-        return f"{state}; the term is {view.term}{still}{''.join(violated)}"
+        return f"{state}; the term is {view.term}{frozen}{''.join(violated)}"

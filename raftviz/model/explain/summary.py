@@ -30,7 +30,7 @@ class RunSummary:
     refused: list[str] = field(default_factory=list)
     """The commands that were refused. A command that is valid in one run may not be in another."""
     _committed: dict[int, Entry] = field(default_factory=dict)
-    _looked_at: dict[ServerId, int] = field(default_factory=dict)
+    _checked_up_to: dict[ServerId, int] = field(default_factory=dict)
 
     def apply(self, event: Event) -> None:
         before = self.view.time
@@ -47,14 +47,14 @@ class RunSummary:
                 known = self.view.operation(number)
                 if known is not None and known.kind is not OperationKind.GET:
                     self.writes[outcome] += 1
-        self._look_at_commits(event.source)
+        self._check_commits(event.source)
 
-    def _look_at_commits(self, source: ServerId) -> None:
+    def _check_commits(self, source: ServerId) -> None:
         server = self.view.servers.get(source)
-        if server is None or server.commit_index == self._looked_at.get(source, 0):
+        if server is None or server.commit_index == self._checked_up_to.get(source, 0):
             return
-        first = min(server.commit_index, self._looked_at.get(source, 0)) + 1
-        self._looked_at[source] = server.commit_index
+        first = min(server.commit_index, self._checked_up_to.get(source, 0)) + 1
+        self._checked_up_to[source] = server.commit_index
         last = min(server.commit_index, server.last_index)
         for index in range(max(first, server.known_from), last + 1):
             entry = server.known_entry(index)

@@ -45,7 +45,7 @@ SHORT = 24
 LONG = 200
 ENTRIES_NAMED = 3
 
-_NOBODY = ServerView(ServerId(0))
+_NO_SERVER = ServerView(ServerId(0))
 
 
 class MessageKind(enum.Enum):
@@ -69,7 +69,7 @@ class MessageKind(enum.Enum):
 
 
 _ROUTINE = (MessageKind.HEARTBEAT, MessageKind.APPEND_OK)
-_TOLD = (MessageKind.APPEND, MessageKind.APPEND_REFUSED, MessageKind.TIMEOUT_NOW)
+_NOTABLE = (MessageKind.APPEND, MessageKind.APPEND_REFUSED, MessageKind.TIMEOUT_NOW)
 
 
 def kind_of(message: Message) -> MessageKind:
@@ -140,21 +140,21 @@ def noteworthy(event: ev.Event, view: ClusterView | None = None) -> bool:
 
 def weight_of(event: ev.Event, view: ClusterView | None = None) -> Weight:
     """Return an event's importance; ``view`` is the cluster just before it."""
-    before = view.servers.get(event.source, _NOBODY) if view else _NOBODY
+    before = view.servers.get(event.source, _NO_SERVER) if view else _NO_SERVER
     match event.what:
         case ev.MessageSent(message=message):
-            return Weight.DETAIL if kind_of(message) in _TOLD else Weight.ROUTINE
+            return Weight.DETAIL if kind_of(message) in _NOTABLE else Weight.ROUTINE
         case ev.MessageDropped(message_id) | ev.MessageDuplicated(message_id):
             flight = view.flight(message_id) if view else None
-            told = flight is not None and kind_of(flight.message) not in _ROUTINE
-            return Weight.DETAIL if told else Weight.ROUTINE
+            is_notable = flight is not None and kind_of(flight.message) not in _ROUTINE
+            return Weight.DETAIL if is_notable else Weight.ROUTINE
         case core.RoleChanged(role=role) if core.Role.LEADER in (role, before.role):
             return Weight.TURN
         case core.RoleChanged(role=core.Role.FOLLOWER):
             return Weight.EVENT
         case ev.ServerExited() | ev.Verdict():
             return Weight.TURN
-        case ev.ServerSpawned(server) if view and view.servers.get(server, _NOBODY).exit:
+        case ev.ServerSpawned(server) if view and view.servers.get(server, _NO_SERVER).exit:
             return Weight.NEWS
         case core.CommitAdvanced() if before.role is core.Role.LEADER:
             return Weight.NEWS
@@ -284,8 +284,8 @@ def describe(event: ev.Event, view: ClusterView | None = None) -> str:
 # --- The lab, its processes and its network ----------------------------------------------------
 
 
-def _size(began: ev.LabStarted) -> str:
-    return "1 server" if len(began.servers) == 1 else f"{len(began.servers)} servers"
+def _size(settings: ev.LabStarted) -> str:
+    return "1 server" if len(settings.servers) == 1 else f"{len(settings.servers)} servers"
 
 
 def _of_lab(
@@ -302,8 +302,8 @@ def _of_lab(
         case ev.ClockChanged(rate=rate):
             return f"time runs at {rate_text(rate)}"
         case ev.CommandGiven(text, ok, answer):
-            said = printable(answer.replace("\n", "; "), LONG)
-            result = said if ok else f"refused: {said}"
+            reply = printable(answer.replace("\n", "; "), LONG)
+            result = reply if ok else f"refused: {reply}"
             return f"» {printable(text, LONG)}: {result}"
         case ev.Warned(text):
             return f"warning: {printable(text, LONG)}"
@@ -429,7 +429,7 @@ def _of_server(
     me = f"S{source}"
     match what:
         case core.RoleChanged():
-            return f"{me} {_role_change(what, view.servers.get(source, _NOBODY))}"
+            return f"{me} {_role_change(what, view.servers.get(source, _NO_SERVER))}"
         case core.VoteReceived() | core.PreVoteReceived():
             return f"{me} {event_text(what, source)}{_count_votes(what, source, view)}"
         case core.TimerArmed(core.TimerKind.HEARTBEAT, _, interval):
@@ -452,12 +452,12 @@ def _of_server(
         case DiskBusy(until):
             return f"{me}'s slow disk is busy until {clock_text(until)}"
         case ServerState():
-            entries_told = entries_text(len(what.entries))
+            entry_count = entries_text(len(what.entries))
             place = f" from {what.first_index} on" if what.first_index > 1 else ""
             if (known := view.servers.get(source)) is not None and not known.alive:
-                return f"{me} is dead; its disk has term {what.term}, {entries_told}{place}"
+                return f"{me} is dead; its disk has term {what.term}, {entry_count}{place}"
             role = role_name(what.role)
-            return f"{me} reports its state: {role} in term {what.term}, {entries_told}{place}"
+            return f"{me} reports its state: {role} in term {what.term}, {entry_count}{place}"
         case ObservationsLost(count):
             return f"{count} events of {me} were lost: the lab could not read them fast enough"
     return f"{me} {event_text(what, source)}"
@@ -503,32 +503,35 @@ def _entries(first_index: int, entries: Sequence[Entry]) -> str:
     return ", ".join(named)
 
 
-def enabled_options(began: ev.LabStarted) -> list[str]:
+def enabled_options(settings: ev.LabStarted) -> list[str]:
     """Return the names of the enabled options, and the user's programs."""
     switches = {
-        "pre-vote": began.pre_vote,
-        "check-quorum": began.check_quorum,
-        "one entry per message": began.one_entry,
-        "in one process": began.in_process,
-        "in real time: this run is not reproducible": began.real_time,
+        "pre-vote": settings.pre_vote,
+        "check-quorum": settings.check_quorum,
+        "one entry per message": settings.one_entry,
+        "in one process": settings.in_process,
+        "in real time: this run is not reproducible": settings.real_time,
     }
     programs = (
         f"{f'S{one.server}' if one.server else 'all servers'}: {printable(one.command, SHORT)}"
-        for one in began.programs
+        for one in settings.programs
     )
     return [*(name for name, is_on in switches.items() if is_on), *programs]
 
 
-def settings_text(began: ev.LabStarted) -> str:
+def settings_text(settings: ev.LabStarted) -> str:
     """Describe the settings that a cluster started with."""
-    low, high = milliseconds(began.election_timeout_min), milliseconds(began.election_timeout_max)
+    low, high = (
+        milliseconds(settings.election_timeout_min),
+        milliseconds(settings.election_timeout_max),
+    )
     return ", ".join(
         (
-            f"seed {began.seed}",
+            f"seed {settings.seed}",
             f"election timeouts from {low} to {high}",
-            f"a heartbeat every {milliseconds(began.heartbeat_interval)}",
-            f"initial message delay {milliseconds(began.delay)}",
-            *(enabled_options(began) or ["no pre-vote, no check-quorum"]),
+            f"a heartbeat every {milliseconds(settings.heartbeat_interval)}",
+            f"initial message delay {milliseconds(settings.delay)}",
+            *(enabled_options(settings) or ["no pre-vote, no check-quorum"]),
         )
     )
 

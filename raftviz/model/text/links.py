@@ -44,7 +44,7 @@ def delay_text(rules: LinkRules) -> str:
 
 def rules_text(rules: LinkRules) -> str:
     """Summarize the rules, as ``10 ms, loses 50 %``."""
-    told = [
+    parts = [
         word
         for word, holds in (
             ("cut", rules.cut),
@@ -54,17 +54,17 @@ def rules_text(rules: LinkRules) -> str:
         )
         if holds
     ]
-    told.append(delay_text(rules))
+    parts.append(delay_text(rules))
     for words, share in (
         ("loses", rules.loss),
         ("duplicates", rules.duplication),
         ("reorders", rules.reordering),
     ):
         if share:
-            told.append(f"{words} {share_text(share)}")
+            parts.append(f"{words} {share_text(share)}")
     if rules.bandwidth:
-        told.append(f"{bandwidth_text(rules.bandwidth)} at most")
-    return ", ".join(told)
+        parts.append(f"{bandwidth_text(rules.bandwidth)} at most")
+    return ", ".join(parts)
 
 
 def describe_link(what: ev.LinkChanged, view: ClusterView) -> str:

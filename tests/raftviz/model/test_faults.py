@@ -121,37 +121,37 @@ def test_what_befalls_a_stranger_changes_nothing() -> None:
 
 WORDS: list[tuple[ev.Payload, str]] = [
     (SLOW, "the disk of S3 takes 50 ms longer for each fsync"),
-    (ev.DiskChanged(S3), "the disk of S3 is in order"),
+    (ev.DiskChanged(S3), "the disk of S3 is healthy"),
     (
         WORST,
         "the disk of S3 takes 50 ms longer for each fsync and is full and fails the next fsync "
         "and loses power in the middle of its next write",
     ),
-    (ev.DiskDamaged(S3, "all is wiped"), "on the disk of S3 all is wiped"),
-    (ev.PowerCut(S3), "the power of S3 is cut: what it has not synced is lost"),
+    (ev.DiskDamaged(S3, "all is wiped"), "on the disk of S3, all is wiped"),
+    (ev.PowerCut(S3), "S3 loses power: its unsynced writes are lost"),
     (
         ev.ServerClockChanged(S3, 1.5),
         "the clock of S3 runs 1.5 times as fast as the others",
     ),
-    (ev.ServerClockChanged(S3, 1.0), "the clock of S3 runs like those of the others again"),
+    (ev.ServerClockChanged(S3, 1.0), "the clock of S3 runs at normal speed again"),
     (
         ev.RuleBroken(S3, "vote-twice"),
-        "S3 breaks a rule of Raft on purpose from here on: vote-twice",
+        "S3 now breaks a rule of Raft on purpose: vote-twice",
     ),
-    (ev.RuleMended(S3, "vote-twice"), "S3 keeps the rule again: vote-twice"),
-    (ev.ServerAdded(S6), "the laboratory has one more server, S6"),
-    (ev.ServerRemoved(S6), "S6 has left the laboratory"),
-    (ev.LoadChanged("load 8 clients"), "clients begin to work: load 8 clients"),
+    (ev.RuleMended(S3, "vote-twice"), "S3 follows the rule again: vote-twice"),
+    (ev.ServerAdded(S6), "S6 is added to the lab"),
+    (ev.ServerRemoved(S6), "S6 is removed from the lab"),
+    (ev.LoadChanged("load 8 clients"), "the load starts: load 8 clients"),
     (ev.LoadChanged(""), "the load is off"),
     (
         MEASURED,
         "load: 200/s  p50 10 ms  p90 20 ms  p99 99 ms  3 failed  1 unknown  5 waiting",
     ),
     (ev.LoadMeasured(1.0, 0, 0, 0, 5, 0.0, 0.0, 0.0), "load: 0/s  5 waiting"),
-    (ev.ChaosChanged("chaos on seed 7"), "faults come at random: chaos on seed 7"),
+    (ev.ChaosChanged("chaos on seed 7"), "random faults start: chaos on seed 7"),
     (ev.ChaosChanged(""), "chaos is off"),
     (ev.StepTaught("Elections", "step 1", "Ask."), "the lesson is at Elections, step 1"),
-    (ev.StepTaught("", "", ""), "no lesson is taught any more"),
+    (ev.StepTaught("", "", ""), "the lesson has ended"),
 ]
 
 

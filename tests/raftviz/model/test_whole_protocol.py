@@ -422,7 +422,7 @@ ROUTINE: list[tuple[Emitted, str]] = [
     ),
     (
         (1, server_state(1, role=Role.PRE_CANDIDATE, term=3, log=LOG, behind=(90, 3))),
-        "S1 tells its state: pre-candidate in term 3, 4 entries from 91 on",
+        "S1 reports its state: pre-candidate in term 3, 4 entries from 91 on",
     ),
 ]
 

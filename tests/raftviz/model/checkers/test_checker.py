@@ -33,10 +33,10 @@ def read(value):
 @pytest.mark.parametrize(
     ("said", "text"),
     [
-        (CommitAdvanced(101), "S2 calls entry 101 committed, and its log ends at 2"),
+        (CommitAdvanced(101), "S2 has commitIndex 101, but its log ends at 2"),
         (CommitAdvanced(0), "the commitIndex of S2 falls from 1 to 0"),
-        (Applied(2), "S2 applies entry 2, and its commitIndex is 1"),
-        (TermChanged(0), "S2 goes from term 1 to 0"),
+        (Applied(2), "S2 applies entry 2, but its commitIndex is 1"),
+        (TermChanged(0), "S2 goes back from term 1 to 0"),
     ],
 )
 def test_a_server_is_held_against_itself(said, text):

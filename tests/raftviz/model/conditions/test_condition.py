@@ -231,12 +231,12 @@ def test_a_wrong_condition_is_refused_before_it_is_judged(
         ("leader == 1 || s9.term == 1", 16, "there is no s9; the servers are s1, s2, s3, s4, s5"),
         ("leader && true", 1, "&& and || need true or false (leader != 0)"),
         ("s1.term < 'x'", 1, "do not fit together"),
-        ("s1.role", 1, 'this is neither true nor false but "follower"'),
-        ("time", 1, "this is neither true nor false but 7.5"),
-        ("s1", 1, "this is neither true nor false but S1 follower term 3"),
+        ("s1.role", 1, 'the result is neither true nor false but "follower"'),
+        ("time", 1, "the result is neither true nor false but 7.5"),
+        ("s1", 1, "the result is neither true nor false but S1 follower term 3"),
         ("s1.role.matches('(')", 1, "not a valid regex"),
         ("contains(1)", 1, "contains"),
-        ("true && start.term == 1", 9, "start is known in lessons only"),
+        ("true && start.term == 1", 9, "start is available only in lessons"),
     ],
 )
 def test_what_cannot_be_judged_is_said(text: str, column: int, reason: str) -> None:
@@ -302,7 +302,7 @@ def test_no_text_does_harm(text: str) -> None:
     ("text", "seen"),
     [
         ("leader == 1 && term > 9", "leader = 2, term = 3"),
-        ("s1.kv.y == '1'", "s1.kv.y is not there"),
+        ("s1.kv.y == '1'", "s1.kv.y is missing"),
         ("s1.kv['x'] == '1'", "s1.kv['x'] = \"9\""),
         ("s1.log[2].term == 4", "s1.log[2].term = 3"),
         ("s1.log.exists(e, e.term == 7)", "s1.log = [1/1 no-op, 2/3 no-op, 3/3 x=9]"),
@@ -314,7 +314,7 @@ def test_no_text_does_harm(text: str) -> None:
         ("time > 8.0", "time = 7.5"),
         ("!s2.alive", "s2.alive = true"),
         ("size(last.kind) == 9", 'last.kind = "get"'),
-        ("1 == 2", "it looks at nothing in the cluster"),
+        ("1 == 2", "it refers to no variable"),
     ],
 )
 def test_explains_what_it_saw(text: str, seen: str) -> None:

@@ -182,7 +182,7 @@ def returned(outcome: Outcome, found: bool = False, value: bytes = b"") -> Opera
     return OperationReturned(1, outcome, found, value, "no leader")
 
 
-LOSS_WORDS = "by the share of messages that its link loses"
+LOSS_TEXT = "the link is lossy"
 STORY: list[tuple[Emitted, str]] = [
     # With nothing known before
     (STARTS, "S3 starts an election in term 5: it heard from no leader"),
@@ -221,19 +221,19 @@ STORY: list[tuple[Emitted, str]] = [
         "S5 removes its entries from 4 on: they conflict with the leader's",
     ),
     ((2, CommitAdvanced(Index(4))), "S2 commits up to 4"),
-    (started(5, seed=9), "a laboratory of 5 servers starts (seed 9)"),
+    (started(5, seed=9), "a cluster of 5 servers starts (seed 9)"),
     (CommandGiven("kill 2", True, "S2 killed"), "» kill 2: S2 killed"),
     (CommandGiven("kill 9", False, "there is no S9"), "» kill 9: refused: there is no S9"),
     (Warned("it is late"), "warning: it is late"),
     (spawned(2), "S2 starts as process 82 at 127.0.0.1:4002"),
     (ServerExited(S2, 82, "killed (SIGKILL)", True), "S2 is dead: killed (SIGKILL)"),
-    (ServerExited(S2, 82, "exit status 3", False), "S2 died by itself: exit status 3"),
-    (ServerPaused(S2), "S2 is paused (SIGSTOP): its process stops where it is"),
-    (ServerResumed(S2), "S2 goes on (SIGCONT): to itself, no time has passed"),
+    (ServerExited(S2, 82, "exit status 3", False), "S2 exited unexpectedly: exit status 3"),
+    (ServerPaused(S2), "S2 is paused (SIGSTOP): its connections stay open"),
+    (ServerResumed(S2), "S2 resumes (SIGCONT): its clock did not advance"),
     (returned(Outcome.OK), "operation 1: done"),
     (
         (2, ObservationsLost(7)),
-        "7 events of S2 were lost: they came faster than they could be read",
+        "7 events of S2 were lost: the lab could not read them fast enough",
     ),
     (MessageSent(1, APPEND, 1.0), "S2 → S3  AppendEntries  term 3, after 4/3, +1 entry"),
 ]
@@ -266,22 +266,22 @@ ROUTINE: list[tuple[Emitted, str]] = [
         (1, MessageIgnored(S3, "RequestVoteReply", "the election is over")),
         "S1 ignores RequestVoteReply from S3: the election is over",
     ),
-    ((3, CANDIDATE), "S3 tells its state: candidate in term 4, 0 entries"),
+    ((3, CANDIDATE), "S3 reports its state: candidate in term 4, 0 entries"),
     (ClockChanged(1.0, 0.0, 1.0), "time runs at ×1"),
     (ClockChanged(1.0, 0.0, 0.05), "time runs at ×1/20"),
     (LinkChanged(S1, S2, True, 0.01), "the link S1 → S2 is cut: every message on it is lost"),
-    (LinkChanged(S1, S2, False, 0.01), "the link S1 → S2 is open, 10 ms long"),
+    (LinkChanged(S1, S2, False, 0.01), "the link S1 → S2 is open, delay 10 ms"),
     (
         LinkChanged(S1, S2, False, 0.01, stalled=True),
-        "the link S1 → S2 stalls: what is sent waits, and arrives late",
+        "the link S1 → S2 stalls: messages wait and arrive late",
     ),
     (
         LinkChanged(S1, S2, False, 0.01, reset=True),
-        "the link S1 → S2 is reset: its connection is broken, with all that was on it",
+        "the link S1 → S2 is reset: its connection closes and messages in flight are lost",
     ),
     (
         LinkChanged(S1, S2, False, 0.01, held=True, kind="AppendEntries"),
-        "the link S1 → S2 for AppendEntries holds every message until somebody releases it",
+        "the link S1 → S2 for AppendEntries holds every message until you release it",
     ),
     (
         LinkChanged(
@@ -296,7 +296,7 @@ ROUTINE: list[tuple[Emitted, str]] = [
             reordering=1.0,
             bandwidth=12_500,
         ),
-        "the link S1 → S2 is open, 200 ms ± 50 ms (normal), loses 12.5 %, doubles 1 %, "
+        "the link S1 → S2 is open, 200 ms ± 50 ms (normal), loses 12.5 %, duplicates 1 %, "
         "reorders 100 %, 12.5 kB/s at most",
     ),
     (
@@ -306,15 +306,15 @@ ROUTINE: list[tuple[Emitted, str]] = [
     (RequestSent(7, NOBODY, S2, "Propose", 1.0), "client → S2  Propose"),
     (MessageHeld(7), "held: message 7"),
     (MessageRescheduled(7, 1.5), "due at 00:01.500: message 7"),
-    (MessageDuplicated(7, 8, 1.5), "sent once more, as #8: message 7"),
-    (MessageDropped(7, DropReason.LOSS), f"lost, {LOSS_WORDS}: message 7"),
-    (MessageDropped(7, DropReason.LINK_RESET), "lost, its connection was broken: message 7"),
+    (MessageDuplicated(7, 8, 1.5), "duplicated as #8: message 7"),
+    (MessageDropped(7, DropReason.LOSS), f"lost, {LOSS_TEXT}: message 7"),
+    (MessageDropped(7, DropReason.LINK_RESET), "lost, the connection was reset: message 7"),
     (PUTS, "a client asks S2: put x=1"),
     (GETS, "a client asks the leader: get x"),
-    (MachineKnown(S2, Index(9), T3, b""), "what S2's state machine held at entry 9 is known"),
+    (MachineKnown(S2, Index(9), T3, b""), "S2's state machine at index 9 is known"),
     (MessageSent(1, BEAT, 1.0), "S2 → S3  AppendEntries  term 3, after 4/3, heartbeat"),
     (MessageDelivered(7), "arrived: message 7"),
-    (MessageDropped(7, DropReason.SERVER_DOWN), "lost, nobody was there to take it: message 7"),
+    (MessageDropped(7, DropReason.SERVER_DOWN), "lost, the receiver is down: message 7"),
 ]
 
 
@@ -352,19 +352,19 @@ FIVE = cluster(5, leader=2, term=3)
             FIVE,
             LinkChanged(S2, S3, True, 0.01),
             "the link S2 → S3 is cut: every message on it is lost; "
-            "S3 hears no heartbeat, and will start an election",
+            "S3 gets no heartbeats and will start an election",
         ),
         (
             FIVE,
             LinkChanged(S3, S2, False, 0.01, stalled=True),
-            "the link S3 → S2 stalls: what is sent waits, and arrives late; "
-            "the leader S2 cannot count S3 into a majority",
+            "the link S3 → S2 stalls: messages wait and arrive late; "
+            "the leader S2 cannot count S3 towards a majority",
         ),
         (
             FIVE,
             LinkChanged(S1, S3, False, 0.01, reset=True),
-            "the link S1 → S3 is reset: its connection is broken, with all that was on it; "
-            "S3 hears nothing of S1, and gets no vote from it",
+            "the link S1 → S3 is reset: its connection closes and messages in flight are lost; "
+            "S3 gets no messages or votes from S1",
         ),
         (
             [*FIVE, ServerExited(S3, 83, "killed (SIGKILL)", True)],
@@ -419,11 +419,11 @@ FIVE = cluster(5, leader=2, term=3)
         ),
         ([*FIVE, PUTS], returned(Outcome.OK), "put x=1: done"),
         ([*FIVE, GETS], returned(Outcome.OK, True, b"9"), "get x: 9"),
-        ([*FIVE, GETS], returned(Outcome.OK), "get x: there is none"),
+        ([*FIVE, GETS], returned(Outcome.OK), "get x: not found"),
         (
             [*FIVE, PUTS],
             returned(Outcome.FAILED),
-            "put x=1: nothing was done (no leader)",
+            "put x=1: failed with no effect (no leader)",
         ),
         (
             [*FIVE, PUTS],
@@ -440,7 +440,7 @@ FIVE = cluster(5, leader=2, term=3)
             MessageDelivered(1),
             "arrived: S2 → S3  AppendEntries  term 3, after 4/3, +1 entry",
         ),
-        (FIVE, ClockChanged(1.0, 0.0, 0.0), "time stands still"),
+        (FIVE, ClockChanged(1.0, 0.0, 0.0), "time is frozen"),
         (
             [*FIVE, ClockChanged(1.0, 0.0, 0.0)],
             ClockChanged(12.34, 0.0, 0.0),
