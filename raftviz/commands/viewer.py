@@ -215,8 +215,8 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "share this screen: guests who open the link can watch and vote. ADDRESS is an address "
         "of this host, with an optional port; without it, only this host can connect. "
         "With a FOLDER written by `raftviz page`, guests can also explore on their own. "
-        "tls encrypts, with the certificate in FILE or a new one; `share commands` then lets guests "
-        "kill servers, cut links, and write",
+        "tls encrypts, with the certificate in FILE or a new one; `share commands` then lets "
+        "guests kill servers, cut links, and write",
         "share 192.168.1.20",
         Takes.NOTHING,
         _share,

@@ -131,7 +131,10 @@ class SafetyChecker:
         if any(self._prefixes.starts_with(log.tip, committed) for log in logs):
             return
         entry = self._prefixes.entry(committed)
-        text = f"{entry}, which S{committer} knew to be committed in term {term}, is no longer in any log"
+        text = (
+            f"{entry}, which S{committer} knew to be committed in term {term}, "
+            "is no longer in any log"
+        )
         index = self._prefixes[committed].index
         self._violated(SafetyProperty.LEADER_COMPLETENESS, (committer, server), index, text)
 

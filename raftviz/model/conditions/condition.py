@@ -122,7 +122,7 @@ class Condition:
             elif name in VALUES:
                 values[name] = VALUES[name](view)
             elif name in NAMES:
-                self._fail(name, f"{name} is available only in lessons")
+                self._fail(name, f"{name} is available in lessons only")
             else:
                 values[name] = server_values(self._named_server(name, view), view, fields)
         return values

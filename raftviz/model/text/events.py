@@ -386,8 +386,8 @@ def _message_line_of(message_id: int, view: ClusterView) -> str:
 def _of_client(what: ev.OperationInvoked | ev.OperationReturned, view: ClusterView) -> str:
     match what:
         case ev.OperationInvoked(_, kind, key, value, server, consistency):
-            whom = f"S{server}" if server else "the leader"
-            return f"a client asks {whom}: {_request(kind, key, value, consistency)}"
+            target = f"S{server}" if server else "the leader"
+            return f"a client asks {target}: {_request(kind, key, value, consistency)}"
         case ev.OperationReturned(operation_id):
             known = view.operation(operation_id)
             name = operation_text(known) if known else f"operation {operation_id}"

@@ -251,11 +251,11 @@ WRONG = [
     ("delay 1 2", 10, "a duration", "the end", "delay 20ms"),
     ("delay 1 2 20ms 5ms", 16, "the end", '"5ms"', "delay 1 2 20ms"),
     ("delay 1 2 20ms ±5ms norml", 21, "uniform, normal", '"norml"', "delay 1 2 20ms ±5ms normal"),
-    ("loss 1 2 10", 10, "a share", '"10"', "loss all 10%"),
-    ("loss 1 2 101%", 10, "a share", '"101%"', None),
-    ("loss 1 -> 2 x", 13, "a share", '"x"', None),
+    ("loss 1 2 10", 10, "a percentage", '"10"', "loss all 10%"),
+    ("loss 1 2 101%", 10, "a percentage", '"101%"', None),
+    ("loss 1 -> 2 x", 13, "a percentage", '"x"', None),
     ("loss AppendEntry 1 2 10%", 6, "a server", '"AppendEntry"', None),
-    ("bandwidth 1 2 10", 15, "bytes in a second", '"10"', None),
+    ("bandwidth 1 2 10", 15, "bytes per second", '"10"', None),
     ("reset AppendEntries 1 2", 7, "a link", '"AppendEntries"', None),
     ("kill client", 6, "a server", '"client"', "kill leader"),
     ("kill 3-1", 6, "a server", '"3-1"', "kill leader"),
@@ -283,9 +283,9 @@ WRONG = [
     ("disk 3 ful", 8, "slow, full, failsync", '"ful"', "disk 3 full"),
     ("disk 3 slow", 12, "a duration", "the end", "disk 3 slow 50ms"),
     ("disk 3 flip votes", 13, "log, vote or snapshot", '"votes"', "disk 3 flip vote"),
-    ("disk 3 flip log 12", 17, "the number of a byte", '"12"', "disk 3 flip log"),
-    ("clock 3", 8, "ok, or how fast", "the end", "clock 3 x1.5"),
-    ("clock 3 x11", 9, "ok, or how fast", '"x11"', "clock 3 x1.5"),
+    ("disk 3 flip log 12", 17, "a byte offset", '"12"', "disk 3 flip log"),
+    ("clock 3", 8, "ok, or a clock speed", "the end", "clock 3 x1.5"),
+    ("clock 3 x11", 9, "ok, or a clock speed", '"x11"', "clock 3 x1.5"),
     ("break vote-twise in 2", 7, "a rule", '"vote-twise"', "break vote-twice in 2"),
     ("break vote-twice on 2", 18, "the end", '"on"', "break vote-twice"),
     ("add leader", 5, "the number of a new server", '"leader"', "add 6"),
@@ -293,10 +293,10 @@ WRONG = [
     ("replace 3", 10, "one server", "the end", "replace 3 6"),
     ("remove followers", 8, "one server", '"followers"', "remove 3"),
     ("load 9", 7, "clients", "the end", "load 200/s"),
-    ("load 0/s", 6, "how much", '"0/s"', "load 200/s"),
-    ("load 5001/s", 6, "how much", '"5001/s"', "load 200/s"),
+    ("load 0/s", 6, "a load", '"0/s"', "load 200/s"),
+    ("load 5001/s", 6, "a load", '"5001/s"', "load 200/s"),
     ("load 9/s put 60%", 10, "percentages that add up to 100%", '"put"', "load 9/s"),
-    ("load 9/s put 101%", 14, "a share", '"101%"', "load 200/s"),
+    ("load 9/s put 101%", 14, "a percentage", '"101%"', "load 200/s"),
     ("load 9/s key 3", 10, "put, get or delete", '"key"', "load 9/s keys 3"),
     ("chaos", 6, "on or off", "the end", "chaos on seed 7"),
     ("chaos on kinds rain", 16, "kinds of faults", '"rain"', None),
@@ -329,7 +329,7 @@ def test_says_what_is_wrong_and_what_would_be_right(
     assert error.nearest in str(error)
 
 
-def test_an_error_obeys_no_escape_sequence() -> None:
+def test_an_error_escapes_control_characters() -> None:
     with pytest.raises(CommandError) as caught:
         parse("kill \x1b]0;title\x07")
     assert str(caught.value) == printable(str(caught.value))
@@ -512,7 +512,7 @@ def test_every_example_is_right_and_explained(spec: cmd.CommandSpec) -> None:
         (Scope.SCRIPT, cmd.ScriptCommand),
     ],
 )
-def test_a_command_says_where_it_means_something(scope: Scope, kinds: object) -> None:
+def test_each_command_has_a_scope(scope: Scope, kinds: object) -> None:
     for spec in TABLE:
         assert isinstance(parse(spec.example), typing.get_args(kinds)) == (spec.scope is scope)
 
@@ -573,12 +573,12 @@ def test_completes_with_the_servers_there_are() -> None:
 
 
 @pytest.mark.parametrize("text", ["kill", "thaw ", "nonsense ", 'expect "lead', "put x 1"])
-def test_completes_nothing_where_nothing_can_be_said(text: str) -> None:
+def test_completes_nothing_where_no_word_fits(text: str) -> None:
     assert complete(text) == []
 
 
 @given(st.sampled_from([text for text, _ in READ]), st.integers(0, 12))
-def test_a_completion_goes_on_with_what_was_typed(text: str, length: int) -> None:
+def test_a_completion_extends_the_typed_text(text: str, length: int) -> None:
     begun = text[:length]
     assert all(longer.startswith(begun) and longer != begun for longer in complete(begun))
 

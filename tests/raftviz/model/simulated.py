@@ -34,22 +34,22 @@ from raftviz.model.events import (
 from tests.fake_lab import Emitted, Stream, spawned, started
 
 
-class NoJudge:
-    """Takes the place of the network's own judge, which would stop a wrong run."""
+class NoChecker:
+    """Replaces the network's own checker, which would stop an incorrect run."""
 
     def __getattr__(self, name: str) -> object:
         return lambda *args: None
 
 
 class SimulatedLab:
-    """Tells what happens in a network of cores as a laboratory tells it."""
+    """Emits the events of a network of cores as a lab does."""
 
     def __init__(self, size: int, seed: int, rules: Rules | None = None) -> None:
         self.random = Random(seed)
         careful = seed % 2 == 0
         self.network = Network(size, rules, seed, pre_vote=careful, check_quorum=careful)
         if rules is not None:
-            self.network.safety = NoJudge()  # type: ignore[assignment]
+            self.network.safety = NoChecker()  # type: ignore[assignment]
         self.events: list[Event] = []
         self.paused: set[ServerId] = set()
         self._stream = Stream()
@@ -172,7 +172,7 @@ class SimulatedLab:
             self._tell(ServerPaused(server))
 
     def state(self, server: ServerId) -> ServerState:
-        """What a running server would tell of itself now."""
+        """The state that a running server would report now."""
         core = self.network.cores[server]
         return ServerState(
             server=server,
@@ -228,5 +228,5 @@ class SimulatedLab:
     def _id(self, flight: Packet) -> int:
         return self._ids[id(flight)]
 
-    def _tell(self, *told: Emitted) -> None:
-        self.events += self._stream.events(*told, at=self.network.now)
+    def _tell(self, *emitted: Emitted) -> None:
+        self.events += self._stream.events(*emitted, at=self.network.now)

@@ -1,4 +1,4 @@
-"""Disks, clocks, broken rules, load and chaos in a view, in words and as JSON."""
+"""Disks, clocks, broken rules, load and chaos in a view, as text and as JSON."""
 
 from __future__ import annotations
 
@@ -22,38 +22,38 @@ WORST = ev.DiskChanged(S3, delay=0.05, full=True, fails_sync=True, tears=True)
 MEASURED = ev.LoadMeasured(2.0, 400, 3, 1, 5, 0.010, 0.020, 0.0994)
 
 
-def folded(*told: Emitted) -> ClusterView:
+def folded(*emitted: Emitted) -> ClusterView:
     view = ClusterView()
-    for event in Stream().events(*told):
+    for event in Stream().events(*emitted):
         view.apply(event)
     return view
 
 
-def retold(view: ClusterView) -> ClusterView:
+def round_trip(view: ClusterView) -> ClusterView:
     again = ClusterView()
     for event in view.as_events():
         again.apply(event)
     return again
 
 
-def test_what_is_wrong_with_a_machine_outlasts_its_processes() -> None:
-    told: list[Emitted] = [*cluster(3), WORST, ev.RuleBroken(S3, "vote-twice")]
-    told += [ev.ServerClockChanged(S3, 1.5), ev.ServerExited(S3, 83, "killed (SIGKILL)", True)]
-    view = folded(*told)
+def test_host_faults_survive_a_restart() -> None:
+    emitted: list[Emitted] = [*cluster(3), WORST, ev.RuleBroken(S3, "vote-twice")]
+    emitted += [ev.ServerClockChanged(S3, 1.5), ev.ServerExited(S3, 83, "killed (SIGKILL)", True)]
+    view = folded(*emitted)
     server = view.servers[S3]
     assert (server.disk, server.clock, server.broken) == (WORST, 1.5, ("vote-twice",))
     assert view.broken == {S3: ("vote-twice",)}
-    assert retold(view) == view
-    assert folded(*told, spawned(3)).servers[S3].disk == WORST
+    assert round_trip(view) == view
+    assert folded(*emitted, spawned(3)).servers[S3].disk == WORST
 
 
-def test_a_viewer_who_comes_before_the_first_process_hears_it_too() -> None:
+def test_host_faults_round_trip_before_the_first_start() -> None:
     view = folded(started(3), ev.RuleBroken(S3, "vote-twice"), SLOW)
-    assert retold(view) == view
+    assert round_trip(view) == view
     assert view.broken
 
 
-def test_it_ends() -> None:
+def test_host_faults_can_be_cleared() -> None:
     view = folded(
         *cluster(3),
         SLOW,
@@ -90,17 +90,22 @@ def test_servers_come_and_go_with_their_links() -> None:
         (S6, other) for other in before.servers
     } | {(other, S6) for other in before.servers}
     assert view.links[S6, S2] == LinkView()
-    assert retold(view).servers.keys() == view.servers.keys()
+    assert round_trip(view).servers.keys() == view.servers.keys()
     view = folded(*cluster(3), ev.ServerAdded(S6), ev.ServerRemoved(S6), ev.ServerRemoved(S6))
     assert (view.servers, view.links.keys()) == (before.servers, before.links.keys())
 
 
-def test_load_and_chaos_go_on_until_they_are_off() -> None:
-    told = [*cluster(3), ev.LoadChanged("load 200/s"), MEASURED, ev.ChaosChanged("chaos on seed 7")]
-    view = folded(*told)
+def test_load_and_chaos_last_until_they_are_off() -> None:
+    emitted = [
+        *cluster(3),
+        ev.LoadChanged("load 200/s"),
+        MEASURED,
+        ev.ChaosChanged("chaos on seed 7"),
+    ]
+    view = folded(*emitted)
     assert (view.load, view.measured, view.chaos) == ("load 200/s", MEASURED, "chaos on seed 7")
-    assert retold(view) == view
-    view = folded(*told, ev.LoadChanged(""), ev.ChaosChanged(""))
+    assert round_trip(view) == view
+    view = folded(*emitted, ev.LoadChanged(""), ev.ChaosChanged(""))
     assert (view.load, view.measured, view.chaos) == ("", None, "")
 
 
@@ -108,12 +113,12 @@ def test_a_lesson_is_taught_until_it_is_off_or_another_cluster_begins() -> None:
     taught = ev.StepTaught("Elections", "step 1 of 8", "Ask first.")
     view = folded(*cluster(3), taught)
     assert view.lesson_step == taught
-    assert retold(view) == view
+    assert round_trip(view) == view
     assert folded(*cluster(3), taught, ev.StepTaught("", "", "")).lesson_step is None
     assert folded(*cluster(3), taught, *cluster(3)).lesson_step is None
 
 
-def test_what_befalls_a_stranger_changes_nothing() -> None:
+def test_faults_of_an_unknown_server_are_ignored() -> None:
     before = folded(*cluster(3))
     for what in (ev.DiskChanged(S6, full=True), ev.ServerClockChanged(S6, 2.0)):
         assert folded(*cluster(3), what).servers == before.servers
@@ -156,13 +161,13 @@ WORDS: list[tuple[ev.Payload, str]] = [
 
 
 @pytest.mark.parametrize(("what", "line"), WORDS)
-def test_it_is_told_in_words(what: ev.Payload, line: str) -> None:
+def test_faults_are_described(what: ev.Payload, line: str) -> None:
     event = Stream().event(what)
     assert describe(event) == line
     assert noteworthy(event) != isinstance(what, ev.LoadMeasured | ev.StepTaught)
 
 
-def test_marks_say_it_in_a_word() -> None:
+def test_faults_have_short_labels() -> None:
     assert disk_mark(SLOW) == "disk +50ms"
     assert disk_mark(WORST) == "disk +50ms full fsync✗ torn"
     broken = {S2: ("vote-twice",), S3: ("vote-twice", "gaps-accepted")}

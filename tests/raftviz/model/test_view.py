@@ -93,8 +93,8 @@ def fold(events: list[Event]) -> ClusterView:
     return view
 
 
-def folded(*told: Emitted) -> ClusterView:
-    return fold(Stream().events(*told))
+def folded(*emitted: Emitted) -> ClusterView:
+    return fold(Stream().events(*emitted))
 
 
 def put(key: bytes, value: bytes, term: int = 1) -> Entry:
@@ -121,7 +121,7 @@ def machine_after(entries: Iterable[Entry]) -> dict[bytes, bytes]:
 
 
 def remembering(entries: int) -> AbstractContextManager[object]:
-    """Let views remember so many entries behind a log; what is older is folded into a machine."""
+    """Make views keep this many compacted entries, and apply older ones to a state machine."""
     return mock.patch.object(server_view, "KEPT", entries)
 
 
@@ -150,25 +150,25 @@ def test_a_server_is_exactly_what_its_events_say(
             assert [known.known_entry(index) for index in on_disk] == list(disk.entries)
             continue
         fresh = folded(started(size, seed), spawned(server), (server, lab.state(server)))
-        told = fresh.servers[server]
-        told.paused = known.paused
-        told.refused = known.refused
-        # Refusals are not told, and a leader's votes are history.
+        emitted = fresh.servers[server]
+        emitted.paused = known.paused
+        emitted.refused = known.refused
+        # A ServerState omits refusals and a leader's votes.
         granted = {v: o for v, o in known.votes.items() if isinstance(o, Granted)}
-        assert granted == told.votes or known.role is Role.LEADER
-        told.votes, told.late_votes = known.votes, known.late_votes
-        # A whole state does not tell what a snapshot stands for; who saw it all knows.
+        assert granted == emitted.votes or known.role is Role.LEADER
+        emitted.votes, emitted.late_votes = known.votes, known.late_votes
+        # A ServerState omits compacted entries; a view of the whole stream has them.
         assert known.known_from == max(known.first_index - kept, 1)
         committed = lab.network.safety.committed
         if kept == 1000 or not known.unknown_through:
             assert known.kv == machine_after(committed[: known.last_applied])
-        told.machine, told.unknown_through, told.compacted = (
+        emitted.machine, emitted.unknown_through, emitted.compacted = (
             known.machine,
             known.unknown_through,
             known.compacted,
         )
-        told.snapshot, told.transferee = known.snapshot, known.transferee
-        assert known == told
+        emitted.snapshot, emitted.transferee = known.snapshot, known.transferee
+        assert known == emitted
     assert view.leader == lab.network.leader
     assert {flight.message for flight in view.flights.values()} == {
         flight.message for flight in lab.network.in_flight
@@ -178,7 +178,7 @@ def test_a_server_is_exactly_what_its_events_say(
 
 @given(st.integers(0, 10_000), st.integers(3, 5), st.integers(0, 250), st.sampled_from([3, 1000]))
 @settings(max_examples=60)
-def test_a_view_told_again_is_equal(seed: int, size: int, steps: int, kept: int) -> None:
+def test_a_view_round_trips_through_events(seed: int, size: int, steps: int, kept: int) -> None:
     with remembering(kept):
         view = fold(SimulatedLab(size, seed).run(steps))
         assert fold(view.as_events()) == view
@@ -186,25 +186,25 @@ def test_a_view_told_again_is_equal(seed: int, size: int, steps: int, kept: int)
 
 @given(st.integers(0, 10_000), st.lists(st.integers(0, 2**32), max_size=60), st.integers(1, 3))
 @settings(max_examples=60)
-def test_no_order_of_events_is_too_much(seed: int, order: list[int], times: int) -> None:
-    """Shuffled, repeated and with holes, a stream still folds, and the view can be told again."""
+def test_events_fold_in_any_order(seed: int, order: list[int], times: int) -> None:
+    """Shuffled, repeated and with holes, a stream still folds, and the view still round-trips."""
     stream = SimulatedLab(3, seed).run(80)
     view = fold([stream[number % len(stream)] for number in order] * times)
     assert fold(view.as_events()) == view
 
 
-def test_a_late_viewer_goes_on_from_the_view_it_is_told() -> None:
+def test_a_late_viewer_continues_from_the_initial_events() -> None:
     stream = SimulatedLab(5, 7).run(400)
     for cut in range(0, len(stream), 37):
         late = fold(fold(stream[:cut]).as_events() + stream[cut:])
         assert late == fold(stream)
 
 
-def test_an_empty_view_has_nothing_to_tell() -> None:
+def test_an_empty_view_has_no_events() -> None:
     assert ClusterView().as_events() == []
 
 
-def test_a_new_laboratory_forgets_the_old_one() -> None:
+def test_a_new_cluster_resets_the_view() -> None:
     flights = [MessageSent(1, heartbeat(), 0.1), MessageSent(2, heartbeat(), 0.1)]
     view = folded(*cluster(5, leader=2, term=3), *flights, MessageDelivered(1), started(3))
     assert list(view.servers) == [1, 2, 3]
@@ -236,7 +236,7 @@ def test_a_dead_server_keeps_what_is_on_its_disk_alone() -> None:
     assert view.term == 1
 
 
-def test_late_words_of_a_dead_server_count_for_its_disk_alone() -> None:
+def test_late_events_of_a_dead_server_update_only_persistent_state() -> None:
     view = folded(
         *cluster(3, leader=2, term=1, log=entries(1)),
         ServerExited(S2, 82, "killed", expected=True),
@@ -250,7 +250,7 @@ def test_late_words_of_a_dead_server_count_for_its_disk_alone() -> None:
     assert (dead.commit_index, dead.timer_kind, dead.role) == (0, None, Role.FOLLOWER)
 
 
-def test_a_new_process_is_unknown_until_it_tells_its_state() -> None:
+def test_a_new_process_is_unknown_until_it_reports_its_state() -> None:
     view = folded(
         *cluster(3, leader=2, term=1, log=entries(1)),
         ServerExited(S2, 82, "killed", expected=True),
@@ -269,16 +269,24 @@ def test_a_server_that_could_not_be_started_says_why() -> None:
     view = folded(started(3), exited)
     assert (view.servers[S1].alive, view.servers[S1].exit) == (False, "no such file")
     assert fold(view.as_events()) == view
-    told = [event.what for event in view.as_events()]
-    assert [what for what in told if isinstance(what, ServerExited | ServerSpawned)] == [exited]
+    emitted = [event.what for event in view.as_events()]
+    assert [what for what in emitted if isinstance(what, ServerExited | ServerSpawned)] == [exited]
+
+
+def test_the_exit_status_round_trips_and_is_reset_by_a_restart() -> None:
+    exited = ServerExited(S1, 81, "exit status 3", expected=False, status=3)
+    view = folded(*cluster(3), exited)
+    assert view.servers[S1].exit_status == 3
+    assert exited in [event.what for event in view.as_events()]
+    assert folded(*cluster(3), exited, spawned(1)).servers[S1].exit_status == 0
 
 
 def test_pause_and_resume() -> None:
-    told = cluster(3, leader=2, term=1)
-    view = folded(*told, ServerPaused(S2))
+    emitted = cluster(3, leader=2, term=1)
+    view = folded(*emitted, ServerPaused(S2))
     assert view.servers[S2].paused
     assert view.leader == 2
-    assert not folded(*told, ServerPaused(S2), ServerResumed(S2)).servers[S2].paused
+    assert not folded(*emitted, ServerPaused(S2), ServerResumed(S2)).servers[S2].paused
 
 
 # --- Elections ---------------------------------------------------------------------------------
@@ -325,7 +333,7 @@ def test_a_vote_that_comes_when_the_election_is_won_is_late() -> None:
 
 
 def test_a_new_term_voids_the_vote_and_another_election_the_votes() -> None:
-    told = [
+    emitted = [
         *cluster(3),
         (3, TermChanged(Term(2))),
         (3, RoleChanged(Role.CANDIDATE, Term(2), RoleReason.ELECTION_TIMEOUT)),
@@ -333,10 +341,10 @@ def test_a_new_term_voids_the_vote_and_another_election_the_votes() -> None:
         (1, TermChanged(Term(2))),
         (1, VoteCast(Term(2), S3, Granted())),
     ]
-    view = folded(*told)
+    view = folded(*emitted)
     assert view.servers[S1].voted_for == 3
     view = folded(
-        *told,
+        *emitted,
         (1, TermChanged(Term(3))),
         (3, TermChanged(Term(3))),
         (3, RoleChanged(Role.CANDIDATE, Term(3), RoleReason.ELECTION_TIMEOUT)),
@@ -353,12 +361,12 @@ def test_a_refusal_is_remembered_and_changes_no_vote() -> None:
 
 
 def test_a_leader_keeps_its_votes_and_loses_all_when_it_steps_down() -> None:
-    told = [*cluster(3, leader=2, term=1), (2, ProgressChanged(S3, Index(5), Index(4)))]
-    leader = folded(*told).servers[S2]
+    emitted = [*cluster(3, leader=2, term=1), (2, ProgressChanged(S3, Index(5), Index(4)))]
+    leader = folded(*emitted).servers[S2]
     assert leader.granted == [1, 2]
     assert leader.progress[S3] == FollowerProgress(S3, Index(5), Index(4))
     view = folded(
-        *told,
+        *emitted,
         (2, TermChanged(Term(2))),
         (2, RoleChanged(Role.FOLLOWER, Term(2), RoleReason.HIGHER_TERM)),
         (2, LeaderChanged(Term(2), S3)),
@@ -398,17 +406,17 @@ def test_the_machine_is_the_fold_of_what_is_applied() -> None:
 
 def test_what_is_remembered_of_a_long_load_has_a_bound_and_all_keys_are_known() -> None:
     """Also to a viewer that comes late, and of a server that gets the state as a snapshot."""
-    told: list[Emitted] = [*cluster(3, leader=1, term=1)]
+    emitted: list[Emitted] = [*cluster(3, leader=1, term=1)]
     for first in range(1, 501, 10):
         numbers = range(first, first + 10)
         some = tuple(put(b"%d" % (n % 7 or n), b"%d" % n) for n in numbers)
         for server in (1, 2):
             last = Index(first + 9)
-            told += [(server, EntriesAppended(Index(first), some)), (server, Applied(last))]
-            told += [(server, LogCompacted(last, Term(1), Index(first + 9)))]
-    told += [(3, SnapshotInstalled(Index(495), Term(1), False)), (3, Applied(Index(495)))]
+            emitted += [(server, EntriesAppended(Index(first), some)), (server, Applied(last))]
+            emitted += [(server, LogCompacted(last, Term(1), Index(first + 9)))]
+    emitted += [(3, SnapshotInstalled(Index(495), Term(1), False)), (3, Applied(Index(495)))]
     with remembering(20):
-        view = folded(*told)
+        view = folded(*emitted)
         on_the_wire = map(encode_frame, view.as_events())
         assert (
             fold([event for raw in on_the_wire if isinstance(event := decode_frame(raw), Event)])
@@ -425,9 +433,9 @@ def test_what_is_remembered_of_a_long_load_has_a_bound_and_all_keys_are_known() 
 
 def test_logs_are_equal_to_conditions_although_one_was_compacted_long_before_the_other() -> None:
     log = tuple(put(b"x", b"%d" % number) for number in range(100))
-    told = cluster(2, leader=1, term=1, log=log)
+    emitted = cluster(2, leader=1, term=1, log=log)
     with remembering(10):
-        view = folded(*told, (2, LogCompacted(Index(80), Term(1), Index(81))))
+        view = folded(*emitted, (2, LogCompacted(Index(80), Term(1), Index(81))))
     logs = [server_values(server, view)["log"] for server in view.servers.values()]
     assert [entry["index"] for entry in logs[0]] == list(range(71, 101))
     assert logs[0] == logs[1]
@@ -486,21 +494,21 @@ def test_an_entry_shows_and_does_what_all_its_commands_say() -> None:
 
 
 def test_a_whole_state_replaces_everything() -> None:
-    told = cluster(3, leader=2, term=1, log=[put(b"a", b"1")])
+    emitted = cluster(3, leader=2, term=1, log=[put(b"a", b"1")])
     state = server_state(
         2, term=4, voted_for=3, leader=3, log=[put(b"b", b"2"), put(b"c", b"3")], commit=1
     )
-    view = folded(*told, (2, ObservationsLost(9)), (2, state))
+    view = folded(*emitted, (2, ObservationsLost(9)), (2, state))
     assert view.servers[S2] == folded(started(3), spawned(2), (2, state)).servers[S2]
     assert view.servers[S2].kv == {b"b": b"2"}
 
 
 def test_entries_come_and_go() -> None:
-    told = cluster(3, log=entries(1, 1, 1))
-    assert folded(*told, (1, EntriesTruncated(Index(2)))).servers[S1].last_index == 1
-    replaced = folded(*told, (1, EntriesAppended(Index(2), entries(2)))).servers[S1]
+    emitted = cluster(3, log=entries(1, 1, 1))
+    assert folded(*emitted, (1, EntriesTruncated(Index(2)))).servers[S1].last_index == 1
+    replaced = folded(*emitted, (1, EntriesAppended(Index(2), entries(2)))).servers[S1]
     assert replaced.log == list(entries(1, 2))
-    hole = folded(*told, (1, EntriesAppended(Index(5), entries(2)))).servers[S1]
+    hole = folded(*emitted, (1, EntriesAppended(Index(5), entries(2)))).servers[S1]
     assert hole.log == list(entries(1, 1, 1))
 
 
@@ -526,7 +534,7 @@ def test_messages_fly_land_and_get_lost() -> None:
     assert view.flight(99) is None
 
 
-def test_messages_are_held_let_go_and_doubled() -> None:
+def test_messages_are_held_released_and_duplicated() -> None:
     stream = Stream()
     view = fold(
         [
@@ -573,8 +581,8 @@ def test_what_is_between_client_and_servers_is_seen_where_that_link_has_rules() 
 
 
 def test_what_has_landed_is_not_kept_for_ever() -> None:
-    told = [w for n in range(300) for w in (MessageSent(n, heartbeat(), 1), MessageDelivered(n))]
-    assert len(folded(*cluster(3), *told).recent) == LANDED_KEPT
+    emitted = [w for n in range(300) for w in (MessageSent(n, heartbeat(), 1), MessageDelivered(n))]
+    assert len(folded(*cluster(3), *emitted).recent) == LANDED_KEPT
 
 
 def test_links() -> None:
@@ -602,7 +610,7 @@ def test_kinds_of_messages_may_have_rules_of_their_own_until_all_are_ruled_anew(
 
 
 @pytest.mark.parametrize(("rate", "now"), [(1.0, 15.0), (0.1, 15.0), (0.0, 10.0)])
-def test_the_clock_runs_with_its_machines_or_stands(rate: float, now: float) -> None:
+def test_the_clock_follows_the_host_or_is_frozen(rate: float, now: float) -> None:
     view = folded(started(3), ClockChanged(10.0, 100.0, rate))
     assert view.clock.now(105.0) == pytest.approx(now)
 
@@ -633,16 +641,16 @@ def test_operations() -> None:
 
 
 def test_old_operations_are_forgotten() -> None:
-    told = [OperationInvoked(n, OperationKind.GET, b"x", b"", S1) for n in range(600)]
-    view = folded(started(3), *told)
+    emitted = [OperationInvoked(n, OperationKind.GET, b"x", b"", S1) for n in range(600)]
+    view = folded(started(3), *emitted)
     assert len(view.operations) == OPERATIONS_KEPT
     assert view.operations[-1].id == 599
 
 
-def test_words_change_nothing() -> None:
-    told = cluster(3, leader=2, term=1)
+def test_informational_events_change_nothing() -> None:
+    emitted = cluster(3, leader=2, term=1)
     stream = Stream()
-    view = fold(stream.events(*told))
+    view = fold(stream.events(*emitted))
     before = fold(view.as_events())
     for event in stream.events(
         CommandGiven("kill 9", False, "there is no S9"),
@@ -652,7 +660,7 @@ def test_words_change_nothing() -> None:
         (9, CommitAdvanced(Index(9))),
     ):
         view.apply(event)
-    assert view.sequence == len(told) + 5
+    assert view.sequence == len(emitted) + 5
     view.sequence, view.monotonic = before.sequence, before.monotonic
     assert view == before
 
@@ -665,7 +673,7 @@ def test_time_is_that_of_the_newest_event_and_never_runs_back() -> None:
 
 
 @pytest.mark.parametrize("outcome", [StaleTerm(), AlreadyVoted(S2), LogBehind(Index(1), Term(1))])
-def test_every_refusal_is_told_again(outcome: StaleTerm | AlreadyVoted | LogBehind) -> None:
+def test_every_refusal_round_trips(outcome: StaleTerm | AlreadyVoted | LogBehind) -> None:
     view = folded(
         *cluster(3, leader=2, term=3),
         (1, VoteCast(Term(3), S3, outcome)),

@@ -1,4 +1,4 @@
-"""Pre-votes, transfers, members and snapshots, as a viewer folds, judges, names and draws them."""
+"""Pre-votes, transfers, members and snapshots, as they are folded, checked, described and drawn."""
 
 from __future__ import annotations
 
@@ -63,14 +63,14 @@ LOG = (*entries(1), put(b"x", b"1"), put(b"y", b"2"), put(b"x", b"3"))
 THREE = cluster(3, leader=2, term=1, log=LOG)
 
 
-def folded(*told: Emitted) -> ClusterView:
+def folded(*emitted: Emitted) -> ClusterView:
     view = ClusterView()
-    for event in Stream().events(*told):
+    for event in Stream().events(*emitted):
         view.apply(event)
     return view
 
 
-def told_again(view: ClusterView) -> ClusterView:
+def round_trip(view: ClusterView) -> ClusterView:
     again = ClusterView()
     for event in view.as_events():
         again.apply(event)
@@ -88,7 +88,7 @@ def installed(server: int, index: int, *, retained: bool = False) -> tuple[int, 
 # --- Logs behind snapshots -------------------------------------------------------------------
 
 
-def test_what_a_snapshot_stands_for_is_gone_from_the_log_and_still_known() -> None:
+def test_compacted_entries_leave_the_log_but_stay_known() -> None:
     view = folded(*THREE, compacted(1, 3, 3))
     server = view.servers[S1]
     assert (server.first_index, server.last_index, server.snapshot) == (3, 4, (3, 1))
@@ -96,10 +96,10 @@ def test_what_a_snapshot_stands_for_is_gone_from_the_log_and_still_known() -> No
     assert [server.entry(index) for index in (0, 2, 3, 4, 5)] == [None, None, *LOG[2:], None]
     assert [server.known_entry(index) for index in range(6)] == [None, *LOG, None]
     assert server.kv == {b"x": b"3", b"y": b"2"}
-    assert told_again(view) == view
+    assert round_trip(view) == view
 
 
-def test_a_log_goes_on_behind_its_snapshot() -> None:
+def test_a_log_continues_after_its_snapshot() -> None:
     more = put(b"z", b"4")
     view = folded(*THREE, compacted(1, 4, 5), (1, EntriesAppended(Index(5), (more,))))
     server = view.servers[S1]
@@ -112,7 +112,7 @@ def test_a_dead_server_keeps_its_snapshot() -> None:
     view = folded(*THREE, compacted(1, 3, 4), ServerExited(S1, 81, "killed", True))
     server = view.servers[S1]
     assert (server.first_index, server.snapshot, server.kv) == (4, (3, 1), {})
-    assert told_again(view) == view
+    assert round_trip(view) == view
     for event in Stream().events(
         spawned(1), (1, server_state(1, term=1, log=LOG[3:], commit=4, behind=(3, 1)))
     ):
@@ -120,13 +120,13 @@ def test_a_dead_server_keeps_its_snapshot() -> None:
     assert view.servers[S1].kv == {b"x": b"3", b"y": b"2"}, "what the snapshot stands for is known"
 
 
-def test_what_nobody_told_before_the_snapshot_stays_unknown() -> None:
+def test_unreported_entries_before_a_snapshot_stay_unknown() -> None:
     state = server_state(1, term=1, log=LOG[3:], commit=4, behind=(3, 1))
     view = folded(*THREE[:2], spawned(1), (1, state))
     server = view.servers[S1]
     assert (server.unknown_through, server.kv, server.compacted.term_before) == (3, {b"x": b"3"}, 1)
     assert (server.first_index, server.known_from, server.last_index) == (4, 4, 4)
-    assert told_again(view) == view
+    assert round_trip(view) == view
 
 
 def test_a_prefix_that_does_not_lead_to_the_snapshot_is_forgotten() -> None:
@@ -149,10 +149,10 @@ def test_an_installed_snapshot_is_filled_in_from_the_logs_of_others() -> None:
         view.apply(event)
     assert server.kv == {b"x": b"1", b"y": b"2"}
     assert (server.unknown_through, server.last_index) == (0, 4)
-    assert told_again(view) == view
+    assert round_trip(view) == view
 
 
-def test_an_installed_snapshot_that_nobody_knows() -> None:
+def test_an_installed_snapshot_with_unknown_entries() -> None:
     stale = server_state(3, term=1, log=entries(1))
     snapshot = SnapshotInstalled(Index(90), T3, False)
     view = folded(*THREE, (3, stale), (3, snapshot), (3, Applied(Index(90))))
@@ -163,10 +163,10 @@ def test_an_installed_snapshot_that_nobody_knows() -> None:
         90,
         {},
     )
-    assert told_again(view) == view
+    assert round_trip(view) == view
 
 
-def test_a_retained_log_goes_on_behind_the_snapshot() -> None:
+def test_a_retained_log_continues_after_the_snapshot() -> None:
     view = folded(*THREE, installed(3, 2, retained=True))
     server = view.servers[S3]
     assert (server.first_index, server.log, server.last_index) == (3, list(LOG[2:]), 4)
@@ -175,20 +175,20 @@ def test_a_retained_log_goes_on_behind_the_snapshot() -> None:
 # --- Members, transfers, pre-votes -----------------------------------------------------------
 
 
-def test_a_lost_disk_is_told_again_and_outlives_the_process() -> None:
+def test_a_lost_disk_round_trips_and_outlives_the_process() -> None:
     view = folded(*THREE, (1, PromisesForgotten(True)))
     assert view.servers[S1].forgotten
-    assert told_again(view) == view
+    assert round_trip(view) == view
     for event in Stream().events((1, PromisesForgotten(False))):
         view.apply(event)
     assert not view.servers[S1].forgotten
 
 
-def test_members_and_transfers_are_told_again() -> None:
+def test_members_and_transfers_round_trip() -> None:
     change = ConfigurationChanged(Index(5), (S1, S2), (), (S3,))
     view = folded(*THREE, (2, change), (2, TransferChanged(S1)))
     assert (view.servers[S2].configuration, view.servers[S2].transferee) == (change, S1)
-    assert told_again(view) == view
+    assert round_trip(view) == view
     steps_down = RoleChanged(Role.FOLLOWER, Term(2), RoleReason.HIGHER_TERM)
     for event in Stream().events((2, steps_down)):
         view.apply(event)
@@ -204,29 +204,29 @@ def test_a_pre_candidate_counts_answers_and_gives_no_vote() -> None:
     assert (server.role, server.term, server.voted_for) == (Role.PRE_CANDIDATE, 1, S2)
     assert server.votes == {S1: Granted(), S3: LeaderAlive(S2)}
     assert server_values(server, view)["role"] == "pre-candidate"
-    assert told_again(view) == view
+    assert round_trip(view) == view
 
 
-# --- What Raft promises ----------------------------------------------------------------------
+# --- Safety properties -----------------------------------------------------------------------
 
 
-def judged(*told: Emitted) -> list[Violation]:
+def checked(*emitted: Emitted) -> list[Violation]:
     view, invariants = ClusterView(), SafetyChecker()
     found = []
-    for event in Stream().events(*told):
+    for event in Stream().events(*emitted):
         found += invariants.apply(event, view)
         view.apply(event)
     return found
 
 
-def test_what_follows_an_installed_snapshot_is_judged() -> None:
+def test_entries_after_an_installed_snapshot_are_checked() -> None:
     behind = (3, server_state(3, term=1, log=entries(1)))
     good = (3, EntriesAppended(Index(4), LOG[3:]))
-    assert judged(*THREE, behind, installed(3, 3), (3, Applied(Index(3))), good) == []
+    assert checked(*THREE, behind, installed(3, 3), (3, Applied(Index(3))), good) == []
     bad = (3, EntriesAppended(Index(4), (put(b"q", b"7"),)))
-    [violation] = judged(*THREE, behind, installed(3, 3), bad)
+    [violation] = checked(*THREE, behind, installed(3, 3), bad)
     assert violation.property is SafetyProperty.LOG_MATCHING
-    machine = judged(*THREE, behind, installed(3, 3), bad, (3, CommitAdvanced(Index(4))), apply4())
+    machine = checked(*THREE, behind, installed(3, 3), bad, (3, CommitAdvanced(Index(4))), apply4())
     assert SafetyProperty.STATE_MACHINE_SAFETY in {one.property for one in machine}
 
 
@@ -237,19 +237,19 @@ def apply4() -> tuple[int, Applied]:
 def test_a_leader_whose_snapshot_has_what_is_committed_is_complete() -> None:
     behind = (3, server_state(3, term=1, log=entries(1)))
     wins = (3, RoleChanged(Role.LEADER, Term(2), RoleReason.WON_ELECTION))
-    assert judged(*THREE, behind, installed(3, 4), wins) == []
-    [violation] = judged(*THREE, behind, installed(3, 3), wins)
+    assert checked(*THREE, behind, installed(3, 4), wins) == []
+    [violation] = checked(*THREE, behind, installed(3, 3), wins)
     assert violation.property is SafetyProperty.LEADER_COMPLETENESS
 
 
-def test_of_a_log_that_nobody_told_nothing_is_said() -> None:
+def test_an_unreported_log_is_no_violation() -> None:
     state = server_state(3, term=1, log=LOG[3:], commit=4, behind=(90, 1))
     wins = (3, RoleChanged(Role.LEADER, Term(2), RoleReason.WON_ELECTION))
     more = (3, EntriesAppended(Index(92), entries(2)))
-    assert judged(*THREE, (3, state), wins, more, (3, Applied(Index(92)))) == []
+    assert checked(*THREE, (3, state), wins, more, (3, Applied(Index(92)))) == []
 
 
-# --- In words, and in the picture ------------------------------------------------------------
+# --- As text, and on the screen --------------------------------------------------------------
 
 PIECE = InstallSnapshot(S2, S1, T3, Index(90), T3, b"{}", 200, 1, 64, b"x" * 64)
 HAS_PIECE = InstallSnapshotReply(S1, S2, T3, Index(90), 128, False)
@@ -332,7 +332,7 @@ MESSAGES: list[tuple[Message, str, LookKind, str, str]] = [
 
 
 @pytest.mark.parametrize(("message", "line", "kind", "face", "label"), MESSAGES)
-def test_a_message_in_words_and_in_the_picture(
+def test_a_message_is_described_and_drawn(
     message: Message, line: str, kind: LookKind, face: str, label: str
 ) -> None:
     assert message_line(message) == f"S{message.src} → S{message.dst}  {line}"
@@ -348,7 +348,7 @@ def becomes(role: Role, reason: RoleReason) -> tuple[int, RoleChanged]:
     return 3, RoleChanged(role, T4, reason)
 
 
-STORY: list[tuple[Emitted, str]] = [
+NOTABLE: list[tuple[Emitted, str]] = [
     (
         pre_candidate(),
         "S3 asks whether it could win an election in term 4: it heard from no leader",
@@ -399,9 +399,9 @@ STORY: list[tuple[Emitted, str]] = [
     ((2, TransferChanged(None)), "S2 no longer hands over its leadership"),
     (
         (1, PromisesForgotten(True)),
-        "S1 has forgotten what it promised: it gives no votes, and its copy does not count. This "
-        "ends when the others commit an entry without it. If they cannot, remove it, and add a new "
-        "server",
+        "S1 has forgotten what it promised: it gives no votes, and its copy does not count. It "
+        "recovers when the others commit an entry without it. If they cannot, replace it with a "
+        "new server",
     ),
     ((1, PromisesForgotten(False)), "S1 votes and counts again"),
     (
@@ -428,20 +428,20 @@ ROUTINE: list[tuple[Emitted, str]] = [
 
 
 @pytest.mark.parametrize(
-    ("what", "line", "is_story"),
-    [*((*told, True) for told in STORY), *((*told, False) for told in ROUTINE)],
+    ("what", "line", "is_notable"),
+    [*((*emitted, True) for emitted in NOTABLE), *((*emitted, False) for emitted in ROUTINE)],
 )
-def test_an_event_in_words(what: Emitted, line: str, is_story: bool) -> None:
+def test_an_event_is_described(what: Emitted, line: str, is_notable: bool) -> None:
     event = Stream().event(what)
     assert describe(event) == line
-    assert noteworthy(event) == is_story
+    assert noteworthy(event) == is_notable
 
 
 def after(before: list[Emitted], what: Emitted) -> Event:
     return Stream().events(*before, what)[-1]
 
 
-def test_words_that_need_to_know_more() -> None:
+def test_descriptions_that_need_the_view() -> None:
     view = folded(*THREE)
     assert describe(after(THREE, pre_candidate()), view).endswith(
         "it heard from no leader for 200 ms"
@@ -453,7 +453,7 @@ def test_words_that_need_to_know_more() -> None:
     assert counts == "S3 would get the vote of S1 (2 of 3)"
 
 
-def test_a_configuration_is_an_entry_with_words() -> None:
+def test_a_configuration_entry_is_readable() -> None:
     joint = Configuration((S1, S2), (S3,), (S1, S3))
     entry = Entry(T3, EntryKind.CONFIGURATION, joint.encode())
     assert command_text(entry) == "members 1 3 → 1 2 3?"

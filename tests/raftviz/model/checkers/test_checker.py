@@ -1,4 +1,4 @@
-"""Verdicts on what only somebody's own program would say, and on what clients were told."""
+"""Verdicts on events that only a user's program would emit, and on clients' histories."""
 
 import pytest
 
@@ -17,9 +17,9 @@ WRITE = (
 )
 
 
-def verdicts(*told):
+def verdicts(*emitted):
     judge, view, found = Checker(), ClusterView(), []
-    for event in Stream().events(*told):
+    for event in Stream().events(*emitted):
         found += judge.apply(event, view)
         view.apply(event)
     return found
@@ -39,7 +39,7 @@ def read(value):
         (TermChanged(0), "S2 goes back from term 1 to 0"),
     ],
 )
-def test_a_server_is_held_against_itself(said, text):
+def test_a_server_is_checked_against_its_own_state(said, text):
     found = verdicts(*cluster(3, leader=1, term=1, log=LOG, commit=1), (2, said), (3, said))
     assert [verdict.text for verdict in found] == [text]
 
@@ -55,7 +55,7 @@ def test_answers_that_no_order_explains_are_quoted_once_in_each_cluster():
     ]
 
 
-def test_data_that_was_kept_from_an_earlier_laboratory_raises_nothing():
+def test_data_from_an_earlier_lab_is_no_violation():
     assert verdicts(*cluster(3, leader=1, term=1, log=LOG), *read(b"2")) == []
 
 
@@ -65,7 +65,7 @@ def test_undecided_is_called_undecided(monkeypatch):
     assert verdict_text(verdict).startswith("Linearizability is undecided: ")
 
 
-def test_a_key_is_judged_again_after_its_budget_was_exceeded(monkeypatch):
+def test_a_key_is_checked_again_after_its_budget_was_exceeded(monkeypatch):
     monkeypatch.setattr(linearizability, "LIVE_STEPS", 1)
     asked, answered = read(b"1")
     together = WRITE[0], asked, WRITE[1], answered
@@ -73,7 +73,7 @@ def test_a_key_is_judged_again_after_its_budget_was_exceeded(monkeypatch):
     assert [verdict.violated for verdict in found] == [False, True]
 
 
-def test_no_read_is_judged_by_a_write_that_there_was_no_room_for(monkeypatch):
+def test_no_read_is_checked_after_a_write_exceeded_the_memory_limit(monkeypatch):
     monkeypatch.setattr(linearizability, "MAX_KEPT", 1)
     asked, answered = read(b"1")
     assert [one.violated for one in verdicts(*cluster(3), asked, *WRITE, answered)] == [False]

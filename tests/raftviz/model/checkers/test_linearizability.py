@@ -1,4 +1,4 @@
-"""What clients were told, judged from the stream."""
+"""Linearizability of the clients' operations in a stream."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ PUT, GET, DELETE = OperationKind.PUT, OperationKind.GET, OperationKind.DELETE
 LINEARIZABLE = Consistency.LINEARIZABLE
 
 
-def judged(*happened: OperationInvoked | OperationReturned) -> str | None:
+def checked(*happened: OperationInvoked | OperationReturned) -> str | None:
     histories = Histories()
     for number, what in enumerate(happened, 1):
         # All at one moment, as while time is frozen: the order of the stream is what counts.
@@ -43,48 +43,48 @@ def told(number: int, value: bytes | None = None, outcome: Outcome = Outcome.OK)
 
 def test_a_get_that_misses_what_was_stored_before_cannot_be_explained():
     put = asked(1, PUT, b"1"), told(1)
-    assert judged(*put, asked(2, GET), told(2, b"1")) is None
-    assert judged(*put, asked(2, GET), told(2)) == (
+    assert checked(*put, asked(2, GET), told(2, b"1")) is None
+    assert checked(*put, asked(2, GET), told(2)) == (
         "no order of the operations on x explains their answers"
     )
 
 
 def test_an_empty_value_is_not_the_same_as_none():
     put = asked(1, PUT, b""), told(1)
-    assert judged(*put, asked(2, GET), told(2, b"")) is None
-    assert judged(*put, asked(2, GET), told(2)) is not None
-    assert judged(*put, asked(2, DELETE), told(2), asked(3, GET), told(3)) is None
+    assert checked(*put, asked(2, GET), told(2, b"")) is None
+    assert checked(*put, asked(2, GET), told(2)) is not None
+    assert checked(*put, asked(2, DELETE), told(2), asked(3, GET), told(3)) is None
 
 
 def test_a_put_whose_outcome_is_unknown_may_take_effect_later_or_never():
     put = asked(1, PUT, b"1"), told(1, outcome=Outcome.UNKNOWN)
     none, one = (asked(2, GET), told(2)), (asked(3, GET), told(3, b"1"))
-    assert judged(*put, *none) is None
-    assert judged(*put, *none, *one) is None
-    assert judged(*put, *one, asked(4, GET), told(4)) is not None
+    assert checked(*put, *none) is None
+    assert checked(*put, *none, *one) is None
+    assert checked(*put, *one, asked(4, GET), told(4)) is not None
 
 
 def test_a_put_that_takes_effect_twice_cannot_be_explained():
     first = asked(1, PUT, b"1"), asked(2, GET), told(2, b"1")  # its client still sends it again
     other = asked(3, PUT, b"2"), told(3)
-    assert judged(*first, *other, told(1), asked(4, GET), told(4, b"2")) is None
-    assert judged(*first, *other, told(1), asked(4, GET), told(4, b"1")) is not None
+    assert checked(*first, *other, told(1), asked(4, GET), told(4, b"2")) is None
+    assert checked(*first, *other, told(1), asked(4, GET), told(4, b"1")) is not None
 
 
 def test_a_put_that_failed_had_no_effect():
     put = asked(1, PUT, b"1"), told(1, outcome=Outcome.FAILED)
-    assert judged(*put, asked(2, GET), told(2)) is None
-    assert judged(*put, asked(2, GET), told(2, b"1")) is not None
+    assert checked(*put, asked(2, GET), told(2)) is None
+    assert checked(*put, asked(2, GET), told(2, b"1")) is not None
 
 
 def test_a_get_that_may_be_stale_proves_nothing():
     put = asked(1, PUT, b"1"), told(1)
-    assert judged(*put, asked(2, GET, how=Consistency.STALE), told(2)) is None
+    assert checked(*put, asked(2, GET, how=Consistency.STALE), told(2)) is None
 
 
 def test_a_new_cluster_holds_nothing():
     begins = LabStarted("", (ServerId(1),), 0.0, 0.0, 0.0, 0)
-    assert judged(asked(1, PUT, b"1"), told(1), begins, asked(1, GET), told(1)) is None
+    assert checked(asked(1, PUT, b"1"), told(1), begins, asked(1, GET), told(1)) is None
 
 
 def served(random, length, clients, values=None, wrong=0.0, lost=0.2, failed=0.1):
@@ -166,13 +166,13 @@ def test_live_and_final_verdicts_are_those_of_the_oracle(count):
         happened = served(random, length, clients, values, wrong=0.3, lost=lost)
         histories, reports = live(happened)
         assert not histories.undecided, seed
-        assert bool(reports) == bool(judged(*happened)) != is_linearizable(happened), seed
+        assert bool(reports) == bool(checked(*happened)) != is_linearizable(happened), seed
         for number in reports:  # at the first event that makes it certain
             assert is_linearizable(happened[: number - 1]), seed
             assert not is_linearizable(happened[:number]), seed
         violations += len(reports)
         with patch("raftviz.model.checkers.linearizability.CONTENDED", seed % 10):
-            assert bool(judged(*happened)) == bool(reports), seed
+            assert bool(checked(*happened)) == bool(reports), seed
     assert 0.1 < violations / count < 0.9
 
 

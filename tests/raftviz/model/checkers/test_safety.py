@@ -31,7 +31,7 @@ from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spaw
 from tests.raftviz.model.simulated import SimulatedLab
 
 
-def judge(events: list[Event], *, view_first: bool = False) -> list[Violation]:
+def check(events: list[Event], *, view_first: bool = False) -> list[Violation]:
     view, invariants = ClusterView(), SafetyChecker()
     found = []
     for event in events:
@@ -45,8 +45,8 @@ def judge(events: list[Event], *, view_first: bool = False) -> list[Violation]:
     return found
 
 
-def judged(*told: Emitted) -> list[Violation]:
-    return judge(Stream().events(*told))
+def checked(*emitted: Emitted) -> list[Violation]:
+    return check(Stream().events(*emitted))
 
 
 def leads(server: int, term: int) -> tuple[int, RoleChanged]:
@@ -70,7 +70,7 @@ Y = encode_command(Put(b"y", b"2"))
 
 
 def remembering(prefixes: int) -> AbstractContextManager[object]:
-    """Let judges forget what no log has any more, as soon as they know more than this."""
+    """Make checkers discard unused prefixes as soon as they know more than this many."""
     return mock.patch.object(safety, "KEPT_PREFIXES", prefixes)
 
 
@@ -80,11 +80,11 @@ def remembering(prefixes: int) -> AbstractContextManager[object]:
 @settings(max_examples=60)
 def test_what_servers_do_breaks_nothing(seed: int, size: int, view_first: bool, kept: int) -> None:
     with remembering(kept):
-        assert judge(SimulatedLab(size, seed).run(300), view_first=view_first) == []
+        assert check(SimulatedLab(size, seed).run(300), view_first=view_first) == []
 
 
-def test_a_story_told_twice_breaks_nothing() -> None:
-    """A late viewer is told the state, and servers tell theirs again after a loss."""
+def test_a_repeated_state_violates_nothing() -> None:
+    """A late viewer receives the state, and servers report theirs again after lost events."""
     lab = SimulatedLab(5, 11)
     events = lab.run(500)
     view = ClusterView()
@@ -92,140 +92,142 @@ def test_a_story_told_twice_breaks_nothing() -> None:
         view.apply(event)
     again = [(server, lab.state(server)) for server in lab.network.cores]
     stream = Stream()
-    assert judge(events + stream.events(*again)) == []
-    assert judge(view.as_events() + stream.events(*again)) == []
+    assert check(events + stream.events(*again)) == []
+    assert check(view.as_events() + stream.events(*again)) == []
 
 
 def test_a_new_cluster_owes_nothing_to_the_one_before() -> None:
     before = cluster(3, leader=2, term=3, log=entries(1, 2, 3))
-    assert judged(*before, *cluster(3, leader=1, term=3, log=entries(3))) == []
+    assert checked(*before, *cluster(3, leader=1, term=3, log=entries(3))) == []
 
 
-def test_a_leader_may_tell_its_state_after_it_committed() -> None:
-    told = [*cluster(3, leader=2, term=3, log=entries(1)), appends(2, 2, 3), commits(2, 2)]
+def test_a_leader_may_report_its_state_after_it_committed() -> None:
+    emitted = [*cluster(3, leader=2, term=3, log=entries(1)), appends(2, 2, 3), commits(2, 2)]
     state = server_state(2, role=Role.LEADER, term=3, log=entries(1, 3), commit=2)
-    assert judged(*told, (2, state)) == []
+    assert checked(*emitted, (2, state)) == []
 
 
 def test_two_leaders_of_one_term_break_election_safety() -> None:
-    [violation] = judged(*cluster(3, leader=2, term=3), leads(3, 3))
+    [violation] = checked(*cluster(3, leader=2, term=3), leads(3, 3))
     assert violation.property is SafetyProperty.ELECTION_SAFETY
     assert violation.servers == (2, 3)
     assert violation.text == "S2 and S3 both lead term 3"
 
 
-def test_a_leader_may_be_told_of_twice_and_others_lead_other_terms() -> None:
-    told = cluster(3, leader=2, term=3)
-    assert judged(*told, leads(2, 3), (3, TermChanged(Term(4))), leads(3, 4)) == []
+def test_a_leader_may_be_reported_twice_and_others_lead_other_terms() -> None:
+    emitted = cluster(3, leader=2, term=3)
+    assert checked(*emitted, leads(2, 3), (3, TermChanged(Term(4))), leads(3, 4)) == []
 
 
 @pytest.mark.parametrize(
-    "told",
+    "emitted",
     [(2, EntriesTruncated(Index(2))), appends(2, 2, 4)],
     ids=["removes", "overwrites"],
 )
-def test_a_leader_that_changes_its_log_breaks_append_only(told: Emitted) -> None:
+def test_a_leader_that_changes_its_log_breaks_append_only(emitted: Emitted) -> None:
     log = [*entries(1), *entries(2, data=X)]
-    [violation] = judged(*cluster(3, leader=2, term=4, log=log, commit=0), told)
+    [violation] = checked(*cluster(3, leader=2, term=4, log=log, commit=0), emitted)
     assert violation.property is SafetyProperty.LEADER_APPEND_ONLY
     assert (violation.servers, violation.index) == ((2,), 2)
     assert violation.text == "S2 leads term 4 and no longer has its own entry 2/2 x=1"
 
 
 def test_a_leader_whose_whole_state_has_lost_entries_breaks_append_only() -> None:
-    told = cluster(3, leader=2, term=4, log=entries(1, 2), commit=0)
+    emitted = cluster(3, leader=2, term=4, log=entries(1, 2), commit=0)
     state = server_state(2, role=Role.LEADER, term=4, log=entries(1))
-    [violation] = judged(*told, (2, state))
+    [violation] = checked(*emitted, (2, state))
     assert violation.property is SafetyProperty.LEADER_APPEND_ONLY
 
 
 def test_others_may_change_their_logs() -> None:
-    told = cluster(3, leader=2, term=4, log=entries(1, 2), commit=0)
+    emitted = cluster(3, leader=2, term=4, log=entries(1, 2), commit=0)
     steps_down = (2, RoleChanged(Role.FOLLOWER, Term(5), RoleReason.HIGHER_TERM))
-    assert judged(*told, (3, EntriesTruncated(Index(2)))) == []
-    assert judged(*told, steps_down, (2, EntriesTruncated(Index(2)))) == []
+    assert checked(*emitted, (3, EntriesTruncated(Index(2)))) == []
+    assert checked(*emitted, steps_down, (2, EntriesTruncated(Index(2)))) == []
     dies = ServerExited(ServerId(2), 82, "killed", expected=True)
-    assert judged(*told, dies, spawned(2), (2, server_state(2, term=4, log=entries(1)))) == []
+    assert checked(*emitted, dies, spawned(2), (2, server_state(2, term=4, log=entries(1)))) == []
 
 
 def test_one_term_and_index_with_two_histories_breaks_log_matching() -> None:
-    told = [
+    emitted = [
         *cluster(3),
         appends(1, 1, 1, data=X),
         appends(2, 1, 2, data=Y),
         appends(1, 2, 3),
         appends(2, 2, 3),
     ]
-    [violation] = judged(*told)
+    [violation] = checked(*emitted)
     assert violation.property is SafetyProperty.LOG_MATCHING
     assert (violation.servers, violation.index) == ((1, 2), 2)
 
 
 def test_one_term_and_index_with_two_commands_breaks_log_matching() -> None:
-    told = [*cluster(3), appends(1, 1, 1, data=X), appends(3, 1, 1, data=Y)]
-    [violation] = judged(*told)
+    emitted = [*cluster(3), appends(1, 1, 1, data=X), appends(3, 1, 1, data=Y)]
+    [violation] = checked(*emitted)
     assert violation.property is SafetyProperty.LOG_MATCHING
     assert (violation.servers, violation.index) == ((1, 3), 1)
 
 
 def test_logs_may_differ_where_their_terms_do() -> None:
-    assert judged(*cluster(3), appends(1, 1, 1, 1), appends(2, 1, 1, 2), appends(3, 1, 2, 3)) == []
+    assert checked(*cluster(3), appends(1, 1, 1, 1), appends(2, 1, 1, 2), appends(3, 1, 2, 3)) == []
 
 
 def test_a_leader_without_a_committed_entry_breaks_completeness() -> None:
-    told = [
+    emitted = [
         *cluster(3, leader=2, term=2, log=entries(1), commit=0),
         appends(2, 2, 2, data=X),
         commits(2, 2),
         (3, TermChanged(Term(3))),
         leads(3, 3),
     ]
-    [violation] = judged(*told)
+    [violation] = checked(*emitted)
     assert violation.property is SafetyProperty.LEADER_COMPLETENESS
     assert (violation.servers, violation.index) == ((3, 2), 2)
     assert "without the entry 2/2 x=1, which S2 knew to be committed in term 2" in violation.text
 
 
 def wiped(server: int) -> list[Emitted]:
-    """A server dies, and comes back with an empty disk."""
+    """A server crashes and restarts with an empty disk."""
     dies = ServerExited(ServerId(server), 82, "killed", expected=True)
     return [dies, spawned(server), (server, server_state(server))]
 
 
 def test_a_server_that_wins_its_old_term_without_what_it_committed_breaks_completeness() -> None:
-    told = cluster(3, leader=1, term=1, log=entries(1, 1, data=X), commit=2)
+    emitted = cluster(3, leader=1, term=1, log=entries(1, 1, data=X), commit=2)
     again = [*wiped(1), leads(1, 1)]
-    [violation] = judged(*told, *again)
+    [violation] = checked(*emitted, *again)
     assert violation.property is SafetyProperty.LEADER_COMPLETENESS
     assert "S1 leads term 1 without the entry 2/1 x=1" in violation.text
 
 
 def test_what_is_committed_and_in_no_log_any_more_breaks_completeness() -> None:
-    """Whoever leads then, and if nobody does. While one server has it, nothing is lost."""
-    told = cluster(3, leader=1, term=1, log=entries(1, 1, data=X), commit=2)
-    assert judged(*told, *wiped(1), *wiped(2)) == []
-    [violation] = judged(*told, *wiped(1), *wiped(2), *wiped(3))
+    """With any leader or none. An entry is not lost while one server has it."""
+    emitted = cluster(3, leader=1, term=1, log=entries(1, 1, data=X), commit=2)
+    assert checked(*emitted, *wiped(1), *wiped(2)) == []
+    [violation] = checked(*emitted, *wiped(1), *wiped(2), *wiped(3))
     assert violation.property is SafetyProperty.LEADER_COMPLETENESS
-    assert violation.text.startswith("2/1 x=1, which S1 knew to be committed in term 1, is in no")
+    assert violation.text.startswith(
+        "2/1 x=1, which S1 knew to be committed in term 1, is no longer"
+    )
 
 
-def test_completeness_is_judged_when_the_commit_is_heard_of_late() -> None:
-    told = [
+def test_completeness_is_checked_when_the_commit_is_reported_late() -> None:
+    emitted = [
         *cluster(3, leader=2, term=2, log=entries(1), commit=0),
         appends(2, 2, 2),
         (3, TermChanged(Term(3))),
         leads(3, 3),
         appends(3, 2, 3),
     ]
-    assert judged(*told) == []
-    assert [v.property for v in judged(*told, commits(2, 2))] == [
+    assert checked(*emitted) == []
+    assert [v.property for v in checked(*emitted, commits(2, 2))] == [
         SafetyProperty.LEADER_COMPLETENESS
     ]
 
 
 def test_a_leader_of_an_earlier_term_need_not_have_what_is_committed_later() -> None:
     """S1 led term 2 with an entry of its own and was cut off; term 3 commits without it (§5.4)."""
-    told = [
+    emitted = [
         *cluster(3, leader=1, term=2, log=entries(1), commit=1),
         appends(1, 2, 2),
         (2, TermChanged(Term(3))),
@@ -234,28 +236,28 @@ def test_a_leader_of_an_earlier_term_need_not_have_what_is_committed_later() -> 
         commits(2, 2),
         (1, server_state(1, role=Role.LEADER, term=2, log=entries(1, 2), commit=1)),
     ]
-    assert judged(*told) == []
+    assert checked(*emitted) == []
 
 
 def test_two_entries_applied_at_one_index_break_machine_safety() -> None:
-    told = [
+    emitted = [
         *cluster(3),
         appends(1, 1, 1, data=X),
         appends(2, 1, 2, data=Y),
         applies(1, 1),
         applies(2, 1),
     ]
-    [violation] = judged(*told)
+    [violation] = checked(*emitted)
     assert violation.property is SafetyProperty.STATE_MACHINE_SAFETY
     assert (violation.servers, violation.index) == ((1, 2), 1)
     assert violation.text == "S1 applied 1/1 x=1, S2 applied 1/2 y=2"
 
 
-def test_a_restarted_server_is_held_to_what_was_applied_before() -> None:
+def test_a_restarted_server_must_apply_the_same_entries() -> None:
     dies = ServerExited(ServerId(1), 81, "killed", expected=True)
-    told = [*cluster(3, log=entries(1, 1)), dies]
-    assert judged(*told, spawned(1), (1, server_state(1, log=entries(1, 1), commit=2))) == []
-    found = judged(*told, spawned(1), (1, server_state(1, log=entries(1, 2), commit=2)))
+    emitted = [*cluster(3, log=entries(1, 1)), dies]
+    assert checked(*emitted, spawned(1), (1, server_state(1, log=entries(1, 1), commit=2))) == []
+    found = checked(*emitted, spawned(1), (1, server_state(1, log=entries(1, 2), commit=2)))
     assert [v.property for v in found] == [SafetyProperty.STATE_MACHINE_SAFETY]
     assert found[0].index == 2
 
@@ -264,24 +266,24 @@ def test_each_property_is_reported_once_with_its_time() -> None:
     stream = Stream()
     events = stream.events(*cluster(3, leader=2, term=3))
     events += stream.events(leads(3, 3), at=1.5) + stream.events(leads(1, 3), at=2.5)
-    [violation] = judge(events)
+    [violation] = check(events)
     assert violation.time == 1.5
 
 
-def test_a_violation_obeys_no_escape_sequence() -> None:
+def test_a_violation_escapes_control_characters() -> None:
     wild = Entry(Term(2), EntryKind.COMMAND, encode_command(Put(b"\x1b]0;", b"\xff\x07" * 50)))
-    told = cluster(3, leader=2, term=4, log=[wild], commit=0)
-    [violation] = judged(*told, (2, EntriesTruncated(Index(1))))
+    emitted = cluster(3, leader=2, term=4, log=[wild], commit=0)
+    [violation] = checked(*emitted, (2, EntriesTruncated(Index(1))))
     assert printable(violation.text) == violation.text
     assert len(violation.text) < 120
 
 
 def test_a_hole_in_a_log_is_no_violation() -> None:
-    assert judged(*cluster(3), appends(1, 7, 1), applies(1, 9), commits(1, 9)) == []
+    assert checked(*cluster(3), appends(1, 7, 1), applies(1, 9), commits(1, 9)) == []
 
 
 def test_before_anything_is_known_nothing_is_broken() -> None:
-    assert judged(started(3), commits(1, 1), commits(9, 1), applies(1, 1)) == []
+    assert checked(started(3), commits(1, 1), commits(9, 1), applies(1, 1)) == []
 
 
 @pytest.mark.parametrize("kept", [0, KEPT_PREFIXES])
@@ -296,7 +298,7 @@ def test_before_anything_is_known_nothing_is_broken() -> None:
         (rules.LogNotCompared, SafetyProperty.STATE_MACHINE_SAFETY),
     ],
 )
-def test_servers_that_break_a_rule_are_found_out(
+def test_servers_that_break_a_rule_are_detected(
     broken: type[Rules], property_: SafetyProperty, kept: int
 ) -> None:
     for seed in range(200):
@@ -304,6 +306,6 @@ def test_servers_that_break_a_rule_are_found_out(
         with suppress(InvariantViolation):  # the core itself notices; what it did before counts
             lab.run(400)
         with remembering(kept):
-            if any(violation.property is property_ for violation in judge(lab.events)):
+            if any(violation.property is property_ for violation in check(lab.events)):
                 return
     pytest.fail(f"{broken.__name__} breaks {property_.value} and nobody says so")

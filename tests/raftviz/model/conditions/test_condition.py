@@ -56,9 +56,9 @@ TOLD: list[Emitted] = [
 ]
 
 
-def folded(*told: Emitted) -> ClusterView:
+def folded(*emitted: Emitted) -> ClusterView:
     view = ClusterView()
-    for event in Stream().events(*told, at=7.5):
+    for event in Stream().events(*emitted, at=7.5):
         view.apply(event)
     return view
 
@@ -215,7 +215,7 @@ WRONG = [
 
 
 @pytest.mark.parametrize(("text", "column", "reason"), WRONG)
-def test_a_wrong_condition_is_refused_before_it_is_judged(
+def test_an_invalid_condition_is_rejected_at_compile_time(
     text: str, column: int, reason: str
 ) -> None:
     with pytest.raises(ConditionError) as caught:
@@ -230,16 +230,16 @@ def test_a_wrong_condition_is_refused_before_it_is_judged(
     [
         ("leader == 1 || s9.term == 1", 16, "there is no s9; the servers are s1, s2, s3, s4, s5"),
         ("leader && true", 1, "&& and || need true or false (leader != 0)"),
-        ("s1.term < 'x'", 1, "do not fit together"),
+        ("s1.term < 'x'", 1, "mismatched types"),
         ("s1.role", 1, 'the result is neither true nor false but "follower"'),
         ("time", 1, "the result is neither true nor false but 7.5"),
         ("s1", 1, "the result is neither true nor false but S1 follower term 3"),
         ("s1.role.matches('(')", 1, "not a valid regex"),
         ("contains(1)", 1, "contains"),
-        ("true && start.term == 1", 9, "start is available only in lessons"),
+        ("true && start.term == 1", 9, "start is available in lessons only"),
     ],
 )
-def test_what_cannot_be_judged_is_said(text: str, column: int, reason: str) -> None:
+def test_evaluation_errors_are_reported(text: str, column: int, reason: str) -> None:
     with pytest.raises(ConditionError) as caught:
         Condition(text).holds(VIEW)
     assert reason in caught.value.reason
@@ -291,7 +291,7 @@ def test_a_deep_condition_within_the_limits_is_evaluated(text: str) -> None:
 
 @given(st.text(max_size=30) | st.text(alphabet="s1.lead()[]'\"=&|!+,<> ", max_size=30))
 def test_no_text_does_harm(text: str) -> None:
-    """Whatever somebody writes is judged or refused; nothing else happens."""
+    """Any text is either evaluated or rejected."""
     try:
         Condition(text).holds(VIEW)
     except ConditionError as error:
@@ -324,7 +324,7 @@ def test_explains_what_it_saw(text: str, seen: str) -> None:
     assert str(condition) == text
 
 
-def test_an_explanation_is_short_and_obeys_no_escape_sequence() -> None:
+def test_an_explanation_is_short_and_escapes_control_characters() -> None:
     wild = Entry(Term(3), EntryKind.COMMAND, encode_command(Put(b"x", b"\x1b]0;\x07" * 500)))
     view = folded(*cluster(3, leader=2, term=3, log=[wild]))
     text = Condition("s1.kv.x == 'a'").explain(view)
@@ -353,7 +353,7 @@ def test_values_are_not_shared_with_the_view() -> None:
 
 
 @pytest.mark.parametrize(
-    ("told", "settled"),
+    ("emitted", "settled"),
     [
         ((), True),
         ([server_state(1, term=2, leader=3, log=entries(1), commit=1)], False),
@@ -364,9 +364,9 @@ def test_values_are_not_shared_with_the_view() -> None:
     ],
     ids=["all is done", "log behind", "not applied", "another leader", "new term", "one is dead"],
 )
-def test_a_cluster_is_settled_when_all_have_applied_its_leaders_log(told, settled) -> None:
-    told = [(1, what) if isinstance(what, ServerState) else what for what in told]
-    view = folded(*cluster(3, leader=3, term=2, log=entries(1, 2)), *told)
+def test_a_cluster_is_settled_when_all_have_applied_its_leaders_log(emitted, settled) -> None:
+    emitted = [(1, what) if isinstance(what, ServerState) else what for what in emitted]
+    view = folded(*cluster(3, leader=3, term=2, log=entries(1, 2)), *emitted)
     assert Condition("settled").holds(view) == settled
 
 

@@ -1,4 +1,4 @@
-"""The story in sentences: no faster than it is read out, and never far behind."""
+"""Narration runs no faster than speech, and never far behind the cluster."""
 
 import asyncio
 from itertools import pairwise
@@ -11,7 +11,7 @@ from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
 from tests.fake_lab import Stream, cluster
 
 
-def test_what_matters_is_told_at_the_pace_of_speech_also_under_load():
+def test_narration_keeps_the_pace_of_speech_under_load():
     said = []
 
     async def main(lab):
@@ -22,9 +22,9 @@ def test_what_matters_is_told_at_the_pace_of_speech_also_under_load():
 
     asyncio.run(run_batch(LabOptions(servers=3, seed=1, in_process=True), main))
     sentences = [text for _, text in said]
-    assert sentences[0].startswith("3 of 3 servers are alive, and nobody leads")
+    assert sentences[0].startswith("3 of 3 servers are alive, and there is no leader")
     assert "S1 is dead: killed" in sentences
-    assert "more left out. Now 2 of 3 servers are alive" in sentences[-1]
+    assert "more skipped. Now 2 of 3 servers are alive" in sentences[-1]
     assert len(sentences) < 10
     for (then, text), (now, _) in pairwise(said):
         assert round(now - then, 6) >= len(text.split()) / WORDS_PER_SECOND

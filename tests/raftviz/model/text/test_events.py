@@ -157,7 +157,7 @@ def test_kinds_of_messages(message: Message, kind: MessageKind) -> None:
     assert kind_of(message) is kind
 
 
-def told_of(what: Emitted, *before: Emitted) -> str:
+def described(what: Emitted, *before: Emitted) -> str:
     stream, view = Stream(), ClusterView()
     for event in stream.events(*before):
         view.apply(event)
@@ -183,7 +183,7 @@ def returned(outcome: Outcome, found: bool = False, value: bytes = b"") -> Opera
 
 
 LOSS_TEXT = "the link is lossy"
-STORY: list[tuple[Emitted, str]] = [
+NOTABLE: list[tuple[Emitted, str]] = [
     # With nothing known before
     (STARTS, "S3 starts an election in term 5: it heard from no leader"),
     (WINS, "S3 wins term 4"),
@@ -318,16 +318,16 @@ ROUTINE: list[tuple[Emitted, str]] = [
 ]
 
 
-@pytest.mark.parametrize(("what", "line"), STORY + ROUTINE)
-def test_every_event_in_words(what: Emitted, line: str) -> None:
+@pytest.mark.parametrize(("what", "line"), NOTABLE + ROUTINE)
+def test_every_event_is_described(what: Emitted, line: str) -> None:
     assert describe(Stream().event(what)) == line
 
 
 @pytest.mark.parametrize(
-    ("what", "is_story"), [(w, True) for w, _ in STORY] + [(w, False) for w, _ in ROUTINE]
+    ("what", "is_notable"), [(w, True) for w, _ in NOTABLE] + [(w, False) for w, _ in ROUTINE]
 )
-def test_the_story_is_told_from_the_routine(what: Emitted, is_story: bool) -> None:
-    assert noteworthy(Stream().event(what)) == is_story
+def test_notable_and_routine_events_are_distinguished(what: Emitted, is_notable: bool) -> None:
+    assert noteworthy(Stream().event(what)) == is_notable
 
 
 FIVE = cluster(5, leader=2, term=3)
@@ -448,30 +448,30 @@ FIVE = cluster(5, leader=2, term=3)
         ),
     ],
 )
-def test_what_was_before_makes_the_words_richer(
+def test_the_view_adds_detail_to_a_description(
     before: list[Emitted], what: Emitted, line: str
 ) -> None:
-    assert told_of(what, *before) == line
+    assert described(what, *before) == line
 
 
-@pytest.mark.parametrize(("message", "is_story"), [(APPEND, True), (BEAT, False)])
-def test_whether_a_loss_is_part_of_the_story(message: Message, is_story: bool) -> None:
+@pytest.mark.parametrize(("message", "is_notable"), [(APPEND, True), (BEAT, False)])
+def test_whether_a_loss_is_notable(message: Message, is_notable: bool) -> None:
     stream, view = Stream(), ClusterView()
     for event in stream.events(*FIVE, MessageSent(1, message, 1.0)):
         view.apply(event)
-    assert noteworthy(stream.event(MessageDropped(1, DropReason.LINK_CUT)), view) == is_story
+    assert noteworthy(stream.event(MessageDropped(1, DropReason.LINK_CUT)), view) == is_notable
 
 
 def test_a_restart_matters_more_than_a_start() -> None:
     stream, view = Stream(), ClusterView()
     weights = []
-    for told in (
+    for emitted in (
         started(2),
         spawned(2),
         ServerExited(S2, 82, "killed (SIGKILL)", True),
         spawned(2),
     ):
-        event = stream.event(told)
+        event = stream.event(emitted)
         weights.append(weight_of(event, view))
         view.apply(event)
     assert weights == [Weight.DETAIL, Weight.DETAIL, Weight.TURN, Weight.NEWS]
@@ -507,8 +507,8 @@ WILD = "\x1b]0;title\x07\u202e" * 40
         (1, EntriesAppended(Index(1), entries(3, data=encode_command(Put(WILD.encode(), b""))))),
     ],
 )
-def test_foreign_text_is_shortened_and_obeyed_by_no_terminal(what: Emitted) -> None:
-    line = told_of(what, *FIVE, GETS)
+def test_untrusted_text_is_shortened_and_escaped(what: Emitted) -> None:
+    line = described(what, *FIVE, GETS)
     assert line == printable(line)
     assert len(line) < 450
 

@@ -38,8 +38,8 @@ ENTRY = Entry(Term(3), EntryKind.COMMAND, COMMAND)
 S2, S3 = ServerId(2), ServerId(3)
 
 
-def as_json(told: Emitted) -> Any:
-    source, what = told if isinstance(told, tuple) else (0, told)
+def as_json(emitted: Emitted) -> Any:
+    source, what = emitted if isinstance(emitted, tuple) else (0, emitted)
     line = event_json(Event(7, 1.25, 99.5, ServerId(source), what))
     assert "\n" not in line
     whole = json.loads(line)
@@ -106,7 +106,7 @@ def test_bytes(value: bytes, shown: object) -> None:
     assert as_json(OperationReturned(1, Outcome.OK, True, value, ""))["value"] == shown
 
 
-def test_what_is_nobody_and_lists() -> None:
+def test_null_and_lists() -> None:
     state = as_json((2, server_state(2, role=Role.LEADER, term=1, votes=[1, 2], peers=[1, 3])))
     assert state["voted_for"] is None
     assert state["votes"] == [1, 2]
@@ -115,7 +115,7 @@ def test_what_is_nobody_and_lists() -> None:
     assert as_json(started(3))["servers"] == [1, 2, 3]
 
 
-def test_nothing_in_a_line_is_obeyed_by_a_terminal() -> None:
+def test_a_line_has_no_control_characters() -> None:
     event = Event(1, 0.0, 0.0, ServerId(0), CommandGiven("\x1b]0;\x07\x9b\u202e", True, "é"))
     line = event_json(event)
     assert line.isascii()
