@@ -8,26 +8,26 @@ import secrets
 import shlex
 from dataclasses import asdict, replace
 from pathlib import Path
+from typing import Any
 
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz import __version__
 from raftviz.api.lab import RecordingError
 from raftviz.api.trust import Trusted
-from raftviz.model import events as ev
+from raftviz.commands import settings
+from raftviz.commands.syntax.reader import MAX_RATE
 from raftviz.model.events import LabStarted, Program
 from raftviz.model.simulation import SIMULATION_VERSION, UNSTATED_VERSION
 
 MAX_SERVERS = 25
-MAX_SERVERS_IN_PROCESS = 101
-MAX_RATE = 10.0
+MAX_SERVERS_IN_PROCESS = settings.MAX_SERVERS
 SLOW_MOTION = 1 / 10
 """The default rate on a screen: in real time an election is over before it can be seen."""
 MIN_HEARTBEAT = 0.001
 
 
 def max_servers(*, in_process: bool) -> int:
-    """Return how many servers a laboratory may have."""
     return MAX_SERVERS_IN_PROCESS if in_process else MAX_SERVERS
 
 
@@ -38,42 +38,44 @@ _EFFECTS = (*_PATHS, "programs")
 
 @value
 class LabOptions:
-    """What a laboratory starts with. Durations are in seconds of the cluster's time.
+    """The options that a lab starts with. Raises ValueError if they conflict.
 
-    A ``rate`` of 0 starts frozen, infinity runs unpaced. Without a ``seed`` one is drawn at random.
-    ``directory`` keeps the servers' data. Raises ValueError for options that conflict.
+    Durations are in seconds of simulated time. ``raftviz.commands.settings`` defines how each
+    setting is written.
     """
 
     servers: int = 5
     rate: float = 1.0
+    """Simulated seconds per real second. 0 starts frozen; infinity runs as fast as possible."""
     delay: float = 0.010
     election_timeout: tuple[float, float] = (0.150, 0.300)
     heartbeat: float = 0.050
     seed: int | None = None
+    """If None, ``with_seed`` draws one at random."""
     directory: Trusted[Path] | None = None
+    """Where the servers keep their data."""
     pre_vote: bool = False
-    """Servers ask whether they can win an election before they start one (thesis §9.6)."""
+    """Servers check that they could win an election before they start one (thesis §9.6)."""
     check_quorum: bool = False
-    """Leaders that no majority answers step down; who hears from a leader elects no other."""
+    """A leader without a majority steps down, and followers of a live leader refuse to vote."""
     one_entry: bool = False
-    """An AppendEntries carries one entry at most, as the paper's figures are drawn."""
+    """An AppendEntries carries at most one entry, as in the paper's figures."""
     in_process: bool = False
-    """All servers run in one process, on a simulated machine, and not in a process each."""
+    """All servers run in the lab's process, on simulated hosts."""
     record: Trusted[Path] | None = None
-    """The file that gets all that happens; None: only the newest part is kept, in memory."""
+    """The file to record the run in. If None, only recent events are kept, in memory."""
     snapshot_entries: int = 10_000
-    """A server takes a snapshot after this many entries; 0: never."""
+    """A server takes a snapshot after this many entries. 0 disables snapshots."""
     programs: Trusted[tuple[Program, ...]] | None = None
-    """What runs as servers in place of ``raft serve`` (``schemas/README.md``)."""
+    """Programs that run as servers instead of ``raft serve`` (``schemas/README.md``)."""
     broken: tuple[str, ...] = ()
-    """Rules of Raft that no server keeps, from the start on."""
+    """The rules of Raft that all servers break from the start."""
     real_time: bool = False
-    """These programs cannot be held: they go by the clock on the wall, and so does all else."""
+    """The ``programs`` cannot run in lockstep, so the whole lab uses the wall clock."""
     simulation: int = SIMULATION_VERSION
     """The simulation version for which the seed was chosen."""
 
     def __post_init__(self) -> None:
-        """Check what a person may have chosen."""
         for name in _EFFECTS:
             if not isinstance(getattr(self, name), Trusted | None):
                 raise TypeError(f"{name} must be Trusted: only the command line can set it")
@@ -82,20 +84,19 @@ class LabOptions:
         if not 1 <= self.servers <= most:
             raise ValueError(f"a lab has 1 to {most} servers, not {self.servers}")
         if not (0 <= self.rate <= MAX_RATE or self.rate == math.inf):
-            raise ValueError(f"time can run at rates from 0 to {MAX_RATE:g}, not {self.rate:g}")
+            raise ValueError(f"the rate must be from 0 to {MAX_RATE:g}, not {self.rate:g}")
         if not 0 <= self.delay < math.inf:
-            raise ValueError(f"a message cannot take {self.delay:g} s")
+            raise ValueError(f"the delay must be finite and not negative, not {self.delay:g} s")
         if self.programs and self.in_process:
             raise ValueError(
-                "a program of your own is a process of its own: it cannot run in a laboratory "
-                "that has all servers in one process (--program, --in-process)"
+                "--program cannot be combined with --in-process: a program needs its own process"
             )
         if self.real_time and not self.programs:
-            raise ValueError("--real-time is for servers of your own that --program names")
+            raise ValueError("--real-time requires --program")
         if self.real_time and self.rate != 1:
-            raise ValueError(f"in real time a laboratory cannot run at a rate of {self.rate:g}")
+            raise ValueError(f"--real-time requires a rate of 1, not {self.rate:g}")
         if self.snapshot_entries < 0:
-            raise ValueError(f"a snapshot cannot come after {self.snapshot_entries} entries")
+            raise ValueError(f"the snapshot interval is negative: {self.snapshot_entries} entries")
         if not self.heartbeat >= MIN_HEARTBEAT:
             raise ValueError(
                 f"heartbeats must be {MIN_HEARTBEAT * 1000:g} ms apart or more, "
@@ -104,8 +105,7 @@ class LabOptions:
         if not self.heartbeat < low <= high < math.inf:
             raise ValueError(
                 f"heartbeats every {self.heartbeat:g} s and election timeouts from {low:g} to "
-                f"{high:g} s do not fit: heartbeats must come more often than any timeout ends, "
-                "and the second timeout must not be shorter than the first"
+                f"{high:g} s do not fit: expected heartbeat < shortest timeout <= longest timeout"
             )
 
     @property
@@ -114,12 +114,12 @@ class LabOptions:
         return () if self.programs is None else self.programs.value
 
     def program_of(self, server: ServerId) -> list[str]:
-        """Return the words of the program that runs as this server; none: ``raft serve``."""
+        """Return the argument list of the program for a server; empty for ``raft serve``."""
         commands = {program.server: program.command for program in self.own_programs}
         return shlex.split(commands.get(server, commands.get(ServerId(0), "")))
 
     def with_seed(self) -> LabOptions:
-        """Return them with a seed: the one that was asked for, or one drawn now."""
+        """Return these options with a seed, which is drawn at random if they have none."""
         return self if self.seed is not None else replace(self, seed=secrets.randbits(31))
 
     def to_json(self) -> str:
@@ -143,62 +143,51 @@ class LabOptions:
                 plain[name] = tuple(plain[name])
             return cls(**plain)
         except (KeyError, TypeError, AttributeError) as error:
-            raise ValueError(f"not the options of a laboratory: {error}") from None
+            raise ValueError(f"invalid lab options: {error}") from None
 
 
 CLUSTER = "raftviz"
-"""The name of every lab's cluster: data that was kept can be used by a later lab."""
+"""The cluster name of every lab. It is constant so that a later lab can reuse a data directory."""
+
+_CONVERTED = {"servers", "election_timeout", "heartbeat", "broken", "simulation"}
+"""The settings whose name, type or meaning differs between ``LabOptions`` and ``LabStarted``."""
+
+
+def _verbatim_settings(source: LabOptions | LabStarted) -> dict[str, Any]:
+    names = (setting.name for setting in settings.SETTINGS)
+    return {name: getattr(source, name) for name in names if name not in _CONVERTED}
 
 
 def started_event(options: LabOptions) -> LabStarted:
-    """Return the first event of a laboratory: it has all settings."""
-    assert options.seed is not None, "chance is decided before anything begins"
-    low, high = options.election_timeout
+    """Return the first event of a lab, which records all its settings."""
+    assert options.seed is not None, "the seed is drawn before the lab starts"
     return LabStarted(
-        CLUSTER,
-        tuple(map(ServerId, range(1, options.servers + 1))),
-        low,
-        high,
-        options.heartbeat,
-        options.seed,
-        options.delay,
-        options.rate,
-        options.pre_vote,
-        options.check_quorum,
-        options.one_entry,
-        options.in_process,
-        options.snapshot_entries,
-        options.own_programs,
-        options.real_time,
-        " ".join(options.broken),
-        __version__,
-        SIMULATION_VERSION,
+        cluster=CLUSTER,
+        servers=tuple(map(ServerId, range(1, options.servers + 1))),
+        election_timeout_min=options.election_timeout[0],
+        election_timeout_max=options.election_timeout[1],
+        heartbeat_interval=options.heartbeat,
+        broken=" ".join(options.broken),
+        programs=options.own_programs,
+        real_time=options.real_time,
+        version=__version__,
+        simulation=SIMULATION_VERSION,
+        **_verbatim_settings(options),
     )
 
 
-def options_of(began: ev.LabStarted) -> LabOptions:
+def options_of(started: LabStarted) -> LabOptions:
     """Return the recorded settings, never the programs. Raises RecordingError if unrepeatable."""
-    if began.real_time:
-        raise RecordingError("not all servers were held: time was real, and no run repeats that")
+    if started.real_time:
+        raise RecordingError("it ran with --real-time, so it cannot be replayed")
     try:
-        return _options(began)
+        return LabOptions(
+            servers=len(started.servers),
+            election_timeout=(started.election_timeout_min, started.election_timeout_max),
+            heartbeat=started.heartbeat_interval,
+            broken=tuple(started.broken.split()),
+            simulation=started.simulation or UNSTATED_VERSION,
+            **_verbatim_settings(started),
+        )
     except ValueError as error:
-        raise RecordingError(f"no laboratory can have begun so: {error}") from None
-
-
-def _options(began: ev.LabStarted) -> LabOptions:
-    return LabOptions(
-        len(began.servers),
-        began.rate,
-        began.delay,
-        (began.election_timeout_min, began.election_timeout_max),
-        began.heartbeat_interval,
-        began.seed,
-        pre_vote=began.pre_vote,
-        check_quorum=began.check_quorum,
-        one_entry=began.one_entry,
-        in_process=began.in_process,
-        snapshot_entries=began.snapshot_entries,
-        broken=tuple(began.broken.split()),
-        simulation=began.simulation or UNSTATED_VERSION,
-    )
+        raise RecordingError(f"its settings are invalid: {error}") from None

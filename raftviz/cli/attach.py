@@ -1,9 +1,9 @@
-"""``raftviz attach``, ``watch`` and ``do``: the commands for a laboratory that runs already."""
+"""``raftviz attach``, ``watch`` and ``do``: the commands for a lab that is already running."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from pathlib import Path
 
 import click
@@ -11,141 +11,124 @@ from click.shell_completion import CompletionItem
 
 from raft.process.signals import interruptible
 from raftviz.api.client import LabClient
-from raftviz.api.exit_status import FAILED, UNUSABLE
+from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
-from raftviz.cli.console import has_terminal, print_error, printable_lines, progress_bar
+from raftviz.cli.console import fail, printable_lines, progress_bar, require_terminal
+from raftviz.cli.usage import Subcommand, examples
 from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
 
+POLL_SECONDS = 0.1
+"""The interval at which the progress of a fork is redrawn."""
 
-def _complete_lab(context: click.Context, parameter: click.Parameter, begun: str) -> list[str]:
+
+def _complete_lab(context: click.Context, parameter: click.Parameter, prefix: str) -> list[str]:
     from raftviz.lab.backends.run_directory import running_labs
 
-    return [name for name in running_labs() if name.startswith(begun)]
+    return [name for name in running_labs() if name.startswith(prefix)]
 
 
 _lab_option = click.option(
     "--lab",
     metavar="NAME",
-    help="The laboratory's name, if several run: its screen shows it, beside 'raftviz' or with ?.",
+    help="The lab to use if several are running. Its explorer shows the name in the header and in "
+    "the help (?).",
     shell_complete=_complete_lab,
 )
 
 
-@click.command()
+@click.command(cls=Subcommand, short_help="Open the lab in this terminal as well.")
 @_lab_option
 @click.pass_context
 def attach(context: click.Context, lab: str | None) -> None:
-    """Open a laboratory that runs already, on this terminal, too.
+    """Open a running lab in this terminal as well.
 
-    Everybody who has it open sees the same, and all may give commands. It goes on when you leave.
+    All attached terminals show the same cluster, and each can send commands. The lab keeps running
+    when you quit.
     """
     context.exit(_open(lab, watching=False))
 
 
-@click.command()
+@click.command(cls=Subcommand, short_help="Watch the lab read-only, on screen or as plain text.")
 @_lab_option
 @click.option(
-    "--plain", is_flag=True, help="Tell it in sentences, as fast as a screen reader speaks."
+    "--plain", is_flag=True, help="Print plain sentences, at the pace of a screen reader."
 )
 @click.pass_context
 def watch(context: click.Context, lab: str | None, plain: bool) -> None:
-    """Watch a laboratory that runs already, without touching it."""
+    """Watch a running lab without being able to change it."""
     if not plain:
         context.exit(_open(lab, watching=True))
-    socket = _find(lab)
-    context.exit(UNUSABLE if socket is None else asyncio.run(_tell(socket)))
-
-
-async def _tell(socket: Path) -> int:
-
     try:
-        client = await LabClient.attach(socket, watching=True)
+        asyncio.run(_watch_plain(_find_socket(lab)))
     except LabError as error:
-        print_error(str(error))
-        return UNUSABLE
-    try:
-        await narrate(client, click.echo)
-    finally:
-        await client.close()
-    return 0
+        fail(str(error))
 
 
 def _complete_command(
-    context: click.Context, parameter: click.Parameter, begun: str
+    context: click.Context, parameter: click.Parameter, prefix: str
 ) -> list[CompletionItem]:
     from raftviz.commands.language import complete_word
 
     typed = context.params.get(parameter.name or "") or ()
-    return [CompletionItem(word) for word in complete_word(typed, begun)]
+    return [CompletionItem(word) for word in complete_word(typed, prefix)]
 
 
-@click.command(context_settings={"ignore_unknown_options": True})
+@click.command(
+    cls=Subcommand,
+    short_help="Send one command to the lab.",
+    epilog=examples(
+        ("raftviz do kill leader", "force an election"),
+        ("raftviz do 'partition 1 2 | 3 4 5'", "quote | and > for the shell"),
+    ),
+    context_settings={"ignore_unknown_options": True},
+)
 @click.argument("command", nargs=-1, required=True, shell_complete=_complete_command)
 @_lab_option
 @click.pass_context
 def do(context: click.Context, command: tuple[str, ...], lab: str | None) -> None:
-    """Give one command to a laboratory that runs already.
+    """Send one command to a running lab and print the answer.
 
-    It is one of those that `raftviz commands` lists. The exit status is 0 when it was carried
-    out, 1 when it was refused, 2 when there is no laboratory to give it to.
+    `raftviz commands` lists the commands.
+
+    Exit status: 0 if the command succeeded, 1 if it was refused, 2 if no lab was found.
     """
-    socket = _find(lab)
-    if socket is None:
-        context.exit(UNUSABLE)
-    answer = ask(socket, " ".join(command))
+    answer = _send(_find_socket(lab), " ".join(command))
     click.echo(printable_lines(answer.text), err=not answer.ok)
-    context.exit(0 if answer.ok else FAILED)
+    context.exit(PASSED if answer.ok else FAILED)
 
 
 def _open(lab: str | None, *, watching: bool) -> int:
-    if not has_terminal():
-        print_error(
-            "raftviz draws on a terminal, and there is none; without it: raftviz do COMMAND"
-        )
-        return UNUSABLE
-    socket = _find(lab)
-    if socket is None:
-        return UNUSABLE
+    require_terminal("raftviz do COMMAND, or raftviz watch --plain")
+    socket = _find_socket(lab)
     from raftviz.tui import app
 
     return app.attach(socket, watching=watching)
 
 
-def _find(name: str | None) -> Path | None:
-    """Return the socket of the laboratory that is meant; if that is not clear, say why: None."""
+def _find_socket(name: str | None) -> Path:
+    """Return the socket of the named lab, or of the only one. Exit if there is no such lab."""
     from raftviz.lab.backends.run_directory import running_labs
 
     labs = running_labs()
+    listing = f"running labs: {', '.join(labs)}" if labs else "no lab is running"
     if name is not None:
-        socket = labs.get(name)
-        if socket is None:
-            print_error(f"there is no laboratory {name!r}; {_listed(labs)}")
-        return socket
+        if name not in labs:
+            fail(f"there is no lab {name!r}; {listing}")
+        return labs[name]
     if len(labs) != 1:
-        advice = "; say which with --lab NAME" if labs else "; start one with raftviz"
-        print_error(f"{_listed(labs)}{advice}")
-        return None
+        fail(f"{listing}; {'choose one with --lab NAME' if labs else 'start one with raftviz'}")
     return next(iter(labs.values()))
 
 
-def _listed(labs: Iterable[str]) -> str:
-    names = ", ".join(labs)
-    return f"these run: {names}" if names else "no laboratory runs"
-
-
-LOOK_SECONDS = 0.1
-"""How often a person hears how much is done."""
-
-
-def ask(socket: Path, command: str) -> Answer:
-    """Give a command and return its answer. If it begins again from the past, Ctrl-C stops that."""
+def _send(socket: Path, command: str) -> Answer:
+    """Send a command and return its answer. If the command is a fork, Ctrl-C cancels the fork."""
     is_fork = command.lower().split()[:1] == ["fork"]
     if is_fork:
         interruptible()
-    return asyncio.run(_ask(socket, command, is_fork))
+    return asyncio.run(_attach_and_send(socket, command, is_fork))
 
 
-async def _ask(socket: Path, command: str, is_fork: bool) -> Answer:
+async def _attach_and_send(socket: Path, command: str, is_fork: bool) -> Answer:
     try:
         client = await LabClient.attach(socket)
     except LabError as error:
@@ -153,49 +136,57 @@ async def _ask(socket: Path, command: str, is_fork: bool) -> Answer:
     try:
         if not is_fork:
             return await client.command(command)
-        answering = asyncio.create_task(client.command(command))
+        pending = asyncio.create_task(client.command(command))
         try:
-            await _watch_fork(client, answering)
+            await _show_fork_progress(client, pending)
         except asyncio.CancelledError:  # Ctrl-C
             if not (await client.command("fork off")).ok:
                 raise
-        return await answering
+        return await pending
     finally:
         await client.close()
 
 
-async def _watch_fork(client: LabClient, answering: asyncio.Task[Answer]) -> None:
-    """Wait for an answer; on a terminal, show how much is done of what takes long."""
+async def _show_fork_progress(client: LabClient, pending: asyncio.Task[Answer]) -> None:
+    """Wait for the answer to a fork, with a progress bar once the lab reports progress."""
     while client.forking == NOT_FORKING:
-        if (await asyncio.wait({answering}, timeout=LOOK_SECONDS))[0]:
+        if (await asyncio.wait({pending}, timeout=POLL_SECONDS))[0]:
             return
-    with progress_bar("what was happens once more (Ctrl-C stops it)") as show:
-        while not answering.done():
+    with progress_bar("replaying (Ctrl-C cancels)") as show:
+        while not pending.done():
             show(client.forking)
-            await asyncio.wait({answering}, timeout=LOOK_SECONDS)
+            await asyncio.wait({pending}, timeout=POLL_SECONDS)
 
 
-async def narrate(lab: Lab, say: Callable[[str], object]) -> None:
-    """Tell what happens until the laboratory ends, no faster than it can be read out."""
-    narrator, news = Narrator(), asyncio.Event()
+async def _watch_plain(socket: Path) -> None:
+    client = await LabClient.attach(socket, watching=True)
+    try:
+        await narrate(client, click.echo)
+    finally:
+        await client.close()
 
-    async def listen() -> None:
+
+async def narrate(lab: Lab, write: Callable[[str], object]) -> None:
+    """Describe the lab's events in sentences until it ends, no faster than they can be spoken."""
+    narrator, arrived = Narrator(), asyncio.Event()
+
+    async def read_events() -> None:
         while events := await lab.next_events():
             for event in events:
                 narrator.on_event(event)
-            news.set()
+            arrived.set()
 
-    listening = asyncio.create_task(listen())
-    listening.add_done_callback(lambda _: news.set())
+    reading = asyncio.create_task(read_events())
+    reading.add_done_callback(lambda _: arrived.set())
     try:
-        while (sentence := narrator.next_sentence()) is not None or not listening.done():
+        while (sentence := narrator.next_sentence()) is not None or not reading.done():
             if sentence is None:
-                news.clear()
-                await news.wait()
+                arrived.clear()
+                await arrived.wait()
             else:
-                say(sentence)
-                await asyncio.wait({listening}, timeout=len(sentence.split()) / WORDS_PER_SECOND)
-        listening.result()
+                write(sentence)
+                await asyncio.wait({reading}, timeout=len(sentence.split()) / WORDS_PER_SECOND)
+        reading.result()
     finally:
-        listening.cancel()
-    say("the laboratory has ended")
+        reading.cancel()
+    write("the lab has ended")

@@ -1,35 +1,59 @@
-"""What all commands of ``raftviz`` share: exit statuses, and how they speak to a terminal."""
+"""Terminal checks, error output and progress bars for all subcommands."""
 
 import os
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from typing import NoReturn
 
 import click
 
 from raft.printable import printable
+from raftviz.api.exit_status import UNUSABLE
 
 
 def printable_lines(text: str) -> str:
-    """Return a text of several lines, safe to print."""
+    """Escape the control characters of a text, but keep its line breaks."""
     return "\n".join(map(printable, text.split("\n")))
 
 
 def has_terminal() -> bool:
-    """Tell whether there is a terminal for the explorer."""
+    """Return whether standard input and output are a terminal that the explorer can draw on."""
     return os.isatty(0) and os.isatty(1) and os.environ.get("TERM") != "dumb"
 
 
+def require_terminal(alternative: str) -> None:
+    """Exit if there is no terminal, and suggest a command that works without one."""
+    if not has_terminal():
+        fail(f"the explorer needs a terminal; without one, use: {alternative}")
+
+
 def print_error(text: str) -> None:
-    """Say in one line what is wrong."""
+    """Print one line to standard error, with control characters escaped."""
     click.echo(printable(text), err=True)
+
+
+def fail(text: str, status: int = UNUSABLE) -> NoReturn:
+    """Print an error and exit."""
+    print_error(text)
+    raise click.exceptions.Exit(status)
+
+
+@contextmanager
+def naming_file(path: str | os.PathLike[str]) -> Iterator[None]:
+    """Add ``path`` to an OSError that names no file, as those of ``write`` and ``close`` do not."""
+    try:
+        yield
+    except OSError as error:
+        error.filename = error.filename or os.fspath(path)
+        raise
 
 
 @contextmanager
 def progress_bar(label: str) -> Iterator[Callable[[float], None]]:
-    """Yield what shows on a terminal how much is done, from 0 to 1; elsewhere it does nothing."""
+    """Yield a callback for the progress from 0 to 1. It draws only if stderr is a terminal."""
     if not sys.stderr.isatty():
-        yield lambda share: None
+        yield lambda fraction: None
         return
     with click.progressbar(length=100, label=label, file=sys.stderr) as bar:
-        yield lambda share: bar.update(max(round(100 * share) - bar.pos, 0))
+        yield lambda fraction: bar.update(max(round(100 * fraction) - bar.pos, 0))

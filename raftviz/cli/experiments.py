@@ -1,4 +1,4 @@
-"""What ``raftviz experiment`` does."""
+"""``raftviz experiment``."""
 
 from __future__ import annotations
 
@@ -8,90 +8,93 @@ import signal
 import sys
 from dataclasses import replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
-from raft.printable import printable
-from raft.testing.sim.campaign import CHUNK, Ending, campaign
-from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
+from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED
 from raftviz.api.lab import LabError
-from raftviz.experiments.chart import Chart, svg, text_chart
-from raftviz.experiments.experiment import Experiment, load, names
-from raftviz.experiments.report import chart, table
-from raftviz.experiments.results_file import ResultsFile
-from raftviz.experiments.spreadsheet import CsvError
-from raftviz.experiments.trials import Results, TrialJob
-from raftviz.lesson.lesson import LessonError
+from raftviz.cli.console import fail, naming_file, print_error
+from raftviz.cli.usage import POSITIVE, Subcommand, examples
 from raftviz.model.simulation import version_notice
+
+if TYPE_CHECKING:
+    from raftviz.experiments.experiment import Experiment
+    from raftviz.experiments.results_file import ResultsFile
+    from raftviz.experiments.trials import Results, TrialJob
 
 INTERRUPTED = ENDED_BY_SIGNAL + signal.SIGINT
 
-
-def show_experiments() -> None:
-    """List the experiments that come with the program."""
-    for name in names():
-        click.echo(f"{name:<16} {load(name).title}")
+_file = click.Path(dir_okay=False, path_type=Path)
 
 
+@click.command(
+    cls=Subcommand,
+    short_help="Measure failover time and more over many trials.",
+    epilog=examples(
+        ("raftviz experiment", "list the experiments"),
+        ("raftviz experiment failover", "reproduce Figure 16"),
+        ("raftviz experiment failover --csv f.csv", "keep every trial"),
+    ),
+)
+@click.argument("name", required=False)
+@click.option("--trials", type=POSITIVE, help="Number of trials per data point.")
+@click.option(
+    "--jobs",
+    type=POSITIVE,
+    help="Number of worker processes; by default one per core.",
+)
+@click.option("--line", type=POSITIVE, help="Measure only this line of the chart.")
+@click.option("--processes", is_flag=True, help="Run each server in its own process (slower).")
+@click.option(
+    "--csv",
+    "csv_file",
+    type=_file,
+    help="Append each trial to FILE. Repeating the command resumes an interrupted experiment.",
+)
+@click.option("--svg", "svg_file", type=_file, help="Also write the chart to FILE.")
 def experiment(
-    name: str,
+    name: str | None,
     trials: int | None,
     jobs: int | None,
     line: int | None,
-    table_file: Path | None,
-    picture: Path | None,
     processes: bool,
-) -> int:
-    """Make an experiment, show what came of it, and return the exit status."""
+    csv_file: Path | None,
+    svg_file: Path | None,
+) -> None:
+    """Measure a cluster's behaviour over many trials, and chart the results.
+
+    NAME is a built-in experiment or your own TOML file. Each trial runs a new cluster in simulated
+    time. Without NAME, the experiments are listed.
+    """
+    from raftviz.experiments.experiment import load, names
+    from raftviz.experiments.trials import TrialJob
+    from raftviz.lesson import LessonError
+
+    if name is None:
+        for known in names():
+            click.echo(f"{known:<16} {load(known).title}")
+        return
     try:
         whole = load(name)
-        found = whole if line is None else _only(whole, line)
+        selected = whole if line is None else whole.only_line(line)
     except LessonError as error:
-        click.echo(printable(str(error)), err=True)
-        return UNUSABLE
-    if picture is not None and any(_is_same(picture, one) for one in (table_file, Path(name))):
-        click.echo(
-            printable(f"--svg {picture} would overwrite an input; name another file"), err=True
-        )
-        return UNUSABLE
-    order = TrialJob(whole, in_process=not processes)
+        fail(str(error))
+    if svg_file is not None and any(_is_same(svg_file, one) for one in (csv_file, Path(name))):
+        fail(f"--svg {svg_file} would overwrite an input; name another file")
+    job = TrialJob(whole, in_process=not processes)
+    store = None if csv_file is None else _open_results(csv_file, job)
+    job = replace(job, experiment=selected, known=store.known if store else {})
+    count = (trials or selected.trials) * len(selected.series)
     try:
-        kept = None if table_file is None else _resume(table_file, order)
-    except (OSError, CsvError) as error:
-        reason = error.strerror if isinstance(error, OSError) else error
-        click.echo(printable(f"{table_file}: {reason}"), err=True)
-        return UNUSABLE
-    order = replace(order, experiment=found, known=kept.known if kept else {})
-    count = (trials or found.trials) * len(found.series)
-
-    def tell(results: Results) -> None:
-        if kept is not None:
-            kept.add(results)
-        if sys.stderr.isatty():
-            bar = "█" * (30 * len(results.trials) // count)
-            click.echo(f"\r{bar:<30} {len(results.trials)} of {count} trials", nl=False, err=True)
-
-    jobs = jobs or min(os.cpu_count() or 1, math.ceil(count / CHUNK))
-    try:
-        result = campaign(order, range(count), jobs, tell)
+        results, is_complete = _run_trials(job, count, jobs, store)
     except (LabError, OSError) as error:
-        click.echo(f"\n{printable(_in_words(error))}", err=True)
-        return FAILED
-    if sys.stderr.isatty():
         click.echo(err=True)
-    drawn = chart(found, result.summary)
-    _show(found, result.summary, drawn)
-    try:
-        if picture is not None:
-            picture.write_text(svg(drawn), encoding="utf-8")
-    except OSError as error:
-        click.echo(printable(_in_words(error)), err=True)
-        return FAILED
-    if result.ending is not Ending.DONE:
-        again = "; the same command goes on from here" if table_file else ""
-        click.echo(f"not all trials were made{again}", err=True)
-        return INTERRUPTED
-    return 0
+        fail(_describe(error), FAILED)
+    _report(selected, results, svg_file)
+    if not is_complete:
+        advice = "; repeat the command to resume" if csv_file else ""
+        fail(f"not all trials were run{advice}", INTERRUPTED)
 
 
 def _is_same(file: Path, other: Path | None) -> bool:
@@ -99,34 +102,61 @@ def _is_same(file: Path, other: Path | None) -> bool:
     return other is not None and os.path.realpath(file) == os.path.realpath(other)
 
 
-def _resume(file: Path, order: TrialJob) -> ResultsFile:
-    """Open the CSV file, and warn of trials from another simulation version."""
-    results = ResultsFile(file, order)
-    for version in sorted(results.versions):
+def _open_results(file: Path, job: TrialJob) -> ResultsFile:
+    """Open the CSV file or exit. Warn about trials from another simulation version."""
+    from raftviz.experiments.results_file import ResultsFile
+    from raftviz.experiments.spreadsheet import CsvError
+
+    try:
+        store = ResultsFile(file, job)
+    except (OSError, CsvError) as error:
+        fail(f"{file}: {error.strerror if isinstance(error, OSError) else error}")
+    for version in sorted(store.versions):
         if notice := version_notice(version, f"a trial in {file}"):
-            click.echo(printable(f"{notice}; name another file to measure all anew"), err=True)
-    return results
+            print_error(f"{notice}; name another file to repeat all trials")
+    return store
 
 
-def _show(found: Experiment, results: Results, drawn: Chart) -> None:
-    for row in (found.title, *table(found, results), "", *text_chart(drawn)):
+def _run_trials(
+    job: TrialJob, count: int, jobs: int | None, store: ResultsFile | None
+) -> tuple[Results, bool]:
+    """Run ``count`` trials. Return their results, and whether all of them ran."""
+    from raft.testing.sim.campaign import CHUNK, Ending, campaign
+
+    def on_progress(results: Results) -> None:
+        if store is not None:
+            with naming_file(store.file):
+                store.add(results)
+        if sys.stderr.isatty():
+            bar = "█" * (30 * len(results.trials) // count)
+            click.echo(f"\r{bar:<30} {len(results.trials)} of {count} trials", nl=False, err=True)
+
+    jobs = jobs or min(os.cpu_count() or 1, math.ceil(count / CHUNK))
+    outcome = campaign(job, range(count), jobs, on_progress)
+    if sys.stderr.isatty():
+        click.echo(err=True)
+    return outcome.summary, outcome.ending is Ending.DONE
+
+
+def _report(experiment: Experiment, results: Results, svg_file: Path | None) -> None:
+    from raftviz.experiments.chart import svg, text_chart
+    from raftviz.experiments.report import chart, table
+
+    curves = chart(experiment, results)
+    for row in (experiment.title, *table(experiment, results), "", *text_chart(curves)):
         click.echo(row)
-    if given_up := sum(trial.value == math.inf for trial in results.trials):
-        click.echo(f"{given_up} trials were given up")
-    if found.assumed:
-        click.echo(click.wrap_text(f"Assumed: {found.assumed}"))
+    if timed_out := sum(trial.value == math.inf for trial in results.trials):
+        click.echo(f"{timed_out} trials timed out")
+    if experiment.assumed:
+        click.echo(click.wrap_text(f"Assumed: {experiment.assumed}"))
+    if svg_file is not None:
+        try:
+            svg_file.write_text(svg(curves), encoding="utf-8")
+        except OSError as error:
+            fail(f"{svg_file}: {error.strerror}", FAILED)
 
 
-def _in_words(error: Exception) -> str:
+def _describe(error: Exception) -> str:
     if isinstance(error, OSError) and error.strerror:
-        return f"{error.filename or 'a file'}: {error.strerror}"
+        return f"{error.filename}: {error.strerror}" if error.filename else error.strerror
     return str(error)
-
-
-def _only(found: Experiment, line: int) -> Experiment:
-    """Return the experiment with one of its lines, which count from 1."""
-    lines = list(dict.fromkeys(series.line for series in found.series))
-    if line > len(lines):
-        raise LessonError(found.name, 1, f"there is no line {line}", f"it has {len(lines)}")
-    series = tuple(series for series in found.series if series.line == lines[line - 1])
-    return replace(found, series=series)

@@ -1,30 +1,26 @@
-"""``raftviz export`` and ``raftviz compare``."""
+"""``raftviz export``."""
 
 from __future__ import annotations
 
-import shlex
+import asyncio
 import shutil
 import sys
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import replace
 from itertools import chain
 from pathlib import Path
-from tempfile import TemporaryDirectory, TemporaryFile
+from tempfile import TemporaryFile, gettempdir
 
 import click
 
-from raft.printable import printable
-from raft.process.signals import interruptible
-from raftviz.api.exit_status import FAILED, UNUSABLE
-from raftviz.api.flags import parsed_with, program_option
+from raftviz.api.exit_status import UNUSABLE
+from raftviz.api.flags import ValueType
 from raftviz.api.lab import LabError, RecordingError
-from raftviz.api.trust import Trusted
-from raftviz.cli.console import progress_bar
-from raftviz.commands.syntax.reader import DURATION, read_duration
-from raftviz.model.events import Event, Program
+from raftviz.cli.console import fail, naming_file, print_error, progress_bar
+from raftviz.cli.page import build_page
+from raftviz.cli.usage import Subcommand, examples
+from raftviz.commands.settings import DURATION_SYNTAX
+from raftviz.model.events import Event, LabStarted
 from raftviz.model.text.events import clock_text
-
-_file = click.Path(exists=True, dir_okay=False, path_type=Path)
 
 
 def _json(file: Path) -> Iterator[str]:
@@ -38,7 +34,7 @@ def _json(file: Path) -> Iterator[str]:
         yield event_json(event, view.broken)
 
 
-def _last(file: Path) -> Iterator[Event]:
+def last_cluster_events(file: Path) -> Iterator[Event]:
     from raftviz.recording.chapters import last_cluster, open_recording, recorded_events
 
     return recorded_events(last_cluster(open_recording(file)))
@@ -47,128 +43,132 @@ def _last(file: Path) -> Iterator[Event]:
 def _shiviz(file: Path) -> Iterator[str]:
     from raftviz.export.shiviz import shiviz_log
 
-    return shiviz_log(_last(file))
+    return shiviz_log(last_cluster_events(file))
 
 
 def _perfetto(file: Path) -> Iterator[str]:
     from raftviz.export.perfetto import perfetto_trace
 
-    return perfetto_trace(_last(file))
+    return perfetto_trace(last_cluster_events(file))
 
 
 def _scenario(file: Path) -> Iterator[str]:
     from raftviz.export.scenario import scenario
 
-    yield from scenario(_last(file))
+    yield from scenario(last_cluster_events(file))
     try:
-        _verify(_last(file))
+        _verify(last_cluster_events(file))
     except LabError as error:  # the commands are still worth having
-        click.echo(f"warning: the scenario gives another run: {printable(str(error))}", err=True)
+        print_error(f"warning: the scenario gives another run: {error}")
 
 
 def _verify(events: Iterable[Event]) -> None:
     """Replay a cluster that an export will run again. Raises LabError if the replay diverges."""
-    import asyncio
-
     from raftviz.lab.launch.batch import verify
-    from raftviz.model.events import LabStarted
     from raftviz.recording.replay_plan import ReplayPlan
 
     events = iter(events)
     first = next(events, None)
     if first is None or not isinstance(first.what, LabStarted) or first.what.programs:
         return  # a recording never starts a program
-    past = ReplayPlan.of(chain([first], events))
+    plan = ReplayPlan.of(chain([first], events))
     with progress_bar("checking the replay") as show:
-        asyncio.run(verify(past, show))
+        asyncio.run(verify(plan, show))
 
 
-FORMS: dict[str, Callable[[Path], Iterator[str]]] = {
+_WHOLE_RUN: dict[str, Callable[[Path], Iterator[str]]] = {
     "json": _json,
     "shiviz": _shiviz,
     "perfetto": _perfetto,
     "scenario": _scenario,
 }
-PICTURES = ("svg", "png")
-OF_A_MOMENT = (*PICTURES, "lesson")
-PAGE = "page"
+"""The text formats that cover the whole run, each with the function that yields its lines."""
+_ONE_MOMENT = ("svg", "png", "lesson")
+_PAGE = "page"
 
 
-@click.command()
-@click.argument("file", type=_file)
+@click.command(
+    cls=Subcommand,
+    short_help="Convert a recording to JSON, a trace, a script or an image.",
+    epilog=examples(
+        ("raftviz export a.raftviz --to scenario > a.txt", "a script"),
+        ("raftviz export a.raftviz --to svg --at 2s > a.svg", "a screenshot"),
+    ),
+)
+@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @click.option(
     "--to",
-    "form",
-    type=click.Choice([*FORMS, *OF_A_MOMENT, PAGE]),
+    "target",
+    type=click.Choice([*_WHOLE_RUN, *_ONE_MOMENT, _PAGE]),
+    metavar="FORMAT",
     required=True,
-    help="json: every event as a line. shiviz, perfetto: for these programs. scenario: a script "
-    "for `raftviz run`. svg, png: a picture. lesson: a lesson that opens at that moment. "
-    "page: a web page that shows the run; --output is its folder.",
+    help="One of the formats above.",
 )
 @click.option(
     "--at",
-    callback=parsed_with(DURATION, read_duration),
+    type=ValueType(DURATION_SYNTAX),
     metavar="TIME",
-    help="The moment of the picture or the lesson, in the cluster's time (the end).",
+    help="For svg, png and lesson: the moment in simulated time.  [default: the end]",
 )
 @click.option(
     "--output",
     type=click.Path(writable=True, path_type=Path),
     metavar="FILE",
-    help="Where to write it (standard output).",
+    help="Where to write the result.  [default: standard output]",
 )
-@click.pass_context
-def export(
-    context: click.Context, file: Path, form: str, at: float | None, output: Path | None
-) -> None:
-    """Hand a recording on to other programs.
+def export(file: Path, target: str, at: float | None, output: Path | None) -> None:
+    """Convert a recording to another format.
 
-    FILE is what `--record FILE` has written. If several clusters followed each other in it, only
-    json tells of all; else the last one counts.
-    """
-    if at is not None and form not in OF_A_MOMENT:
-        raise click.UsageError(f"--at is the moment of a picture or a lesson, not of {form}")
-    if form == PAGE:
+    FILE was written by --record. If it holds several clusters, json covers all of them and the
+    other formats cover the last one.
+
+    \b
+      json      one line per event
+      shiviz    a log with vector clocks, for ShiViz
+      perfetto  a trace for Perfetto
+      scenario  a script for `raftviz run` that repeats the run
+      svg, png  a screenshot
+      lesson    a lesson that opens at one moment of the run
+      page      a website that shows the run; needs --output DIR
+    """  # noqa: D301 - click needs a real backspace character to keep the line breaks
+    if at is not None and target not in _ONE_MOMENT:
+        raise click.UsageError(f"--at applies to svg, png and lesson, not to {target}")
+    if target == _PAGE:
         if output is None or output.is_file():
-            raise click.UsageError(f"--to {PAGE} needs a folder: --output DIR")
-        context.exit(_page(file, output))
+            raise click.UsageError(f"--to {_PAGE} needs a folder: --output DIR")
+        _page(file, output)
+        return
     if output is not None and output.is_dir():
-        raise click.UsageError(f"--output {printable(str(output))} is a folder")
+        raise click.UsageError(f"--output {output} is a folder")
     from raftviz.tui.output.screenshot import ScreenshotError, png_of
 
     if output is not None and output.exists() and output.samefile(file):
         raise click.UsageError("--output is the recording itself")
     try:
-        if form == "png":
-            _write_bytes(png_of(_picture(file, at)), output)
-        elif form == "svg":
-            _write([_picture(file, at)], output)
+        if target == "png":
+            _write_bytes(png_of(_screenshot(file, at)), output)
+        elif target == "svg":
+            _write([_screenshot(file, at)], output)
         else:
-            _write(_lesson(file, at) if form == "lesson" else FORMS[form](file), output)
+            _write(_lesson(file, at) if target == "lesson" else _WHOLE_RUN[target](file), output)
     except (LabError, RecordingError, ScreenshotError) as error:
-        click.echo(printable(str(error)), err=True)
-        context.exit(UNUSABLE)
+        fail(str(error))
 
 
-def _page(file: Path, folder: Path) -> int:
-    """Write a web page that opens with the run; return the exit status."""
+def _page(file: Path, folder: Path) -> None:
     from raftviz.recording.chapters import open_recording
-    from raftviz.web.build import BuildError, build
 
     try:
-        open_recording(file)
-        build(folder, file)
-    except (LabError, BuildError, OSError) as error:
-        click.echo(printable(str(error)), err=True)
-        return UNUSABLE
-    click.echo(f"to look at it: python3 -m http.server --directory {shlex.quote(str(folder))}")
-    return 0
+        open_recording(file)  # refuse a damaged recording before the slow build
+    except (LabError, OSError) as error:
+        fail(str(error))
+    build_page(folder, file, UNUSABLE)
 
 
 def _lesson(file: Path, at: float | None) -> Iterator[str]:
     from raftviz.export.lesson import lesson
 
-    events = list(_last(file))
+    events = list(last_cluster_events(file))
     end = events[-1].virtual_time
     if at is not None and at > end:
         raise RecordingError(f"it ends at {clock_text(end)}")
@@ -178,156 +178,30 @@ def _lesson(file: Path, at: float | None) -> Iterator[str]:
     return iter(lines)
 
 
-def _picture(file: Path, at: float | None) -> str:
-    import asyncio
-
+def _screenshot(file: Path, at: float | None) -> str:
     from raftviz.recording.chapters import open_recording, past_at
     from raftviz.tui.app import draw
 
     return asyncio.run(draw(*past_at(open_recording(file), at)))
 
 
-@click.command()
-@click.argument("one", type=_file, metavar="A")
-@click.argument("other", type=_file, metavar="[B]", required=False)
-@click.option(
-    "--if",
-    "change",
-    metavar="CHANGE",
-    help="In place of B: what A would have been if one thing had been otherwise. Like "
-    "'without kill leader', 'plus 1.5s kill 2', 'with pre-vote' or 'with broken vote-twice'.",
-)
-@click.option(
-    "--record",
-    type=click.Path(dir_okay=False, writable=True, path_type=Path),
-    metavar="FILE",
-    help="Keep that run, for `raftviz replay`.",
-)
-@program_option
-@click.pass_context
-def compare(
-    context: click.Context,
-    one: Path,
-    other: Path | None,
-    change: str | None,
-    record: Path | None,
-    programs: Trusted[tuple[Program, ...]] | None,
-) -> None:
-    """Say where two runs part, and what came of each.
-
-    A and B are recordings, or what `raftviz run --comparable` has printed. The exit status is 0
-    if both tell the same as far as they go, 1 if not, 2 if one of them cannot be read,
-    or if --if cannot reproduce A.
-    """
-    if (other is None) == (change is None):
-        raise click.UsageError("compare A with another run B, or with itself: --if CHANGE")
-    if record is not None and (change is None or (record.exists() and record.samefile(one))):
-        raise click.UsageError("--record is for what --if leads to, in a file of its own")
-    if programs is not None and change is None:
-        raise click.UsageError("--program is for the run that --if makes")
-    interruptible()  # or Ctrl-C would leave the folder behind
-    with TemporaryDirectory(prefix="raftviz-compare-") as scratch:
-        name = one.name
-        if change is not None:
-            # Both sides are replays by this release, so that they differ only by the change.
-            recording, one = one, Path(scratch) / "unchanged"
-            other = record or Path(scratch) / "changed"
-            try:
-                _change(recording, change, Trusted(other), Trusted(one), programs)
-            except (LabError, RecordingError, ValueError) as error:
-                click.echo(printable(str(error)), err=True)
-                context.exit(UNUSABLE)
-            except OSError as error:  # status 1 would say that the runs differ
-                click.echo(printable(f"{error.filename or other}: {error.strerror}"), err=True)
-                context.exit(UNUSABLE)
-        assert other is not None
-        _compare(context, one, other, (name, other.name if change is None else change))
-
-
-def _change(
-    file: Path,
-    change: str,
-    result: Trusted[Path],
-    unchanged: Trusted[Path],
-    programs: Trusted[tuple[Program, ...]] | None,
-) -> None:
-    """Replay a recorded run into ``unchanged``, and then with a change into ``result``.
-
-    Raises LabError (also if the first replay diverges), RecordingError and ValueError.
-    """
-    import asyncio
-
-    from raftviz.commands.language import CommandError, Fork, parse
-    from raftviz.lab.launch.batch import run_batch, verify
-    from raftviz.recording.replay_plan import ReplayPlan
-
-    try:
-        fork = parse(f"fork now {change}")
-    except CommandError as error:
-        raise ValueError(f"--if: {error.reason}") from None
-    if not isinstance(fork, Fork) or not fork.change:
-        raise ValueError("--if: say what is otherwise, as in 'without kill leader'")
-    recorded = ReplayPlan.of(_events(file))
-    if recorded.programs and programs is None:
-        raise RecordingError(
-            f"{file} was recorded with --program, and a file never starts a program: "
-            "name it with --program SERVER=COMMAND"
-        )
-    options = replace(recorded.options, in_process=programs is None, programs=programs)
-    past = replace(recorded, options=options).changed(fork)
-    options = replace(past.options, record=result)
-    with progress_bar("the unchanged run") as show:
-        asyncio.run(verify(past.baseline or past, show, unchanged))
-    with progress_bar("the changed run") as show:
-        asyncio.run(run_batch(options, _nothing, past=past, progress=show))
-
-
-async def _nothing(lab: object) -> None:
-    """Do nothing more with it."""
-
-
-def _compare(context: click.Context, one: Path, other: Path, names: tuple[str, str]) -> None:
-    from raftviz.export.comparison import ComparedRun
-    from raftviz.export.comparison import compare as compared
-
-    names = ("A", "B") if names[0] == names[1] else names
-    try:
-        runs = [
-            ComparedRun(printable(name), _events(file))
-            for name, file in zip(names, (one, other), strict=True)
-        ]
-        is_same, lines = compared(*runs)
-    except (LabError, RecordingError) as error:
-        click.echo(printable(str(error)), err=True)
-        context.exit(UNUSABLE)
-    for line in lines:
-        click.echo(line)
-    context.exit(0 if is_same else FAILED)
-
-
-def _events(file: Path) -> Iterator[Event]:
-    """Yield what happened in the last cluster of a recording, or of lines of JSON."""
-    from raftviz.export.json_events import is_json_events, open_json_events
-
-    return open_json_events(file) if is_json_events(file) else _last(file)
-
-
 def _write(lines: Iterable[str], output: Path | None) -> None:
     if output is None:
         sys.stdout.writelines(f"{line}\n" for line in lines)
         return
-    # The file stays as it was if the recording turns out to be of no use.
-    with TemporaryFile("w+", encoding="utf-8") as made:
-        made.writelines(f"{line}\n" for line in lines)
-        made.seek(0)
-        with output.open("w", encoding="utf-8") as file:
-            shutil.copyfileobj(made, file)
+    # Producing the lines can fail midway, and then the output file must keep its content.
+    with naming_file(gettempdir()), TemporaryFile("w+", encoding="utf-8") as staged:
+        staged.writelines(f"{line}\n" for line in lines)
+        staged.seek(0)
+        with naming_file(output), output.open("w", encoding="utf-8") as file:
+            shutil.copyfileobj(staged, file)
 
 
 def _write_bytes(data: bytes, output: Path | None) -> None:
     if output is not None:
-        output.write_bytes(data)
+        with naming_file(output):
+            output.write_bytes(data)
     elif sys.stdout.isatty():
-        raise click.UsageError("a terminal cannot show that: --output FILE")
+        raise click.UsageError("refusing to write an image to a terminal; use --output FILE")
     else:
         sys.stdout.buffer.write(data)

@@ -1,39 +1,139 @@
-"""What ``raftviz lessons``, ``raftviz lesson new`` and ``raftviz lesson check`` do."""
+"""``raftviz lessons`` and ``raftviz lesson``."""
 
 from __future__ import annotations
 
 import shutil
 import sys
-from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any
 
 import click
+from click.shell_completion import CompletionItem
 
 from raft.printable import printable
-from raftviz.api.exit_status import FAILED, UNUSABLE
-from raftviz.lesson.lesson import LessonError, Step
-from raftviz.lesson.library import SUFFIX, folder, load, outlines
-from raftviz.lesson.progress import ProgressStore
+from raftviz.api.exit_status import FAILED, PASSED
+from raftviz.api.flags import lab_options, on_command_line, resolve_options
+from raftviz.cli.console import fail, print_error
+from raftviz.cli.explorer import explore, page_option, protect_input, share_command
+from raftviz.cli.usage import Subcommand, examples
 from raftviz.model.simulation import version_notice
 
+if TYPE_CHECKING:
+    from raftviz.lesson import Step
 
-def print_path() -> None:
-    """List the lessons in their order: place, name, topic, time, what is done of it, title.
 
-    On a terminal each has one row, and the last one says how to open one.
+@click.command(cls=Subcommand, short_help="List the lessons and your progress.")
+def lessons() -> None:
+    """List the lessons in the recommended order, with your progress in each.
+
+    Open one with `raftviz lesson NAME`.
     """
+    _list_lessons()
+
+
+def _complete_lesson(
+    context: click.Context, parameter: click.Parameter, prefix: str
+) -> list[CompletionItem]:
+    from raftviz.lesson import names
+
+    return [CompletionItem(name) for name in names() if name.startswith(prefix)]
+
+
+@click.command(
+    cls=Subcommand,
+    short_help="Take a guided lesson on a live cluster, or write your own.",
+    epilog=examples(
+        ("raftviz lesson elections", "open a lesson where you left it"),
+        ("raftviz lesson new mine.md", "create a lesson from a template"),
+        ("raftviz lesson check mine.md", "play every step and report problems"),
+        ("raftviz lesson mine.md --class", "present it on a projector"),
+    ),
+)
+@click.argument("words", nargs=-1, metavar="[new | check] [NAME]", shell_complete=_complete_lesson)
+@click.option(
+    "--class",
+    "in_class",
+    is_flag=True,
+    help="Present on a projector: show one part at a time, and hide each answer until you advance. "
+    "`raftviz attach` shows your notes on another screen.",
+)
+@click.option(
+    "--share",
+    "address",
+    metavar="ADDRESS",
+    help="Let the class watch and vote in their browsers, as `raftviz share` does.",
+)
+@page_option
+@lab_options
+@click.pass_context
+def lesson(
+    context: click.Context,
+    /,
+    words: tuple[str, ...],
+    in_class: bool,
+    address: str | None,
+    page: str | None,
+    **given: Any,
+) -> None:
+    """Take a guided lesson on a live cluster, or write your own.
+
+    NAME is a built-in lesson, or a file that ends in .md. Without NAME, the lessons are listed.
+
+    Exit status of `check`: 0 if all steps work, 1 if one does not, 2 if the file cannot be used.
+    """
+    match words:
+        case () if address is not None:
+            raise click.UsageError("--share needs an address, followed by the name of a lesson")
+        case ():
+            _list_lessons()
+        case ("new", name):
+            _create(name)
+        case ("check", name):
+            context.exit(_check(name))
+        case (name,):
+            context.exit(_open(name, on_command_line(context, given), in_class, address, page))
+        case _:
+            raise click.UsageError("expected NAME, new FILE or check FILE")
+
+
+def _open(
+    name: str, settings: dict[str, Any], in_class: bool, address: str | None, page: str | None
+) -> int:
+    """Run the explorer with a lesson and return the exit status."""
+    from raftviz.lesson import LessonError
+    from raftviz.lesson.options import with_lesson
+
+    options = resolve_options(settings)
+    protect_input(name, options)
+    if options.real_time:
+        raise click.UsageError("a lesson must be able to freeze time, which --real-time prevents")
+    first = None if address is None else share_command(address, page)
+    try:
+        options, loaded = with_lesson(options, name, settings.get("rate"))
+    except LessonError as error:
+        fail(str(error))
+    return explore(options, loaded, in_class=in_class, first=first)
+
+
+def _list_lessons() -> None:
+    """Print a row for each lesson: number, name, topic, duration, progress and title."""
+    from raftviz.lesson import outlines
+    from raftviz.lesson.progress import ProgressStore
+
     progress, on_terminal = ProgressStore(), sys.stdout.isatty()
     width = shutil.get_terminal_size().columns if on_terminal else None
-    for one in outlines():
-        minutes = f"{one.minutes} min" if one.minutes else ""
-        place = f"{one.place or '':>2}  {one.name:<16} {one.topic:<10} {minutes:>6}"
-        row = f"{place}  {progress.load(one.name).mark(one.steps):<5} {one.title}"
+    for outline in outlines():
+        minutes = f"{outline.minutes} min" if outline.minutes else ""
+        head = f"{outline.place or '':>2}  {outline.name:<16} {outline.topic:<10} {minutes:>6}"
+        row = f"{head}  {progress.load(outline.name).mark(outline.steps):<5} {outline.title}"
         click.echo(row if width is None or len(row) <= width else f"{row[: width - 1]}…")
     if on_terminal:
         click.echo("\nraftviz lesson NAME opens one, where you left it.")
 
 
-def write(name: str) -> int:
-    """Write a lesson to begin with, the example of lessons/README.md; return the exit status."""
+def _create(name: str) -> None:
+    """Write the example from ``lessons/README.md`` to a new file."""
+    from raftviz.lesson.library import SUFFIX, folder
+
     file = name if name.endswith(SUFFIX) else name + SUFFIX
     text = (folder() / "README.md").read_text(encoding="utf-8")
     example = text.partition("````markdown\n")[2].partition("````")[0]
@@ -41,33 +141,24 @@ def write(name: str) -> int:
         with open(file, "x", encoding="utf-8") as stream:
             stream.write(example)
     except OSError as error:
-        click.echo(f"{printable(file)}: {error.strerror}", err=True)
-        return UNUSABLE
+        fail(f"{file}: {error.strerror}")
     shown = printable(file)
-    click.echo(f"{shown} is a lesson of one step. Change it, then: raftviz lesson {shown}")
-    return 0
+    click.echo(f"created {shown} with one step. Edit it, then run: raftviz lesson {shown}")
 
 
-def check(name: str) -> int:
-    """Play a lesson by itself, and say what is wrong with each step.
-
-    Returns the exit status: 0 if nothing is, 1 if something is, 2 for a file that is no lesson.
-    """
+def _check(name: str) -> int:
+    """Play every step of a lesson, print the result of each, and return the exit status."""
+    from raftviz.lesson import LessonError, load
     from raftviz.lesson.rehearsal import rehearse
 
-    def hear(step: Step, problem: str | None) -> None:
-        place = f"line {step.line}: {printable(step.title)}"
-        click.echo(f"✗ {place}: {printable(problem)}" if problem else f"✓ {place}")
+    def report(step: Step, problem: str | None) -> None:
+        where = f"line {step.line}: {printable(step.title)}"
+        click.echo(f"✗ {where}: {printable(problem)}" if problem else f"✓ {where}")
 
     try:
-        lesson = load(name)
-        if notice := version_notice(lesson.simulation, "this lesson"):
-            click.echo(notice, err=True)
-        return 0 if rehearse(lesson, hear) else FAILED
+        loaded = load(name)
+        if notice := version_notice(loaded.simulation, "this lesson"):
+            print_error(notice)
+        return PASSED if rehearse(loaded, report) else FAILED
     except LessonError as error:
-        click.echo(printable(str(error)), err=True)
-        return UNUSABLE
-
-
-ON_FILES: Mapping[str, Callable[[str], int]] = {"new": write, "check": check}
-"""What can be done with a lesson's file instead of reading it, by its word."""
+        fail(str(error))

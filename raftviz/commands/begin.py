@@ -1,30 +1,30 @@
-"""Commands after which another cluster takes the place of the one that is there."""
+"""Commands that replace the current cluster with another: ``begin`` and ``fork``."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
 from dataclasses import fields
 from typing import Any
 
 from raft.core.value import value
-from raftviz.commands.rules import read_rule
+from raftviz.commands.settings import SETTINGS
 from raftviz.commands.syntax.reader import Reader, format_duration
 from raftviz.commands.syntax.spec import CommandSpec, Takes
 
-MAX_SEED = 2**31 - 1
-MAX_ENTRIES = 2**31 - 1
 MAX_EVENT = 999_999_999
 NOW = math.inf
-"""The moment of a fork that goes as far as the cluster is."""
+"""The time of a fork at the present moment."""
+
+_BY_NAME = {setting.name: setting for setting in SETTINGS}
+_BY_KEYWORD = {setting.keyword: setting for setting in SETTINGS if setting.keyword}
 
 
 @value
 class Begin:
     """``begin`` · ``begin servers 3 seed 7 pre-vote``.
 
-    The servers that are there end, and their data is gone; new ones start, at time 0. What is
-    None is as the laboratory was started with: so ``begin`` alone tells the same story again.
+    Stops all servers, deletes their data and starts a new cluster at time 0. A field that is None
+    keeps the value that the lab was started with, so ``begin`` alone repeats the same run.
     """
 
     servers: int | None = None
@@ -40,36 +40,37 @@ class Begin:
 
     @property
     def settings(self) -> dict[str, Any]:
-        """What was chosen, by the names that ``LabOptions`` has for it."""
+        """The fields that are set, by their names in ``LabOptions``."""
         values = {field.name: getattr(self, field.name) for field in fields(self)}
         return {name: value for name, value in values.items() if value is not None}
 
     def __str__(self) -> str:
-        return " ".join(["begin", *(_text(name, self.settings[name]) for name in self.settings)])
+        parts = (_BY_NAME[name].format(value) for name, value in self.settings.items())
+        return " ".join(["begin", *parts])
 
 
 @value
 class Fork:
     """``fork 12.3s`` · ``fork event 1234`` · ``fork now without kill leader``.
 
-    New servers in exactly the state of that moment: all happens once more up to there, and then
-    time stands still. One thing may be otherwise: then it shows what came of that.
+    Replays the run on new servers up to that moment, and freezes time there. A fork can change one
+    thing about the past (``changed``, ``without`` or ``added``) to show its effect.
     """
 
     time: float = NOW
-    """Seconds of the cluster's time."""
+    """Seconds of simulated time."""
     event: int = 0
-    """The moment right after this event of the stream; 0: ``time`` says when."""
+    """Fork right after the event with this sequence number. If 0, ``time`` applies."""
     changed: Begin = Begin()
-    """Other settings."""
+    """Settings that differ from the original run."""
     without: str = ""
-    """A command that is left out: its text, or its number."""
+    """The text or number of a command to omit."""
     added: tuple[float, str] | None = None
-    """A command that was not given then, and when it is."""
+    """The time and text of a command to insert."""
 
     @property
     def change(self) -> str:
-        """What is otherwise, in the words of the command; empty: nothing."""
+        """The change in the syntax of the command, or an empty string if there is none."""
         if self.without:
             return f"without {self.without}"
         if self.added is not None:
@@ -84,7 +85,7 @@ class Fork:
 
 @value
 class ForkOff:
-    """``fork off``: stop making the servers of a past moment; the present goes on."""
+    """``fork off``: cancel the fork in progress. The current cluster keeps running."""
 
     def __str__(self) -> str:
         return "fork off"
@@ -93,45 +94,12 @@ class ForkOff:
 BeginCommand = Begin | Fork | ForkOff
 
 
-def _text(name: str, value: object) -> str:
-    word = next(word for word, (field, _) in _SETTINGS.items() if field == name)
-    match value:
-        case bool():
-            return word if value else f"{word} off"
-        case (str(rule),):
-            return f"{word} {rule}"
-        case tuple():
-            return f"{word} {'..'.join(map(format_duration, value))}"
-        case float():
-            return f"{word} {format_duration(value)}"
-    return f"{word} {value}"
-
-
-def _switch(reader: Reader) -> bool:
-    return not reader.take("off")
-
-
-_SETTINGS: dict[str, tuple[str, Callable[[Reader], object]]] = {
-    "servers": ("servers", lambda reader: reader.count(101)),
-    "seed": ("seed", lambda reader: reader.count(MAX_SEED, least=0)),
-    "delay": ("delay", lambda reader: reader.duration()),
-    "timeouts": ("election_timeout", lambda reader: reader.timeouts()),
-    "heartbeat": ("heartbeat", lambda reader: reader.duration()),
-    "snapshots": ("snapshot_entries", lambda reader: reader.count(MAX_ENTRIES, least=0)),
-    "pre-vote": ("pre_vote", _switch),
-    "check-quorum": ("check_quorum", _switch),
-    "one-entry": ("one_entry", _switch),
-    "broken": ("broken", lambda reader: (read_rule(reader),)),
-}
-"""For each word the setting that it stands for, and what follows it."""
-
-
 def _begin(reader: Reader) -> Begin:
-    chosen: dict[str, Any] = {}
+    values: dict[str, Any] = {}
     while not reader.at_end:
-        name, read = reader.choice(_SETTINGS, f"a setting ({', '.join(_SETTINGS)})")
-        chosen[name] = read(reader)
-    return Begin(**chosen)
+        setting = reader.choice(_BY_KEYWORD, f"a setting ({', '.join(_BY_KEYWORD)})")
+        values[setting.name] = setting.read(reader)
+    return Begin(**values)
 
 
 def _fork(reader: Reader) -> Fork | ForkOff:
@@ -161,7 +129,7 @@ SPECS: tuple[CommandSpec[BeginCommand], ...] = (
     CommandSpec(
         "begin",
         "begin [SETTING …]",
-        "start a new cluster in place of this one: [servers 3] [seed 7] [delay 20ms] …",
+        "replace this cluster with a new one: [servers 3] [seed 7] [delay 20ms] …",
         "begin",
         Takes.SETTINGS,
         _begin,
@@ -171,13 +139,13 @@ SPECS: tuple[CommandSpec[BeginCommand], ...] = (
             "begin snapshots 5 one-entry",
             "begin broken vote-twice",
         ),
-        words=tuple(_SETTINGS),
+        words=tuple(_BY_KEYWORD),
     ),
     CommandSpec(
         "fork",
         "fork TIME | now | event NUMBER [with SETTING … | without COMMAND | plus TIME COMMAND]",
-        "start new servers in the state of a past moment, or of one at which one thing had been "
-        "otherwise; time stands still there. While they are made, fork off stops that",
+        "replay the run on new servers up to a past moment, optionally with one change, and "
+        "freeze time there; fork off cancels a fork in progress",
         "fork 1.5s",
         Takes.SETTINGS,
         _fork,
@@ -188,6 +156,6 @@ SPECS: tuple[CommandSpec[BeginCommand], ...] = (
             "fork now plus 1.5s kill 2",
             "fork off",
         ),
-        words=("event", "now", "off", "with", "without", "plus", *_SETTINGS),
+        words=("event", "now", "off", "with", "without", "plus", *_BY_KEYWORD),
     ),
 )

@@ -6,7 +6,7 @@ import math
 import random
 import re
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from importlib.resources import files
 from pathlib import Path
 
@@ -98,6 +98,14 @@ class Experiment:
     def counts(self) -> bool:
         """Whether it counts in how many trials something holds, and measures no time."""
         return bool(self.series[0].counts)
+
+    def only_line(self, number: int) -> Experiment:
+        """Return the experiment reduced to one line, counted from 1. Raises LessonError."""
+        lines = list(dict.fromkeys(series.line for series in self.series))
+        if number > len(lines):
+            raise LessonError(self.name, 1, f"there is no line {number}", f"it has {len(lines)}")
+        kept = tuple(series for series in self.series if series.line == lines[number - 1])
+        return replace(self, series=kept)
 
 
 def names() -> list[str]:

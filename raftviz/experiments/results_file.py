@@ -33,14 +33,14 @@ _REGROUPED = re.compile(r"[0-9]{1,3}(\.[0-9]{3}){2,}")
 class ResultsFile:
     """The trials of earlier runs, and the place for new ones."""
 
-    def __init__(self, file: Path, order: TrialJob) -> None:
+    def __init__(self, file: Path, job: TrialJob) -> None:
         """Read the file, or create it. Raises OSError, and CsvError without changing the file."""
-        self._file = file
-        self._in_process = order.in_process
-        self._counts = order.experiment.counts
-        self._series = {series.name: series for series in order.experiment.series}
+        self.file = file
+        self._in_process = job.in_process
+        self._counts = job.experiment.counts
+        self._series = {series.name: series for series in job.experiment.series}
         self._lines: dict[str, list[Series]] = {}
-        for series in order.experiment.series:
+        for series in job.experiment.series:
             self._lines.setdefault(_plain_name(series.line), []).append(series)
         self._matched: dict[tuple[str, str], Series] = {}
         """The series of the last row with these cells for line and x."""
@@ -139,7 +139,7 @@ class ResultsFile:
         ]
 
     def _append(self, rows: list[list[str]]) -> None:
-        with self._file.open("ab") as stream:
+        with self.file.open("ab") as stream:
             stream.write(self._pending + self._sheet.encode(rows))
         self._pending = b""
 

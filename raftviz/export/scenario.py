@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from raft.printable import printable
 from raftviz.api.lab import RecordingError
 from raftviz.api.options import options_of
+from raftviz.api.shebang import shebang_line
 from raftviz.commands.language import (
     MAX_LENGTH,
     ClientCommand,
@@ -21,7 +22,7 @@ from raftviz.commands.syntax.reader import format_duration
 from raftviz.commands.time import Advance, RunUntil, StepCommand, StepUntil
 from raftviz.model import events as ev
 from raftviz.recording.legacy_commands import with_current_commands
-from raftviz.script.parser import MAX_BYTES, first_line
+from raftviz.script.parser import MAX_BYTES
 
 NANOSECOND = 9
 """Digits behind the point: what is due this close together is due together."""
@@ -63,7 +64,7 @@ def _escaped(command: Command, typed: str) -> str:
 
 
 def _opening(began: ev.LabStarted) -> Iterator[str]:
-    yield first_line(options_of(began))
+    yield shebang_line(options_of(began))
     yield "# a session that was recorded"
     for program in began.programs:
         given = printable(f"{program.server or 'all'}={program.command}")

@@ -16,8 +16,8 @@ from types import MappingProxyType
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.commands import language
-from raftviz.commands.begin import MAX_SEED
 from raftviz.commands.members import added
+from raftviz.commands.settings import MAX_SEED
 from raftviz.commands.targets import names, servers_named
 from raftviz.lesson.lesson import Advice, Lesson, Outline, Question, Step
 from raftviz.lesson.table import Source, Table

@@ -190,7 +190,7 @@ def test_options_that_cannot_work_are_refused_with_a_reason(wrong):
 
 @pytest.mark.parametrize("line", ["", "{", "[]", "{}", '{"servers": 5}', "7"])
 def test_what_are_no_options_is_refused(line):
-    with pytest.raises(ValueError, match=r"not the options of a laboratory|Expecting"):
+    with pytest.raises(ValueError, match=r"invalid lab options|Expecting"):
         LabOptions.from_json(line)
 
 
@@ -515,7 +515,7 @@ async def test_what_is_told_between_two_turns_bears_the_time_of_the_laboratory(s
     guest.connect(str(lab.client.socket))
     with guest:
         guest.sendall(b"nonsense" * 9)
-        await lab.until(lambda view: lab.told(Warned))
+        await lab.until(lambda view: lab.events_of(Warned))
     times = [event.monotonic_time for event in lab.events]
     assert max(times) <= lab.client.now()
     assert lab.view.time == 0

@@ -172,10 +172,10 @@ def without_screen(monkeypatch):
     async def draw(past, at):
         return "<svg/>"
 
-    monkeypatch.setattr("raftviz.cli.main.has_terminal", lambda: True)
+    monkeypatch.setattr("raftviz.cli.console.has_terminal", lambda: True)
     monkeypatch.setattr(app, "show", lambda lab: asyncio.run(fork(lab)))
     monkeypatch.setattr(app, "run", lambda options, _, start, **__: app.show(start(options)))
-    monkeypatch.setattr(screenshot, "draw", draw)
+    monkeypatch.setattr(app, "draw", draw)
     monkeypatch.setattr("raftviz.web.build.build", lambda *_: None)
 
 
@@ -252,9 +252,9 @@ def test_only_the_readers_of_the_command_line_create_trusted_values():
     users = [path for path in MODULES if "Trusted" in path.read_text()]
     creators = {name(path) for path in users if any(map(creates_trusted, nodes(path)))}
     assert creators == {
-        "raftviz.cli.main",
+        "raftviz.cli.explorer",
         "raftviz.api.flags",
-        "raftviz.cli.export",
+        "raftviz.cli.compare",
         "raftviz.tui.explorer",  # the : line
-        "raftviz.api.client",  # the lab process receives its parent's options
+        "raftviz.api.options",  # the lab process receives its parent's options
     }

@@ -42,21 +42,21 @@ def name(lab):
 
 
 async def test_the_one_that_runs_is_found_and_of_several_the_one_that_is_named(apart, start_lab):
-    assert await raftviz("do", "kill", "1") == (2, "no laboratory runs; start one with raftviz")
+    assert await raftviz("do", "kill", "1") == (2, "no lab is running; start one with raftviz")
     one = await start_lab(servers=3, rate=0)
     assert await raftviz("do", "cut", "1", "->", "2") == (0, "cut: S1 → S2")
     assert await raftviz("do", "kill 3") == (0, "S3 killed")
     assert await raftviz("do", "kill", "3") == (1, "S3 is dead")
     other = await start_lab(servers=1, rate=0)
-    listed = f"these run: {', '.join(sorted([name(one), name(other)]))}"
-    assert await raftviz("do", "kill", "1") == (2, f"{listed}; say which with --lab NAME")
+    listed = f"running labs: {', '.join(sorted([name(one), name(other)]))}"
+    assert await raftviz("do", "kill", "1") == (2, f"{listed}; choose one with --lab NAME")
     status, text = await raftviz("do", "--lab", "xyz", "kill", "1")
-    assert (status, text) == (2, f"there is no laboratory 'xyz'; {listed}")
+    assert (status, text) == (2, f"there is no lab 'xyz'; {listed}")
     assert await raftviz("do", "--lab", name(other), "kill", "1") == (0, "S1 killed")
     await other.close()
     one.process.kill()
     await one.until_ended()
-    assert await raftviz("do", "kill", "1") == (2, "no laboratory runs; start one with raftviz")
+    assert await raftviz("do", "kill", "1") == (2, "no lab is running; start one with raftviz")
 
 
 async def test_who_watches_sees_everything_and_commands_nothing(start_lab):
@@ -68,7 +68,7 @@ async def test_who_watches_sees_everything_and_commands_nothing(start_lab):
         "you only watch this laboratory; to give commands, attach to it",
     )
     await lab.do("pause 2")
-    assert [what.text for what in lab.told(CommandGiven)] == ["pause 2"]
+    assert [what.text for what in lab.events_of(CommandGiven)] == ["pause 2"]
     view = ClusterView()
     while not (view.servers and view.servers[2].paused):
         for event in await watcher.next_events():
@@ -103,6 +103,6 @@ async def test_it_is_told_in_sentences_where_there_is_no_terminal(apart, start_l
     told = (await process.communicate())[0].decode().splitlines()
     assert (told[0][:10], told[-1], process.returncode) == (
         "S1 is dead",
-        "the laboratory has ended",
+        "the lab has ended",
         0,
     )

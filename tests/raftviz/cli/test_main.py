@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import subprocess
 import sys
 from pathlib import Path
 from types import ModuleType
@@ -54,8 +55,7 @@ def screen(monkeypatch: pytest.MonkeyPatch) -> Screen:
     found = Screen()
     monkeypatch.setitem(sys.modules, "raftviz.tui.app", found)
     monkeypatch.setattr(raftviz.tui, "app", found, raising=False)
-    for module in ("cli", "running"):
-        monkeypatch.setattr(f"raftviz.{module}.can_draw", lambda: True)
+    monkeypatch.setattr("raftviz.cli.console.has_terminal", lambda: True)
     return found
 
 
@@ -148,7 +148,7 @@ def test_a_room_sees_the_explorer_if_it_is_asked_to(
 def test_lessons_are_listed_in_their_order(command: str, monkeypatch: pytest.MonkeyPatch) -> None:
     way = outlines()
     known = {way[1].name: LessonProgress(done=frozenset(way[1].steps[:3]))}
-    monkeypatch.setattr(ProgressStore, "of", lambda _, name: known.get(name, LessonProgress()))
+    monkeypatch.setattr(ProgressStore, "load", lambda _, name: known.get(name, LessonProgress()))
     listed = raftviz(command)
     assert listed.exit_code == 0
     rows = listed.output.splitlines()
@@ -166,16 +166,16 @@ def test_lessons_are_listed_in_their_order(command: str, monkeypatch: pytest.Mon
         (["--election-timeout", "150ms.."], "expected durations from the shortest to the longest"),
         (["--heartbeat", "0.5ms"], "heartbeats must be 1 ms apart or more, not 0.5 ms"),
         (["--heartbeat", "1s"], "do not fit"),
-        (["--servers", "0"], "0 is not in the range"),
-        (["--servers", "x"], "'x' is not a valid integer"),
+        (["--servers", "0"], "expected a whole number from 1 to 101, found '0'"),
+        (["--servers", "x"], "expected a whole number from 1 to 101, found 'x'"),
         (["--program", "./server"], "expected 3=COMMAND or all=COMMAND, found './server'"),
         (["--program", "0=./server"], "expected 3=COMMAND or all=COMMAND"),
         (["--program", "3= "], "expected 3=COMMAND or all=COMMAND"),
         (["--program", "3='x"], "No closing quotation"),
-        (["--program", "3=x", "--in-process"], "cannot run in a laboratory that has all"),
-        (["--program", "3=x", "--real-time", "--rate", "1/2"], "cannot run at a rate of 0.5"),
-        (["--real-time"], "for servers of your own that --program names"),
-        (["--program", "3=x", "--real-time", "lesson", "elections"], "lets time stand still"),
+        (["--program", "3=x", "--in-process"], "cannot be combined with --in-process"),
+        (["--program", "3=x", "--real-time", "--rate", "1/2"], "requires a rate of 1, not 0.5"),
+        (["--real-time"], "--real-time requires --program"),
+        (["--program", "3=x", "--real-time", "lesson", "elections"], "must be able to freeze time"),
         (["--delay", "\x1b[2J"], r"\\x1b[2J"),
         (["--nonsense"], "No such option"),
         (["nonsense"], "No such command"),
@@ -239,11 +239,46 @@ def test_what_is_long_is_not_repeated_whole(arguments: list[str]) -> None:
 
 
 @pytest.mark.parametrize("option", ["-h", "--help"])
-@pytest.mark.parametrize("command", [[], ["run"], ["lesson"], ["commands"]])
+@pytest.mark.parametrize("command", [[], *([name] for name in main.commands)], ids=str)
 def test_help(command: list[str], option: str) -> None:
     found = raftviz(*command, option)
     assert found.exit_code == 0
     assert found.output.startswith("Usage: raftviz")
+    assert max(map(len, found.output.splitlines())) <= 80
+
+
+def test_the_help_has_one_whole_line_for_each_subcommand() -> None:
+    rows = [row.split(maxsplit=1) for row in raftviz("--help").output.splitlines()]
+    for name, command in main.commands.items():
+        assert [name, command.short_help] in rows
+
+
+def test_the_examples_in_the_help_use_options_that_exist() -> None:
+    epilogs = (command.epilog or "" for command in (main, *main.commands.values()))
+    for words in (line.partition("#")[0].split() for text in epilogs for line in text.splitlines()):
+        if words[0] == "raftviz":
+            command = main.commands.get("".join(words[1:2]), main)
+            known = {"--help", *(flag for param in command.params for flag in param.opts)}
+            assert {word for word in words if word.startswith("--")} <= known
+
+
+def test_start_up_imports_no_slow_module() -> None:
+    slow = ("textual", "raftviz.lab", "raftviz.lesson", "raftviz.commands.language", "raft.testing")
+    code = f"import sys, raftviz.cli.main; sys.exit(str(set({slow}) & set(sys.modules) or '') or 0)"
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "head", "blamed"),
+    [
+        (["run", "-"], "--simulation 2", "this script was"),
+        (["run", "-", "--simulation", "2"], "", "according to --simulation"),
+        (["--simulation", "2", "run", "-"], "--seed 7", "according to --simulation"),
+    ],
+)
+def test_a_simulation_warning_names_the_source_of_the_version(arguments, head, blamed) -> None:
+    script = f"#!raftviz run --in-process --servers 1 {head}\nwait 1ms"
+    assert raftviz(*arguments, given=script).stderr.startswith(blamed)
 
 
 def test_version() -> None:
@@ -254,7 +289,7 @@ def test_an_unusable_script_starts_nothing(monkeypatch: pytest.MonkeyPatch, tmp_
     async def run_batch(options: LabOptions, *rest: object) -> None:
         pytest.fail("something was started")
 
-    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_batch)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_batch", run_batch)
     file = tmp_path / "demo.raft"
     file.write_text("kill 1\nkil 2\nexpect lead == 1\n")
     found = raftviz("run", str(file))
@@ -271,7 +306,7 @@ def test_a_laboratory_that_does_not_start_says_why(monkeypatch: pytest.MonkeyPat
     async def run_batch(options: LabOptions, *rest: object) -> None:
         raise LabError("no \x1bspace left")
 
-    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_batch)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_batch", run_batch)
     found = raftviz("run", "-", given="kill 1")
     assert found.exit_code == 1
     assert found.stderr == "no \\x1bspace left\n"
@@ -313,7 +348,7 @@ def test_a_script_says_how_it_is_run_unless_one_says_otherwise(
         asked.append(given)
         raise LabError("seen enough")
 
-    monkeypatch.setattr("raftviz.lab.launch.batch.run_here", run_batch)
+    monkeypatch.setattr("raftviz.lab.launch.batch.run_batch", run_batch)
     for head in (HEAD, "\ufeff" + HEAD):  # some editors write a byte-order mark first
         raftviz(*arguments, given=head)
         assert asked.pop() == options
@@ -322,7 +357,7 @@ def test_a_script_says_how_it_is_run_unless_one_says_otherwise(
 @pytest.mark.parametrize(
     ("words", "reason"),
     [
-        ("--servers x", "'x' is not a valid integer"),
+        ("--servers x", "expected a whole number from 1 to 101, found 'x'"),
         ("--colour", "No such option"),
         ("--json", "only the settings of a lab"),
         ("--program 3=./server", "no file starts other programs"),
@@ -397,7 +432,7 @@ def test_a_laboratory_that_runs_is_opened_or_watched(
     nothing = raftviz("attach")
     assert (nothing.exit_code, nothing.stderr) == (
         2,
-        "no laboratory runs; start one with raftviz\n",
+        "no lab is running; start one with raftviz\n",
     )
     labs["one"] = Path("/tmp/one")
     assert raftviz("attach").exit_code == 7
@@ -406,7 +441,7 @@ def test_a_laboratory_that_runs_is_opened_or_watched(
     assert screen.attached == [(Path("/tmp/one"), False), (Path("/tmp/two"), True)]
     several = raftviz("watch")
     assert several.exit_code == 2
-    assert several.stderr == "these run: one, two; say which with --lab NAME\n"
+    assert several.stderr == "running labs: one, two; choose one with --lab NAME\n"
 
 
 def test_without_a_terminal_there_is_nothing_to_open() -> None:

@@ -6,6 +6,7 @@ import re
 import sys
 from collections import Counter, defaultdict
 from itertools import pairwise
+from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
@@ -122,7 +123,7 @@ def test_a_picture_shows_a_moment_as_the_explorer_does(recording):
     [
         (["--to", "svg", "--at", "1h"], "expected a duration"),
         (["--to", "svg", "--at", "100s"], "it ends at 00:0"),
-        (["--to", "json", "--at", "1s"], "--at is the moment of a picture"),
+        (["--to", "json", "--at", "1s"], "--at applies to svg, png and lesson"),
         (["--to", "gif"], "'gif' is not one of"),
         (["--to", "lesson", "--at", "100s"], "it ends at 00:0"),
         ([], "Missing option '--to'"),
@@ -240,11 +241,11 @@ def test_a_recorded_run_is_compared_with_what_it_would_have_been(recording, tmp_
 @pytest.mark.parametrize(
     ("options", "reason"),
     [
-        ([], "compare A with another run B"),
+        ([], "expected either a second run B"),
         (["--if", "without kill 9"], "no such command was given"),
         (["--if", "wihtout kill 9"], "--if: expected"),
         (["--if", "plus 1ms kill 9"], "kill 9: there is no S9"),
-        (["--if", ""], "say what is otherwise"),
+        (["--if", ""], "expected a change"),
     ],
 )
 def test_what_cannot_be_otherwise_is_said(recording, options, reason):
@@ -332,3 +333,9 @@ def test_a_run_that_starts_with_two_broken_rules_is_no_lesson(tmp_path):
     result = raftviz("export", str(path), "--to", "lesson")
     assert result.exit_code == 2
     assert "one broken rule at most" in result.stderr
+
+
+@pytest.mark.skipif(not Path("/dev/full").exists(), reason="needs a device that is always full")
+def test_a_failed_write_names_the_output_file(recording):
+    error = raftviz("export", str(recording), "--to", "shiviz", "--output", "/dev/full").exception
+    assert (error.filename, error.strerror) == ("/dev/full", "No space left on device")

@@ -1,0 +1,189 @@
+"""``raftviz run`` and ``raftviz play``."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+import sys
+from collections.abc import Mapping
+from contextlib import ExitStack, closing
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+import click
+from click.shell_completion import CompletionItem
+
+from raft.printable import printable
+from raft.process.signals import ended_by
+from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
+from raftviz.api.flags import lab_options, on_command_line
+from raftviz.api.lab import LabError
+from raftviz.cli.console import fail, print_error
+from raftviz.cli.explorer import explore, protect_input, remove_stale_labs
+from raftviz.cli.usage import Subcommand, examples
+from raftviz.commands.syntax.reader import MAX_ECHO
+from raftviz.model.simulation import version_notice
+
+if TYPE_CHECKING:
+    from raftviz.lab.backends.zygote import Zygote
+    from raftviz.script.loader import Script
+    from raftviz.script.runner import Transcript
+
+
+def _complete_file(
+    context: click.Context, parameter: click.Parameter, prefix: str
+) -> list[CompletionItem]:
+    from raftviz.scenarios import names
+
+    scenarios = [CompletionItem(name) for name in names() if name.startswith(prefix)]
+    return [*scenarios, CompletionItem(prefix, type="file")]
+
+
+@click.command(
+    cls=Subcommand,
+    short_help="Run a script or a built-in scenario without a screen.",
+    epilog=examples(
+        ("raftviz run", "list the built-in scenarios"),
+        ("raftviz run figure-8", "run one of them"),
+        ("raftviz run test.txt --seed 7", "run your own script, reproducibly"),
+    ),
+)
+@click.argument("file", required=False, shell_complete=_complete_file)
+@click.option(
+    "--json",
+    "as_json",
+    is_flag=True,
+    help="Print each event as a line of JSON, and all other output to standard error.",
+)
+@click.option(
+    "--comparable",
+    is_flag=True,
+    help="Like --json, but omit process ids and other details of the host, so that runs with the "
+    "same --seed can be compared with diff.",
+)
+@lab_options
+@click.pass_context
+def run(
+    context: click.Context, /, file: str | None, as_json: bool, comparable: bool, **given: Any
+) -> None:
+    """Run a script on a new cluster, without a screen.
+
+    FILE is a script, - for standard input, or the name of a built-in scenario. Each line is a
+    command from `raftviz commands`, and # starts a comment. The first line can set lab options;
+    options on the command line override them.
+
+    \b
+      #!/usr/bin/env -S raftviz run --servers 3
+      wait leader != 0
+      kill leader
+      expect leader != 0 within 2s
+
+    Exit status: 0 if all expectations held, 1 if one failed or a command was refused, 2 if FILE
+    cannot be used.
+    """  # noqa: D301 - click needs a real backspace character to keep the line breaks
+    if file is None:
+        _list_scenarios()
+        return
+    from raftviz.script.runner import Transcript
+
+    if as_json or comparable:
+        transcript = Transcript(sys.stderr, sys.stdout, comparable)
+    else:
+        transcript = Transcript(sys.stdout)
+    typed = on_command_line(context, given)
+    script = _load(file, typed)
+    subject = "this script"
+    if "simulation" in typed:
+        subject = "according to --simulation, the original run"
+    if notice := version_notice(script.options.simulation, subject):
+        print_error(notice)
+    try:
+        context.exit(_run_script(script, transcript))
+    except LabError as error:
+        fail(str(error), FAILED)
+    finally:
+        remove_stale_labs()
+
+
+@click.command(
+    cls=Subcommand,
+    short_help="Step through a script or a built-in scenario in the explorer.",
+    epilog=examples(
+        ("raftviz play", "list the built-in scenarios"),
+        ("raftviz play figure-8", "step through Figure 8 of the Raft paper"),
+    ),
+)
+@click.argument("file", required=False, shell_complete=_complete_file)
+@lab_options
+@click.pass_context
+def play(context: click.Context, /, file: str | None, **given: Any) -> None:
+    """Step through a script in the explorer, one line per key press.
+
+    FILE is a script or the name of a built-in scenario, as for `raftviz run`. Its comments are
+    shown as captions.
+    """
+    if file is None:
+        _list_scenarios()
+        return
+    script = _load(file, on_command_line(context, given), on_screen=True)
+    from raftviz.script.walkthrough import parse_walkthrough
+
+    context.exit(explore(script.options, parse_walkthrough(script.text, script.lines)))
+
+
+def _list_scenarios() -> None:
+    from raftviz.scenarios import names, title
+
+    for name in names():
+        click.echo(f"{name:<28} {title(name)}")
+
+
+def _load(file: str, overrides: Mapping[str, Any], *, on_screen: bool = False) -> Script:
+    """Load a script, or report why it cannot be used and exit."""
+    from raftviz.script.loader import load_script
+    from raftviz.script.parser import ScriptError
+
+    try:
+        script = load_script(file, overrides, on_screen=on_screen)
+    except OSError as error:
+        fail(f"{printable(file, MAX_ECHO)}: {error.strerror}")
+    except ScriptError as error:
+        click.echo(error.format("standard input" if file == "-" else file), err=True)
+        raise click.exceptions.Exit(UNUSABLE) from None
+    protect_input(file, script.options)
+    return script
+
+
+def _run_script(script: Script, transcript: Transcript) -> int:
+    if script.options.in_process:
+        return asyncio.run(_run_until_signal(script, transcript))
+    from raftviz.lab.backends.zygote import Zygote
+
+    with closing(Zygote.start()) as zygote:  # must fork before an event loop exists
+        return asyncio.run(_run_until_signal(script, transcript, zygote))
+
+
+async def _run_until_signal(
+    script: Script, transcript: Transcript, zygote: Zygote | None = None
+) -> int:
+    """Run a script and return the exit status. A signal cancels it and shuts the lab down."""
+    from raftviz.lab.launch.batch import run_batch
+    from raftviz.script.runner import ScriptRunner
+
+    task = asyncio.create_task(
+        run_batch(
+            script.options, lambda lab: ScriptRunner(lab, script.lines, transcript).play(), zygote
+        )
+    )
+    received: list[signal.Signals] = []
+
+    def on_signal(number: signal.Signals) -> None:
+        received.append(number)
+        if len(received) == 1:  # a second cancellation would interrupt the cleanup
+            task.cancel()
+
+    with ExitStack() as handlers:
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+            handlers.enter_context(ended_by([number], partial(on_signal, number)))
+        await asyncio.wait({task})
+    return ENDED_BY_SIGNAL + received[0] if task.cancelled() else task.result()

@@ -1,0 +1,90 @@
+"""The layout of ``--help``, and the length of usage errors."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import replace
+from typing import Any
+
+import click
+
+from raft.printable import printable
+from raftviz.api.flags import LabFlag, ValueType
+from raftviz.commands.settings import whole_number
+from raftviz.commands.syntax.reader import MAX_ECHO
+
+POSITIVE = ValueType(replace(whole_number(1, sys.maxsize), expected="a positive whole number"))
+"""Like ``click.IntRange(1)``, but without its "x>=1" in the help."""
+
+_MAX_TERM_WIDTH = 22
+"""An option that is wider has its description on the next line."""
+
+
+def examples(*rows: tuple[str, str]) -> str:
+    """Format command lines and their explanations as the ``epilog`` of a ``Subcommand``."""
+    width = max(len(command) for command, _ in rows)
+    return "\n".join(f"{command:{width}}  # {purpose}" for command, purpose in rows)
+
+
+class Subcommand(click.Command):
+    """A command whose help has examples, and lists the lab's options apart from its own."""
+
+    def format_help_text(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        super().format_help_text(ctx, formatter)
+        if self.epilog:
+            with formatter.section("Examples"):
+                for line in self.epilog.splitlines():
+                    formatter.write(f"{'':{formatter.current_indent}}{line}\n")
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        params = [param for param in self.get_params(ctx) if isinstance(param, click.Option)]
+        own = [param for param in params if not isinstance(param, LabFlag)]
+        lab = [param for param in params if isinstance(param, LabFlag)]
+        for title, section in (("Options", own), ("Lab options (in simulated time)", lab)):
+            _write_section(formatter, title, (param.get_help_record(ctx) for param in section))
+
+    def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Write nothing: the examples precede the long list of options."""
+
+
+class SectionedGroup(Subcommand, click.Group):
+    """A group that lists its commands by topic and shortens long usage errors."""
+
+    def __init__(self, sections: Mapping[str, Sequence[click.Command]], **settings: Any) -> None:
+        commands = [command for section in sections.values() for command in section]
+        super().__init__(commands=commands, **settings)
+        self._sections = sections
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        width = max(map(len, self.commands))
+        for title, commands in self._sections.items():
+            rows = ((f"{one.name:{width}}", one.get_short_help_str()) for one in commands)
+            _write_section(formatter, title, rows)
+        super().format_options(ctx, formatter)
+
+    def make_context(self, *arguments: Any, **options: Any) -> click.Context:
+        with _shortened_errors():
+            return super().make_context(*arguments, **options)
+
+    def invoke(self, ctx: click.Context) -> Any:
+        with _shortened_errors():
+            return super().invoke(ctx)
+
+
+def _write_section(
+    formatter: click.HelpFormatter, title: str, rows: Iterable[tuple[str, str] | None]
+) -> None:
+    if listed := [row for row in rows if row is not None]:
+        with formatter.section(title):
+            formatter.write_dl(listed, col_max=_MAX_TERM_WIDTH)
+
+
+@contextmanager
+def _shortened_errors() -> Iterator[None]:
+    """Truncate and sanitize usage errors, which quote arbitrary user input."""
+    try:
+        yield
+    except click.UsageError as error:
+        raise click.UsageError(printable(error.format_message(), MAX_ECHO), error.ctx) from None

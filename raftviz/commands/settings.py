@@ -1,0 +1,214 @@
+"""The table of lab settings: how each one is named, parsed and formatted.
+
+The command-line flags, a script's ``#!`` line, page links and the commands ``begin`` and
+``fork … with`` are all generated from ``SETTINGS``. A new setting needs a row here and a field of
+the same name in ``LabOptions``, ``LabStarted`` and, if the row has a ``keyword``, ``Begin``.
+
+Scripts and links from other people can use every row, so options that start a program or write a
+file must not be listed here (see ``raftviz.api.trust``).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from raftviz.commands.rules import read_rule, rule_names
+from raftviz.commands.syntax.reader import (
+    DURATION,
+    RATE,
+    TIMEOUTS,
+    Reader,
+    format_duration,
+    format_rate,
+    read_duration,
+    read_rate,
+    read_timeouts,
+)
+from raftviz.model.simulation import MAX_SIMULATION_VERSION
+
+MAX_SERVERS = 101
+MAX_SEED = 2**31 - 1
+MAX_ENTRIES = 2**31 - 1
+
+
+@dataclass(frozen=True, slots=True)
+class ValueSyntax:
+    """How the value of a setting is written."""
+
+    metavar: str
+    expected: str
+    """A description of the valid values, for error messages."""
+    parse: Callable[[str], object]
+    """Parses the argument of a flag. Returns None if it is invalid."""
+    read: Callable[[Reader], object]
+    """Reads the value from a command."""
+    format: Callable[[Any], str] = str
+
+
+@dataclass(frozen=True, slots=True)
+class Setting:
+    """One setting of a lab."""
+
+    name: str
+    """The field of ``LabOptions``."""
+    flag: str
+    """The command-line flag without its dashes, which is also the parameter in a link."""
+    keyword: str | None
+    """The word in ``begin``, or None if ``begin`` cannot change the setting."""
+    syntax: ValueSyntax | None
+    """None for a switch, which takes no value."""
+    help: str
+    default_help: str = ""
+    """The default as ``--help`` shows it, if that is not simply the default of ``LabOptions``."""
+    repeatable: bool = False
+    """Whether the flag can be repeated. The value of such a setting is a tuple."""
+
+    def read(self, reader: Reader) -> object:
+        """Read the value that follows ``keyword`` in a command."""
+        if self.syntax is None:
+            return not reader.take("off")
+        value = self.syntax.read(reader)
+        return (value,) if self.repeatable else value
+
+    def arguments(self, value: Any) -> list[str]:
+        """Return the argument of each flag that sets ``value``. A switch's argument is empty."""
+        if self.syntax is None:
+            return [""] if value else []
+        return [self.syntax.format(one) for one in (value if self.repeatable else [value])]
+
+    def format(self, value: object) -> str:
+        """Return the part of a ``begin`` command that sets ``value``."""
+        if self.syntax is None:
+            return f"{self.keyword}" if value else f"{self.keyword} off"
+        return " ".join(f"{self.keyword} {argument}" for argument in self.arguments(value))
+
+
+def whole_number(low: int, high: int, metavar: str = "NUMBER") -> ValueSyntax:
+    """Return the syntax of an integer from ``low`` to ``high``, inclusive."""
+
+    def parse(text: str) -> int | None:
+        try:
+            number = int(text)
+        except ValueError:
+            return None
+        return number if low <= number <= high else None
+
+    expected = f"a whole number from {low} to {high}"
+    return ValueSyntax(metavar, expected, parse, lambda reader: reader.count(high, low))
+
+
+def _format_range(bounds: tuple[float, float]) -> str:
+    return "..".join(map(format_duration, bounds))
+
+
+def _parse_rule(text: str) -> str | None:
+    return text if text in rule_names() else None
+
+
+DURATION_SYNTAX = ValueSyntax("DURATION", DURATION, read_duration, Reader.duration, format_duration)
+RULE_SYNTAX = ValueSyntax(
+    "RULE", "a rule that `raftviz commands rules` lists", _parse_rule, read_rule
+)
+
+SETTINGS = (
+    Setting(
+        name="servers",
+        flag="servers",
+        keyword="servers",
+        syntax=whole_number(1, MAX_SERVERS),
+        help="Number of servers.",
+    ),
+    Setting(
+        name="seed",
+        flag="seed",
+        keyword="seed",
+        syntax=whole_number(0, MAX_SEED),
+        help="Random seed. The same seed gives the same events.",
+        default_help="random",
+    ),
+    Setting(
+        name="simulation",
+        flag="simulation",
+        keyword=None,
+        syntax=whole_number(1, MAX_SIMULATION_VERSION, "VERSION"),
+        help="Simulation version that the seed was chosen for. Warns if this release has another.",
+    ),
+    Setting(
+        name="delay",
+        flag="delay",
+        keyword="delay",
+        syntax=DURATION_SYNTAX,
+        help="One-way delay of every message.",
+    ),
+    Setting(
+        name="rate",
+        flag="rate",
+        keyword=None,
+        syntax=ValueSyntax("RATE", RATE, read_rate, Reader.rate, format_rate),
+        help="Speed of simulated time: 1 is real time, 0 is frozen, max is unlimited.",
+        default_help="1/10 in the explorer, else 1",
+    ),
+    Setting(
+        name="heartbeat",
+        flag="heartbeat",
+        keyword="heartbeat",
+        syntax=DURATION_SYNTAX,
+        help="Interval between heartbeats.",
+    ),
+    Setting(
+        name="election_timeout",
+        flag="election-timeout",
+        keyword="timeouts",
+        syntax=ValueSyntax("FROM..TO", TIMEOUTS, read_timeouts, Reader.timeouts, _format_range),
+        help="Range of the random election timeout.",
+    ),
+    Setting(
+        name="snapshot_entries",
+        flag="snapshot-entries",
+        keyword="snapshots",
+        syntax=whole_number(0, MAX_ENTRIES),
+        help="Log entries between snapshots; 0 disables snapshots.",
+    ),
+    Setting(
+        name="pre_vote",
+        flag="pre-vote",
+        keyword="pre-vote",
+        syntax=None,
+        help="Enable Pre-Vote: a server starts an election only if it could win.",
+    ),
+    Setting(
+        name="check_quorum",
+        flag="check-quorum",
+        keyword="check-quorum",
+        syntax=None,
+        help="Enable CheckQuorum: a leader steps down when it loses its majority, and followers "
+        "refuse to vote while their leader is reachable.",
+    ),
+    Setting(
+        name="one_entry",
+        flag="one-entry",
+        keyword="one-entry",
+        syntax=None,
+        help="Send at most one entry per AppendEntries, as in the paper's figures.",
+    ),
+    Setting(
+        name="in_process",
+        flag="in-process",
+        keyword=None,
+        syntax=None,
+        help="Run all servers in one process, which is faster and allows up to "
+        f"{MAX_SERVERS} servers.",
+    ),
+    Setting(
+        name="broken",
+        flag="break",
+        keyword="broken",
+        syntax=RULE_SYNTAX,
+        help="Make all servers break a rule of Raft; `raftviz commands rules` lists the rules. "
+        "Can be repeated.",
+        repeatable=True,
+    ),
+)
+"""All settings, in the order in which ``--help`` and a generated ``#!`` line list them."""
