@@ -1,8 +1,8 @@
 """Raft consensus as a library: a replicated log for your own state machine.
 
 A program that is a server of the cluster runs a ``Member(ServerConfig(...), store, machine)``. A
-program that only uses the cluster has a ``Raft(servers, cluster, secret)``. Both offer the same
-requests. ``raft.core`` is the algorithm alone, without IO.
+client uses ``Raft(servers, cluster, secret)``. Both offer the same requests. ``raft.core`` is the
+algorithm alone, without IO.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The command ``raft``, and ``python -m raft``."""
+"""The entry point of ``raft`` and ``python -m raft``."""
 
 import signal
 import sys
@@ -7,8 +7,8 @@ import sys
 def main() -> int:
     """Load the program, run it and return the exit status.
 
-    Ctrl-C simply ends it, but where there is something to put in order. Python would raise an
-    exception instead, at any moment, and print where that was.
+    Ctrl-C terminates the process, except where a command installs a handler to clean up. Python's
+    default handler would raise KeyboardInterrupt at an arbitrary point and print a traceback.
     """
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)

@@ -1,8 +1,8 @@
-"""How a request to a cluster can fail, and what is certain then.
+"""The errors of requests to a cluster, and what each guarantees about the request's effect.
 
-With ``OutcomeUnknownError`` the request may have been carried out. With ``LaggingError`` a part of
-it was: the new server is a learner. With every other error nothing was done. Messages may quote
-what a server said: pass them through ``raft.printable`` before you show them.
+After ``OutcomeUnknownError`` the request may have taken effect. After ``LaggingError`` it partly
+did: the new server is a learner. After every other error it had no effect. Messages may quote a
+server's text, so pass them through ``raft.printable`` before you display them.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ class RaftError(Exception):
     """A request to the cluster failed. A traceback also shows the ``advice``."""
 
     advice: ClassVar[str] = ""
-    """What to do about it, if the message does not say so."""
+    """What the user can do about the error, unless the message already says so."""
 
     def __init__(self, message: str) -> None:
         super().__init__(message)
@@ -33,7 +33,7 @@ class RaftError(Exception):
 class UnreachableError(RaftError):
     """A server cannot be reached, or did not answer in time."""
 
-    advice = "see whether it runs, and listens there"
+    advice = "check that the server is running and listens at that address"
 
     def __init__(self, server: ServerId, reason: str) -> None:
         super().__init__(f"server {server}: {reason}")
@@ -42,15 +42,15 @@ class UnreachableError(RaftError):
 
 
 class AccessDeniedError(UnreachableError):
-    """A server runs but refuses this client: cluster, secret or server id do not match."""
+    """A server refuses this client because the cluster name, secret or server id is wrong."""
 
-    advice = "it will not change its mind: compare what both of you were told"
+    advice = "retrying will not help: compare the client's settings with the server's"
 
 
 class UnknownServerError(RaftError):
     """The caller named a server whose address this handle does not know."""
 
-    advice = "a member that was added is known once the handle has asked for the members"
+    advice = "the handle learns of an added member when it next requests the members"
 
     def __init__(self, server: ServerId, known: Iterable[ServerId]) -> None:
         ids = ", ".join(map(str, sorted(known)))
@@ -59,9 +59,9 @@ class UnknownServerError(RaftError):
 
 
 class NotLeaderError(RaftError):
-    """The server that the caller named does not lead; ``leader`` does, as far as it knows."""
+    """The named server is not the leader. ``leader`` is the leader that it knows of, if any."""
 
-    advice = "ask the leader, or no server in particular"
+    advice = "send the request to the leader, or do not name a server"
 
     def __init__(self, server: ServerId, leader: ServerId | None) -> None:
         who = "knows of no leader" if leader is None else f"says that server {leader} leads"
@@ -74,35 +74,35 @@ class NoLeaderError(RaftError):
     """No leader was found in time; the message says what each server answered."""
 
     advice = (
-        "nothing was done: try again, once a majority of the servers runs; if a majority is lost "
-        "for good, see raft new-cluster --help"
+        "the request had no effect: try again once a majority of the servers is running; if a "
+        "majority is permanently lost, see raft new-cluster --help"
     )
 
 
 class InvalidRequestError(RaftError):
     """The leader refused the request because of its content."""
 
-    advice = "asking again will not help: change the request"
+    advice = "retrying will not help: change the request"
 
 
 class OutcomeUnknownError(RaftError):
-    """The answer was lost: the command may have taken effect, may still do so, or never.
+    """The reply was lost: the command may have taken effect, may do so later, or may never.
 
-    The client does not send it again: only the application knows whether it may be carried out
+    The client does not retry it, because only the application knows whether it is safe to execute
     twice.
     """
 
-    advice = "read what became of it before doing it again"
+    advice = "check whether the command took effect before you retry it"
 
 
 class DeclinedError(RaftError):
-    """A server did not carry out a request, for ``reason``; ``detail`` is its message.
+    """A server declined a request for ``reason``; ``detail`` is the server's message.
 
-    If the reason may pass by itself, the request is repeated until its time is up.
+    If the reason is transient, the client retries the request until its timeout.
     """
 
     passes: ClassVar[bool] = False
-    """The reason may pass by itself."""
+    """Whether the reason is transient."""
 
     def __init__(self, server: ServerId, reason: Refusal, detail: str) -> None:
         super().__init__(f"server {server}: {detail}")
@@ -112,79 +112,79 @@ class DeclinedError(RaftError):
 
 
 class TransferringError(DeclinedError):
-    """Leadership is being handed over."""
+    """A leadership transfer is in progress."""
 
-    advice = "try again when another server leads"
+    advice = "try again once the new leader is elected"
     passes = True
 
 
 class BusyError(DeclinedError):
-    """Too many requests wait at the leader already."""
+    """The leader has too many pending requests."""
 
-    advice = "send less at once, or try again later"
+    advice = "send fewer requests at once, or try again later"
     passes = True
 
 
 class NoCommitYetError(DeclinedError):
-    """The server does not know enough about what is committed.
+    """The server does not yet know which entries are committed.
 
-    Either a new leader cannot change the members yet: it has not committed an entry of its term, or
-    not heard from all servers that the change needs. Or a read with ``Consistency.STALE`` reached a
-    server to which no leader has spoken since it started.
+    Either a new leader cannot change the membership yet, because it has not committed an entry of
+    its term or has not heard from all servers that the change needs. Or a ``Consistency.STALE``
+    read reached a server that has not heard from a leader since it started.
     """
 
-    advice = "try again; if it stays so, the leader reaches no majority"
+    advice = "try again; if the error persists, the leader cannot reach a majority"
     passes = True
 
 
 class ChangeInProgressError(DeclinedError):
-    """Another change of the members is still going on."""
+    """Another membership change is in progress."""
 
-    advice = "try again; if it stays so, the change reaches no majority"
+    advice = "try again; if the error persists, that change cannot reach a majority"
     passes = True
 
 
 class ConfigurationMovedError(DeclinedError):
-    """The members have changed since the index that was expected."""
+    """The configuration is no longer the one at the expected index."""
 
-    advice = "look at the members again before you change them"
+    advice = "read the members again before you change them"
 
 
 class ImpossibleError(DeclinedError):
-    """The change, or the target of the transfer, is impossible with the present members."""
+    """The change or the transfer target is invalid in the current configuration."""
 
 
 class SilentError(DeclinedError):
-    """The change needs servers that do not answer: without them nothing would be committed."""
+    """The change needs unresponsive servers, without which nothing could be committed."""
 
     advice = (
-        "start them first, or remove those that are down; a change that is forced (--force, "
-        "force=True) is made all the same, and may stop the cluster until they are back"
+        "start them first, or remove those that are down; a forced change (--force, force=True) "
+        "is made anyway, and may stall the cluster until they are back"
     )
 
 
 class NotInTimeError(RaftError):
     """A condition did not become true in time; ``status`` is the last one seen, or None."""
 
-    advice = "wait on, or see in the status what is in the way"
+    advice = "wait longer, or check the status for the cause"
 
     def __init__(self, timeout: float | None, status: Status | None, why: str = "") -> None:
         seen = why or (str(status) if status else "no server answered")
         within = "" if timeout is None else f" within {timeout:g} s"
-        super().__init__(f"what was waited for did not come{within}; the last was: {seen}")
+        super().__init__(f"the condition was not met{within}; last seen: {seen}")
         self.status = status
 
 
 class LaggingError(RaftError):
-    """A new server was added as a learner, but did not become a voter, because it lags perhaps."""
+    """A new server was added as a learner but was not promoted, probably because it lags."""
 
-    advice = "see whether it runs and keeps up; then promote it, or remove it"
+    advice = "check that it is running and catching up; then promote or remove it"
 
 
 class GivenUpError(DeclinedError):
-    """The transfer of leadership was begun and did not succeed."""
+    """A leadership transfer started but did not succeed."""
 
-    advice = "see with the status of the servers whether that one keeps up, and try again"
+    advice = "check in the servers' status that the target is caught up, and try again"
 
 
 DECLINED: dict[Refusal, type[DeclinedError]] = {

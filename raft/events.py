@@ -1,4 +1,4 @@
-"""Events of a server for the application, which never wait for a slow reader."""
+"""Delivers a server's events to the application. A slow reader never blocks the server."""
 
 from __future__ import annotations
 
@@ -20,9 +20,9 @@ Event = CoreEvent | ObservationsLost
 class Events(AsyncIterator[Event]):
     """The events of one server from now on: ``async for event in events``.
 
-    The iterator ends when the server stops. If it is read too slowly, the oldest events are
-    dropped, and one ObservationsLost says how many. It needs no ``close``: drop all references to
-    it.
+    The iterator ends when the server stops. If the reader falls behind, the oldest events are
+    dropped and one ObservationsLost reports how many. There is no ``close``: to unsubscribe, drop
+    all references to the iterator.
     """
 
     def __init__(self) -> None:
@@ -41,7 +41,7 @@ class Events(AsyncIterator[Event]):
         self._arrived.set()
 
     def miss(self, count: int) -> None:
-        """Note that ``count`` events were lost on the way."""
+        """Record that ``count`` events were lost before they reached this buffer."""
         self._lost += count
         self._arrived.set()
 
@@ -59,7 +59,7 @@ class Events(AsyncIterator[Event]):
         return self._waiting.popleft()
 
     async def something(self) -> None:
-        """Wait for the next event. Raises StopAsyncIteration or an error at the end."""
+        """Wait until an event is available. At the end, raise the error or StopAsyncIteration."""
         while not (self._lost or self._waiting):
             if self._error is not None:
                 raise self._error
@@ -69,6 +69,6 @@ class Events(AsyncIterator[Event]):
             await self._arrived.wait()
 
     def skip(self) -> None:
-        """Drop all events that wait to be read."""
+        """Drop all buffered events."""
         self._waiting.clear()
         self._lost = 0

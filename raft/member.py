@@ -1,4 +1,4 @@
-"""``Member``: a server of a cluster inside of an application, and the handle on its cluster."""
+"""``Member``: a server embedded in an application, which is also a client of its cluster."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ _log = logging.getLogger(__name__)
 
 
 class Member(Raft):
-    """A server of a cluster in this process, which is a :class:`Raft` handle on it as well.
+    """A server that runs in this process, and a :class:`Raft` handle on its cluster.
 
-    ``async with Member(config, store, machine) as raft`` runs the server while its block runs.
-    Requests may be made at once: they find whoever leads, this server or another. ``status``,
-    ``wait`` and ``events`` are about this server if no other is named. At the end of the block
-    a leader hands its leadership over, and the store is closed: a Member has one block. ``close``
-    only ends requests; the server serves until the block ends.
+    ``async with Member(config, store, machine) as raft`` runs the server for the duration of the
+    block. Requests may be made at once, and are routed to the leader, whichever server that is.
+    ``status``, ``wait`` and ``events`` refer to this server unless another is named. When the block
+    ends, a leader transfers leadership and the store is closed, so a Member can be entered only
+    once. ``close`` only ends requests; the server runs until the block ends.
 
-    If the server cannot go on, the block is cancelled and raises the cause: StateMachineError,
-    StorageError or InvariantViolation. ``run`` waits for that. The constructor loads the store and
-    restores the snapshot, so it raises StorageError and StateMachineError, too. Entering the block
-    raises OSError if the server cannot listen at its address.
+    If the server fails, the block is cancelled and raises the cause: StateMachineError,
+    StorageError or InvariantViolation. ``run`` waits for such a failure. The constructor loads the
+    store and restores the snapshot, so it too raises StorageError and StateMachineError. Entering
+    the block raises OSError if the server cannot listen at its address.
 
     ``machine.apply`` runs in this event loop and must not use this handle: a command that it
     proposed could only be applied after it has returned.
@@ -56,12 +56,12 @@ class Member(Raft):
 
     @property
     def address(self) -> str:
-        """Where this server listens."""
+        """The address at which this server listens."""
         return self.servers[self.id]
 
     async def __aenter__(self) -> Member:
         if self._running is not None:
-            raise RaftError(f"server {self.id} has its block: make a new Member for another one")
+            raise RaftError(f"server {self.id} was already started: create a new Member")
         try:
             self.moved(self.id, await self._server.start())
         except BaseException:
@@ -76,7 +76,7 @@ class Member(Raft):
         """Cancel the block if the server failed."""
         failure = None if running.cancelled() else running.exception()
         if failure is not None:
-            _log.critical("server %d cannot go on: %s", self.id, failure)
+            _log.critical("server %d failed: %s", self.id, failure)
             if self._block is not None:
                 self._interrupted = self._block.cancel()
 
@@ -102,12 +102,12 @@ class Member(Raft):
             raise failure from failure.__cause__
 
     async def run(self) -> None:
-        """Do nothing but serve, until cancelled; raises what made the server unable to go on."""
+        """Serve until cancelled. If the server fails, raise the cause."""
         await asyncio.shield(self._started())
 
     def _started(self) -> asyncio.Task[None]:
         if self._running is None:
-            raise UnreachableError(self.id, "it serves from the beginning of its block on")
+            raise UnreachableError(self.id, "it has not started: use `async with`")
         return self._running
 
     async def status(
@@ -115,7 +115,7 @@ class Member(Raft):
         server: ServerId | None = None,
         timeout: Limit = 5.0,  # noqa: ASYNC109
     ) -> Status:
-        """Return the state of this server, or of another, in numbers."""
+        """Return the status of this server, or of ``server``."""
         if server in (None, self.id):
             return self._status()
         return await super().status(server, timeout)
@@ -131,9 +131,9 @@ class Member(Raft):
         timeout: float | None = 30.0,  # noqa: ASYNC109
         server: ServerId | None = None,
     ) -> Status:
-        """Wait until the status of this server, or of another, is as wanted; return it.
+        """Wait until the status of this server, or of ``server``, meets ``condition``; return it.
 
-        Of this server the status is looked at whenever something happens.
+        This server's status is checked after each of its events.
         """
         if server not in (None, self.id):
             return await super().wait(condition, timeout, server)
@@ -150,7 +150,7 @@ class Member(Raft):
         return status
 
     def events(self, server: ServerId | None = None) -> AsyncIterator[Event]:
-        """Return the events of this server from now on, or of another one; see :class:`Raft`.
+        """Return the future events of this server, or of ``server``; see :class:`Raft`.
 
         They end when this server stops.
         """

@@ -1,12 +1,12 @@
-"""Makes foreign text safe to print on a terminal.
+"""Makes untrusted text safe to print on a terminal.
 
-Keys, values, file contents and messages come from people and machines we do not know. A
-terminal obeys some characters instead of showing them: escape sequences write the clipboard
-and the window title, bidirectional controls turn a line around, zero-width characters make
-two different keys look the same. ``printable`` replaces each of them by a form one can read.
+Keys, values, file contents and messages come from untrusted sources. A terminal interprets some
+characters instead of displaying them: escape sequences set the clipboard and the window title,
+bidirectional controls reverse a line, and zero-width characters make different keys look the same.
+``printable`` replaces each such character with a readable escape.
 
-What comes out is *plain text*. It may still hold ``[bold]`` or ``<b>``, because somebody's
-key may: never hand it to anything that parses markup.
+The result is *plain text*. It may still contain ``[bold]`` or ``<b>``, because a key may. Never
+pass it to anything that parses markup.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ import unicodedata
 from collections.abc import Iterable, Iterator
 
 MAX_MARKS = 4
-"""The most combining marks on one character; more would cover neighbouring lines."""
+"""The maximum number of combining marks on one character. More would cover adjacent lines."""
 
 _DOTTED_CIRCLE = "◌"
 _ELLIPSIS = "…"
@@ -35,12 +35,12 @@ _INVISIBLE = frozenset(
 
 
 def printable(value: str | bytes, limit: int | None = None) -> str:
-    r"""Return ``value`` as text in which every character is visible and none is obeyed.
+    r"""Return ``value`` as text in which every character is visible and none controls a terminal.
 
-    Bytes are read as UTF-8; what is not UTF-8 is shown byte by byte, as ``\xff``. A character
-    that a terminal would obey, hide or not know is shown by its number, as ``\x1b`` or
-    ``\u202e``. With ``limit`` the result has at most that many characters and ends in ``…``
-    if something was left out. Applying it twice changes nothing.
+    Bytes are decoded as UTF-8, and invalid bytes are escaped, as in ``\xff``. A character that a
+    terminal would interpret, hide or not know is escaped, as in ``\x1b`` or ``\u202e``. With
+    ``limit``, the result has at most that many characters and ends in ``…`` if it was truncated.
+    The function is idempotent.
     """
     text = value.decode("utf-8", "backslashreplace") if isinstance(value, bytes) else value
     plain = text.isascii() and text.isprintable()
@@ -51,9 +51,9 @@ def printable(value: str | bytes, limit: int | None = None) -> str:
 
 
 def abridged(value: str, limit: int) -> str:
-    """Return ``value`` as ``printable`` does; if it is longer than ``limit``, without its middle.
+    """Return ``printable(value)``, with the middle elided if it is longer than ``limit``.
 
-    For messages that repeat what somebody gave us, and say at their end what is wrong with it.
+    Use this for error messages that quote input and end by saying what is wrong with it.
     """
     text = printable(value)
     half = limit // 2
@@ -63,7 +63,7 @@ def abridged(value: str, limit: int) -> str:
 def _visible_pieces(text: str) -> Iterator[str]:
     """Yield the visible form of each character, leaving out marks beyond ``MAX_MARKS``."""
     marks = 0
-    for place, character in enumerate(text):
+    for position, character in enumerate(text):
         category = unicodedata.category(character)
         if category in _UNSAFE_CATEGORIES or character in _INVISIBLE:
             marks = 0
@@ -73,7 +73,7 @@ def _visible_pieces(text: str) -> Iterator[str]:
             yield character
         else:
             marks += 1
-            if place == 0:  # it would sit on whatever is drawn to the left of this text
+            if position == 0:  # it would combine with whatever is drawn to the left of this text
                 yield _DOTTED_CIRCLE
             if marks <= MAX_MARKS:
                 yield character
@@ -91,7 +91,7 @@ def _escaped(character: str) -> str:
 
 
 def _shortened(pieces: Iterable[str], limit: int) -> list[str]:
-    """Take whole pieces, so that a cut never leaves half of an escaped form."""
+    """Truncate between pieces, so that no escape is cut in half."""
     taken: list[str] = []
     length = 0
     for piece in pieces:

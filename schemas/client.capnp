@@ -1,5 +1,5 @@
 @0xd400c6b1fb7697c2;
-# Requests of clients, and a server's answers. Commands, queries and answers are opaque here:
+# Client requests and the server's replies. Commands, queries and answers are opaque here:
 # the state machine defines them (kv.capnp for the key-value machine).
 
 using Names = import "names.capnp";
@@ -21,28 +21,28 @@ struct ClientRequest {
     propose @2 :Propose;
     read @3 :Read;
     membersQuery @4 :Void;
-    # Answered by the leader with its members, once it is certain that it still leads.
+    # Answered by the leader with members, once it has confirmed that it is still the leader.
     changeMembers @5 :ChangeMembers;
     transferLeadership @6 :TransferLeadership;
     takeSnapshot @7 :Void;
     # Answered by any server with snapshotTaken, when the snapshot is on its disk.
     forgetLeader @8 :Void;
-    # Stop holding to a leader that is known to be gone. Answered by any server with its status.
+    # Forget a leader that is known to be dead. Answered by any server with its status.
   }
 }
 
 # Many requests in one frame, as columns: request i is (ids[i], commands[i]). Each is answered as if
-# it had come alone, but for results: those come in Results frames.
+# it had been sent alone, except that results are returned in Results frames.
 
 struct Proposals {
-  # Many times propose.
+  # Many propose requests.
 
   ids @0 :List(UInt64);
   commands @1 :List(Data);
 }
 
 struct Queries {
-  # Many times read, linearizable.
+  # Many linearizable read requests.
 
   ids @0 :List(UInt64);
   queries @1 :List(Data);
@@ -64,27 +64,27 @@ struct Propose {
 }
 
 struct Read {
-  # Answer a query. How new the state must be is the client's choice.
+  # Answer a query. The client chooses how fresh the state must be.
 
   query @0 :Data;
   consistency @1 :UInt16;
-  # 0 linearizable: at least as new as every write acknowledged before (§8), by any server.
-  # 1 lease: the same, from the leader alone and without asking anybody while it holds a lease,
-  #   which trusts that clocks run about equally fast (thesis §6.4.1).
-  # 2 stale: whatever this server has applied, at once.
+  # 0 linearizable: includes every write acknowledged before the query (§8). Any server answers.
+  # 1 lease: the same, but the leader answers without contacting followers while it holds a lease.
+  #   This assumes that clocks run at nearly the same rate (thesis §6.4.1).
+  # 2 stale: answered at once from the state that this server has applied.
 }
 
 struct ChangeMembers {
-  # Change who belongs to the cluster: all of it in one step, or nothing. Answered by the leader
-  # with members, once the change is committed.
+  # Change the cluster's membership: all changes together, or none. Answered by the leader with
+  # members, once the change is committed.
 
   changes @0 :List(Change);
   compare @1 :Bool;
   # Only if the configuration is still the one at expectedIndex.
   expectedIndex @2 :UInt64;
   force @3 :Bool;
-  # Even if servers do not answer the leader without whom nothing would be committed any more (a
-  # majority of the new voters), and even for a learner that does not answer and gets a vote.
+  # Make the change even if a majority of the new voters does not respond to the leader, so that
+  # nothing could be committed, and even if it promotes a learner that does not respond.
 }
 
 struct Change {
@@ -97,14 +97,14 @@ struct Change {
 }
 
 struct AddLearner {
-  # Let a server receive the log without counting in any majority (thesis §4.2.1).
+  # Add a server that receives the log but does not count toward a majority (thesis §4.2.1).
 
   server @0 :UInt64;
   address @1 :Text;
 }
 
 struct AddVoter {
-  # Make a server a voter: a new one, or a learner, which keeps its address if this one is empty.
+  # Add a new voter, or promote a learner. A learner keeps its address if address is empty.
 
   server @0 :UInt64;
   address @1 :Text;
@@ -121,11 +121,11 @@ struct Remove {
 }
 
 struct TransferLeadership {
-  # Hand leadership over (thesis §3.10). Answered by the leader with transferred, when another
-  # one leads.
+  # Transfer leadership (thesis §3.10). Answered by the leader with transferred, once another
+  # server is the leader.
 
   to @0 :UInt64;
-  # 0: to the voter that has most of the log.
+  # 0: the most up-to-date voter.
 }
 
 struct ClientReply {
@@ -143,8 +143,8 @@ struct ClientReply {
     answerTooLong @11 :AnswerTooLong;
   }
   configuration @6 :UInt64;
-  # The index of the newest configuration that the server knows. One that is newer than those the
-  # client has seen tells it to ask for the members.
+  # The index of the latest configuration that the server knows. If it is higher than any that the
+  # client has seen, the client should query the members.
 }
 
 struct OutcomeUnknown {
@@ -160,41 +160,46 @@ struct Result {
 }
 
 struct AnswerTooLong {
-  # The query was answered, or the command carried out, but the state machine's answer is longer
-  # than a server sends.
+  # The query was answered or the command applied, but the state machine's answer is too long to
+  # send.
 
   size @0 :UInt64;
 }
 
 struct NotLeader {
-  # Nothing was done. leader is who leads as far as this server knows, or 0.
+  # The request had no effect. leader is the leader that this server knows of, or 0.
 
   leader @0 :UInt64;
   address @1 :Text;
-  # Where the leader listens, as it says itself; empty if that is not known.
+  # The address that the leader announced; empty if it is unknown.
 }
 
 struct Rejected {
-  # Nothing was done, and asking again will not help.
+  # The request had no effect, and retrying will not help.
 
   detail @0 :Text;
 }
 
 struct Declined {
-  # Nothing was done, for this reason; detail says it for a person.
+  # The request had no effect. detail is a human-readable explanation of reason.
 
   reason @0 :UInt16;
-  # 1 leadership is being handed over, 2 too much waits to be committed, 3 the leader is too new: it
-  # has not committed an entry of its term, or not heard from all that the change needs (or, for a
-  # stale read, the server does not know yet that anything is committed), 4 a change
-  # of the members is not over, 5 the configuration is not the expected one: for these, asking again
-  # may help. 6 it makes no sense, 7 it was begun and given up, 8 the change needs servers that do
-  # not answer the leader (see ChangeMembers.force).
+  # Retrying may help:
+  #   1 a leadership transfer is in progress
+  #   2 the leader has too many uncommitted entries
+  #   3 the leader has not committed an entry of its term, or has not heard from all servers that
+  #     the change needs; for a stale read, the server does not know of any committed entry yet
+  #   4 another membership change is in progress
+  #   5 the configuration is not the expected one
+  # Others:
+  #   6 the change or the transfer target is invalid
+  #   7 the leadership transfer started but did not succeed
+  #   8 the change needs servers that do not respond to the leader (see ChangeMembers.force)
   detail @1 :Text;
 }
 
 struct Members {
-  # Who belongs to the cluster, by the configuration at index (0: from the beginning).
+  # The cluster's members, from the configuration at index (0: the initial configuration).
 
   index @0 :UInt64;
   committed @1 :Bool;
@@ -203,11 +208,11 @@ struct Members {
   # The old voters, while the configuration is joint (§6).
   learners @4 :List(UInt64);
   addresses @5 :List(Address);
-  # Of those members whose address is known.
+  # Only for members whose address is known.
   progress @6 :List(Observe.FollowerProgress);
-  # What the leader knows of the others' logs.
+  # The leader's view of the other members' logs.
   lastIndex @7 :UInt64;
-  # The end of its own.
+  # The last index of the leader's own log.
   leader @8 :UInt64;
 }
 
@@ -218,12 +223,12 @@ struct Address {
 
 struct Transferred {
   leader @0 :UInt64;
-  # Who leads now.
+  # The new leader.
 }
 
 struct SnapshotTaken {
   index @0 :UInt64;
-  # The last entry that the snapshot stands for; 0: nothing is applied yet.
+  # The last index that the snapshot covers; 0: nothing is applied yet.
 }
 
 struct Status {
@@ -232,7 +237,7 @@ struct Status {
   # 0 follower, 1 candidate, 2 leader, 3 pre-candidate.
   term @2 :UInt64;
   votedFor @3 :UInt64;
-  # 0: nobody in this term.
+  # 0: it has not voted in this term.
   leader @4 :UInt64;
   # 0: not known.
   lastIndex @5 :UInt64;
@@ -240,14 +245,14 @@ struct Status {
   commitIndex @7 :UInt64;
   lastApplied @8 :UInt64;
   snapshotIndex @9 :UInt64;
-  # The last entry that its snapshot stands for; 0: it has none.
+  # The last index that its snapshot covers; 0: it has no snapshot.
   configurationIndex @10 :UInt64;
   voters @11 :List(UInt64);
   outgoing @12 :List(UInt64);
   learners @13 :List(UInt64);
   # The newest configuration in its log, as in Members.
   recovering @14 :Bool;
-  # It lost entries, and does not vote until it has got them back.
+  # The server lost entries, and does not vote until it has them back.
   forgotten @15 :Bool;
-  # It forgot what it promised, since its disk was lost: it counts in no majority, either.
+  # The server lost its disk, and does not count toward a majority either.
 }

@@ -1,5 +1,5 @@
 @0xe5fe1f24a64ca018;
-# What the key-value state machine understands: the contents of a command entry (Propose.data),
+# The formats of the key-value state machine: the contents of a command entry (Propose.data),
 # of a query (Read.query), and of the answers to both (Result.data).
 
 using Names = import "names.capnp";
@@ -10,8 +10,8 @@ $Names.javaPackage("raft");
 $Names.javaOuterClassname("Kv");
 
 struct KvCommand {
-  # Answered as said here; with KvAnswer.failed, and nothing is changed, if what the key holds
-  # does not allow it.
+  # The comment on each member names its KvAnswer. If the key's value does not allow the command,
+  # the answer is failed and nothing changes.
 
   union {
     put @0 :Put;
@@ -19,24 +19,24 @@ struct KvCommand {
     delete @1 :Delete;
     # done
     cas @2 :Cas;
-    # done, or `value` with what the key holds instead of what was expected
+    # done, or value with the key's actual value if the comparison fails
     append @3 :Append;
-    # number: how many bytes the value has now
+    # number: the new length of the value
     increment @4 :Increment;
     # number: the new value
   }
 }
 
 struct KvQuery {
-  # What `key` holds: answered with KvAnswer.value. Or, with `scan`, all keys that begin with the
-  # bytes of `key`, with their values: answered with KvAnswer.pairs.
+  # Get the value of `key`, answered with KvAnswer.value. With `scan`, get all pairs whose keys have
+  # the prefix `key`, answered with KvAnswer.pairs.
 
   key @0 :Data;
   scan @1 :Bool;
   start @2 :Data;
-  # The keys from here on, itself included.
+  # A scan begins at this key, inclusive.
   limit @3 :UInt32;
-  # So many of them; 0: as many as fit into an answer.
+  # The maximum number of pairs; 0: as many as fit into an answer.
 }
 
 struct KvAnswer {
@@ -66,7 +66,7 @@ struct Delete {
 }
 
 struct Cas {
-  # Compare and swap: put `value` if the key holds what is expected.
+  # Compare and swap: put `value` if the key has the expected value.
 
   key @0 :Data;
   expected @1 :Value;
@@ -74,15 +74,15 @@ struct Cas {
 }
 
 struct Append {
-  # Put these bytes behind what the key holds; a key that is not there holds none.
+  # Append `value` to the key's value. A missing key counts as empty.
 
   key @0 :Data;
   value @1 :Data;
 }
 
 struct Increment {
-  # Add to the value, a number in decimal digits; a key that is not there holds 0. The result must
-  # fit in 64 bits, with a sign.
+  # Add to the value, a number in decimal digits. A missing key counts as 0. The result must fit in
+  # a signed 64-bit integer.
 
   key @0 :Data;
   amount @1 :Int64;
@@ -95,10 +95,10 @@ struct Value {
 }
 
 struct Malformed {
-  # The command or query made no sense and changed nothing.
+  # The command or query was malformed and changed nothing.
 
   detail @0 :Text;
-  # To a command always "not a key-value command": it counts when sessions expire (README.md).
+  # For a command, exactly "not a key-value command": session expiry depends on its size (README.md).
 }
 
 struct Number {
@@ -110,14 +110,14 @@ struct Pairs {
 
   pairs @0 :List(Put);
   more @1 :Bool;
-  # There are others behind the last one.
+  # More pairs follow the last one.
 }
 
 struct Failed {
-  # What the key holds does not allow the command; nothing was changed.
+  # The key's value does not allow the command; nothing changed.
 
   detail @0 :Text;
-  # Word for word, for it counts when sessions expire (README.md):
+  # Exactly one of these texts, because session expiry depends on its size (README.md):
   #   append       "the value would have more than 65536 bytes"
   #   increment    "the value is no number in decimal digits"
   #                "the sum needs more than 64 bits"

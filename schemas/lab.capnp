@@ -1,6 +1,6 @@
 @0xd3a2171a15b2d6c8;
-# The one ordered stream of a laboratory, and how a viewer talks to it. A recording is this
-# stream. All times are in seconds.
+# A lab's ordered event stream, and the protocol between a viewer and the lab. A recording stores
+# this stream. All times are in seconds.
 
 using Names = import "names.capnp";
 $Names.cxxNamespace("raft::protocol");
@@ -13,7 +13,7 @@ using Messages = import "messages.capnp";
 using Observe = import "observe.capnp";
 
 struct ViewerFrame {
-  # The root type of every frame between a viewer and the laboratory.
+  # The root type of every frame between a viewer and the lab.
 
   union {
     # From the viewer
@@ -34,35 +34,35 @@ struct ViewerFrame {
 }
 
 struct Forking {
-  # New servers are being made in the state of a past moment: all happens once more up to there.
+  # A fork is in progress: the lab replays the run on new servers up to a past moment.
 
   share @0 :Float64;
-  # How much of it is done, from 0 to 1. Negative: nothing is being made.
+  # The completed fraction, from 0 to 1. Negative: no fork is in progress.
 }
 
 struct Recall {
-  # A viewer wants to see the past: that part of the recording that tells of this event.
+  # A viewer requests the chapter of the recording that contains this event.
 
   id @0 :UInt64;
   event @1 :UInt64;
 }
 
 struct Recalled {
-  # The answer to the Recall with the same id.
+  # The reply to the Recall with the same id.
 
   id @0 :UInt64;
   oldest @1 :UInt64;
-  # The number of the oldest event that is remembered.
+  # The sequence number of the oldest retained event.
   chapter @2 :Data;
-  # Frames with events, packed by zlib: first the whole state, then what happened next. Empty:
-  # nothing is remembered.
+  # Event frames, compressed with zlib: first the full state, then the events that followed. Empty:
+  # nothing is retained.
   marks @3 :List(Mark);
-  # What is worth going to in all that is remembered, oldest first.
+  # The notable moments in the retained history, oldest first.
   size @4 :UInt64;
-  # Bytes of all that is remembered.
+  # The size of the retained history in bytes.
   logs @5 :List(LogPart);
-  # The long logs of the state with which the chapter begins, lowest indexes first. A server that
-  # is named here has no entries in its first ServerState: they are those of all its parts.
+  # The long logs in the chapter's initial state, lowest indexes first. For a server named here, the
+  # first ServerState has no entries; its log is the concatenation of its parts.
 }
 
 struct LogPart {
@@ -70,25 +70,25 @@ struct LogPart {
 
   servers @0 :List(UInt64);
   packed @1 :Data;
-  # One frame with an event EntriesAppended, packed by zlib.
+  # One frame with an EntriesAppended event, compressed with zlib.
   sameAs @2 :UInt32;
-  # In a file only, in place of packed: the place of this part in the chapter before, from 1.
+  # Only in files, instead of packed: the position of the same part in the previous chapter, from 1.
 }
 
 struct Mark {
   event @0 :UInt64;
   time @1 :Float64;
-  # Of the cluster's clock.
+  # Virtual time.
   kind @2 :UInt16;
-  # 1: a command, 2: a fault, 3: somebody leads, 4: a cluster begins, 5: a violation.
+  # 1: a command, 2: a fault, 3: a new leader, 4: a cluster starts, 5: a violation.
   term @3 :UInt64;
-  # Of a leader.
+  # The new leader's term.
 }
 
 struct MachineClock {
-  # The clock by which events go stands still while the laboratory works. From now on it shows
-  # machine + speed * (monotonic clock - monotonic), in seconds. An infinite speed means: as fast as
-  # it can; then it shows machine until the next frame of this kind.
+  # The lab's simulated clock, which stamps events, does not advance while the lab computes. From
+  # now on it reads machine + speed * (monotonic clock - monotonic), in seconds. An infinite speed
+  # means as fast as possible; the clock then reads machine until the next MachineClock.
 
   machine @0 :Float64;
   monotonic @1 :Float64;
@@ -96,41 +96,41 @@ struct MachineClock {
 }
 
 struct Attach {
-  # The first frame of a viewer; the whole state follows as events.
+  # A viewer's first frame. The lab replies with its full state as events.
 
   owner @0 :Bool;
-  # The laboratory ends when its last owner has gone.
+  # The lab exits when its last owner disconnects.
   watching @1 :Bool;
-  # It gives no commands: all are refused.
+  # The viewer is read-only: the lab refuses all of its commands.
 }
 
 struct CommandRequest {
   id @0 :UInt64;
   # Chosen by the viewer; the answer repeats it.
   text @1 :Text;
-  # One command, or a script: several, with line feeds between them (README.md).
+  # One command, or a script of several commands separated by line feeds (README.md).
 }
 
 struct CommandAnswer {
-  # Comes after every event that the command, or the whole script, caused.
+  # Follows every event that the command, or the whole script, caused.
 
   id @0 :UInt64;
   ok @1 :Bool;
-  # False: refused, and nothing changed. Of a script the commands before that one were carried out.
+  # False: the command was refused and changed nothing. In a script, the earlier commands have run.
   text @2 :Text;
 }
 
 struct Event {
-  # One happening in its place in the stream.
+  # One event in the stream.
 
   sequence @0 :UInt64;
   # Counts from 1 without gaps.
   virtualTime @1 :Float64;
-  # Of the cluster's clock.
+  # The cluster's clock.
   monotonicTime @2 :Float64;
-  # Of the machine's.
+  # The lab's clock (see MachineClock).
   source @3 :UInt64;
-  # The server that told it; 0: the laboratory.
+  # The server that emitted the event; 0: the lab.
   what :union {
     labStarted @4 :LabStarted;
     clockChanged @5 :ClockChanged;
@@ -147,7 +147,7 @@ struct Event {
     operationInvoked @16 :OperationInvoked;
     operationReturned @17 :OperationReturned;
 
-    # As the server told it
+    # Emitted by a server
     roleChanged @18 :Observe.RoleChanged;
     termChanged @19 :Observe.TermChanged;
     voteCast @20 :Observe.VoteCast;
@@ -175,7 +175,7 @@ struct Event {
     messageRescheduled @41 :MessageRescheduled;
     requestSent @42 :RequestSent;
 
-    # What is done to servers, and asked of the cluster
+    # Server faults, membership and load
     diskChanged @43 :DiskChanged;
     diskDamaged @44 :DiskDamaged;
     powerCut @45 :PowerCut;
@@ -189,13 +189,13 @@ struct Event {
     chaosChanged @53 :ChaosChanged;
 
     promisesForgotten @54 :Observe.PromisesForgotten;
-    # As the server told it
+    # Emitted by a server
 
     machineKnown @55 :MachineKnown;
 
     diskBusy @56 :Observe.DiskBusy;
     ruleApplied @57 :Observe.RuleApplied;
-    # As the server told it
+    # Emitted by a server
 
     stepTaught @58 :StepTaught;
     commandBegun @59 :CommandBegun;
@@ -203,10 +203,10 @@ struct Event {
   }
 }
 
-# --- The laboratory and its clock -----------------------------------------------------------
+# --- The lab and its clock ------------------------------------------------------------------
 
 struct LabStarted {
-  # With all that was chosen when it began: two runs that differ in it may go different ways.
+  # The lab's initial options. Two runs that differ in any of them may diverge.
 
   cluster @0 :Text;
   servers @1 :List(UInt64);
@@ -214,73 +214,72 @@ struct LabStarted {
   electionTimeoutMax @3 :Float64;
   heartbeatInterval @4 :Float64;
   seed @5 :Int64;
-  delay @6 :Float64;  # of every message, at first
-  rate @7 :Float64;  # of time, at first
+  delay @6 :Float64;  # the initial delay of every message
+  rate @7 :Float64;  # the initial rate of time
   preVote @8 :Bool;
   checkQuorum @9 :Bool;
-  oneEntry @10 :Bool;  # in an AppendEntries at most
-  inProcess @11 :Bool;  # all servers in one process, on a simulated machine
-  snapshotEntries @12 :UInt64;  # after which a server takes a snapshot; 0: never
-  programs @13 :List(Program);  # that run as servers in place of raft serve
-  realTime @14 :Bool;  # they cannot be held, so that no run can be repeated
-  broken @15 :Text;  # rules of Raft that no server kept from the start on, with spaces between them
-  version @16 :Text;  # of raftviz
-  simulation @17 :UInt32;  # changes when a seed produces another run; 0 in raftviz 0.1, which had version 1
+  oneEntry @10 :Bool;  # at most one entry per AppendEntries
+  inProcess @11 :Bool;  # all servers run in one process, on a simulated host
+  snapshotEntries @12 :UInt64;  # a server takes a snapshot after this many entries; 0: never
+  programs @13 :List(Program);  # programs that run as servers instead of raft serve
+  realTime @14 :Bool;  # the servers do not run in lockstep, so the run is not reproducible
+  broken @15 :Text;  # the rules that all servers break from the start, separated by spaces
+  version @16 :Text;  # the version of raftviz
+  simulation @17 :UInt32;  # changes when a seed produces another run; 0 (raftviz 0.1) means 1
 }
 
 struct Program {
-  server @0 :UInt64;  # 0: all that have none of their own
-  command @1 :Text;  # the words before the server's options
+  server @0 :UInt64;  # 0: every server without a program of its own
+  command @1 :Text;  # the command line, to which the server's options are appended
 }
 
 struct ClockChanged {
-  # The cluster's time runs with its machine's clock from here on, or stands still.
+  # From now on the cluster's clock advances with the lab's clock, or is frozen.
 
-  virtual @0 :Float64;  # what it is now ...
-  monotonic @1 :Float64;  # ... when the machine's clock shows this
-  rate @2 :Float64;  # how much faster than real time people see it run; 0 if not at all
+  virtual @0 :Float64;  # the cluster's time ...
+  monotonic @1 :Float64;  # ... when the lab's clock reads this
+  rate @2 :Float64;  # the displayed speed, relative to real time; 0 if time is frozen
 }
 
 struct CommandBegun {
-  # Somebody gave a command, which is carried out from here on: given again at the same moments, all of
-  # them lead to the same again.
+  # A command starts to execute. Replaying all commands at the same times reproduces the run.
 
-  number @0 :UInt64;  # counts them, from 1 in each cluster
+  number @0 :UInt64;  # counts commands, from 1 in each cluster
   text @1 :Text;
 }
 
 struct CommandGiven {
-  # A command is done, and this is how it went.
+  # A command has finished, with this result.
 
   text @0 :Text;
   ok @1 :Bool;
   answer @2 :Text;
-  number @3 :UInt64;  # that of its beginning; 0: chaos gave it, and nobody else
+  number @3 :UInt64;  # the number of its CommandBegun; 0: chaos issued the command
 }
 
 struct Verdict {
-  # What the laboratory's judge says of the event before this one: once for each promise.
+  # The checker's verdict on the preceding event. It is reported once for each invariant.
 
-  promise @0 :Text;  # its name: "Election Safety"
-  section @1 :Text;  # of the paper or the thesis
-  text @2 :Text;  # what is wrong, in plain words
-  proof @3 :Text;  # the few events that show it, one a line
-  violated @4 :Bool;  # false: it cannot be decided
+  promise @0 :Text;  # the invariant's name: "Election Safety"
+  section @1 :Text;  # its section in the paper or the thesis
+  text @2 :Text;  # a description of the violation
+  proof @3 :Text;  # the few events that show it, one per line
+  violated @4 :Bool;  # false: the checker cannot decide
 }
 
 struct Warned {
-  # Something is wrong with the laboratory itself, in words.
+  # A warning about the lab itself.
 
   text @0 :Text;
 }
 
 struct StepTaught {
-  # Somebody leads through a lesson, and is at this step of it. All is empty: nobody does.
+  # A teacher has reached this step of a lesson. All fields are empty when no lesson is running.
 
   lesson @0 :Text;
   step @1 :Text;
   notes @2 :Text;
-  # For whoever teaches.
+  # The teacher's notes.
 }
 
 # --- Processes ------------------------------------------------------------------------------
@@ -300,7 +299,7 @@ struct ServerExited {
 }
 
 struct ServerPaused {
-  # Stopped with SIGSTOP: it is alive, holds its connections, does nothing.
+  # Stopped with SIGSTOP: the process is alive and keeps its connections, but does nothing.
 
   server @0 :UInt64;
 }
@@ -310,8 +309,8 @@ struct ServerResumed {
 }
 
 struct MachineKnown {
-  # What a server's state machine held after the entry at index, which was of term. Told to viewers
-  # that come late: nobody remembers the entries up to there any more.
+  # The state of a server's state machine after the entry with this index and term. It is sent to
+  # viewers that attach late, when the entries up to index are no longer available.
 
   server @0 :UInt64;
   index @1 :UInt64;
@@ -319,13 +318,13 @@ struct MachineKnown {
   data @3 :Data;
   # As in a snapshot.
   current @4 :Bool;
-  # It has applied nothing since. Then the entries are remembered, but need not be applied again.
+  # The server has applied nothing since. The entries are then available, but need not be reapplied.
 }
 
 # --- The network ----------------------------------------------------------------------------
 
 struct MessageSent {
-  # A message left its sender; it is due (virtual time) at its receiver.
+  # A message was sent. It will arrive at the virtual time due.
 
   messageId @0 :UInt64;
   message @1 :Message;
@@ -355,12 +354,12 @@ struct MessageDelivered {
 struct MessageDropped {
   messageId @0 :UInt64;
   reason @1 :UInt16;
-  # 0 the link is cut, 1 the server is down, 2 by hand, 3 the link loses a share of its
-  # messages, 4 the connection was broken.
+  # 0 the link is cut, 1 the server is down, 2 dropped by the user, 3 random loss on the link,
+  # 4 the connection was reset.
 }
 
 struct MessageDuplicated {
-  # A message is under way once more.
+  # The network duplicated a message; the copy is in flight.
 
   messageId @0 :UInt64;
   copyId @1 :UInt64;
@@ -368,13 +367,13 @@ struct MessageDuplicated {
 }
 
 struct MessageHeld {
-  # It waits until it is released, delivered or dropped.
+  # The message is held until it is released, delivered or dropped.
 
   messageId @0 :UInt64;
 }
 
 struct MessageRescheduled {
-  # It was released, or its link got faster.
+  # The message was released, or its link became faster.
 
   messageId @0 :UInt64;
   due @1 :Float64;
@@ -391,7 +390,7 @@ struct RequestSent {
 }
 
 struct LinkChanged {
-  # The rules of one direction of a link from here on.
+  # The rules for one direction of a link from now on.
 
   src @0 :UInt64;
   dst @1 :UInt64;
@@ -400,27 +399,27 @@ struct LinkChanged {
   delay @3 :Float64;
   # Virtual seconds.
   stalled @4 :Bool;
-  # Messages wait until this is over.
+  # Messages wait until the stall ends.
   reset @5 :Bool;
-  # The connection is broken, and none comes about.
+  # The connection is reset, and new connections fail.
   held @6 :Bool;
-  # Messages wait for somebody's hand.
+  # Messages are held until the user releases them.
   jitter @7 :Float64;
   distribution @8 :UInt16;
-  # Of the delay: 0 uniform (± jitter), 1 normal (jitter: its standard deviation), 2 exponential
-  # (jitter: what it adds on average).
+  # The distribution of the delay: 0 uniform (± jitter), 1 normal (jitter is the standard
+  # deviation), 2 exponential (jitter is the mean extra delay).
   loss @9 :Float64;
   duplication @10 :Float64;
   reordering @11 :Float64;
-  # Shares of the messages, from 0 to 1.
+  # The fractions of messages affected, from 0 to 1.
   bandwidth @12 :Float64;
-  # Bytes in a virtual second; 0: no limit.
+  # Bytes per virtual second; 0: no limit.
   kind @13 :Text;
-  # The kind of messages that these rules are for, by its name in messages.capnp's Message;
-  # empty: all, and what was told of kinds before is over.
+  # The kind of message that these rules apply to, by its name in Message. Empty: all kinds, which
+  # also clears the earlier rules for single kinds.
 }
 
-# --- Clients of the laboratory --------------------------------------------------------------
+# --- The lab's clients ----------------------------------------------------------------------
 
 struct OperationInvoked {
   operationId @0 :UInt64;
@@ -429,30 +428,30 @@ struct OperationInvoked {
   key @2 :Data;
   value @3 :Data;
   server @4 :UInt64;
-  # The server it was sent to; 0: whoever leads.
+  # The server that it was sent to; 0: the leader.
   consistency @5 :UInt16;
-  # What a get is content with: 0 linearizable, 1 the leader's lease, 2 stale.
+  # The consistency of a get: 0 linearizable, 1 lease, 2 stale.
 }
 
 struct OperationReturned {
   operationId @0 :UInt64;
   outcome @1 :UInt16;
-  # 0 ok; 1 failed: it certainly had no effect; 2 unknown: it may have, may still, or never.
+  # 0 ok; 1 failed: it certainly had no effect; 2 unknown: it may take effect at any time, or never.
   found @2 :Bool;
   value @3 :Data;
   detail @4 :Text;
 }
 
-# --- What is done to servers, and asked of the cluster --------------------------------------
+# --- Server faults, membership and load -----------------------------------------------------
 
 struct DiskChanged {
-  # How a server's disk fails from here on; all zero: it is in order.
+  # The faults of a server's disk from now on; all zero: the disk is healthy.
 
   server @0 :UInt64;
   delay @1 :Float64;
-  # Virtual seconds that each sync takes longer.
+  # The extra virtual seconds that each sync takes.
   full @2 :Bool;
-  # It takes nothing new, also where a file holds only zeros.
+  # The disk accepts no new data, not even in place of a file's zeros.
   failsSync @3 :Bool;
   # The next sync fails.
   tears @4 :Bool;
@@ -460,14 +459,14 @@ struct DiskChanged {
 }
 
 struct DiskDamaged {
-  # Something happened to what a dead server has on its disk.
+  # The stored data of a stopped server was damaged.
 
   server @0 :UInt64;
   what @1 :Text;
 }
 
 struct PowerCut {
-  # A server's power is cut: what it has not synced is lost with its process.
+  # A server lost power: its process ended, and its unsynced writes are lost.
 
   server @0 :UInt64;
 }
@@ -480,7 +479,7 @@ struct ServerClockChanged {
 }
 
 struct RuleBroken {
-  # A server breaks a rule of Raft on purpose from its next start on.
+  # From its next start, a server breaks a rule of Raft on purpose.
 
   server @0 :UInt64;
   rule @1 :Text;
@@ -492,25 +491,25 @@ struct RuleMended {
 }
 
 struct ServerAdded {
-  # The laboratory has one more server.
+  # A server was added to the lab.
 
   server @0 :UInt64;
 }
 
 struct ServerRemoved {
-  # It left the cluster, and its process has ended.
+  # The server left the cluster, and its process has exited.
 
   server @0 :UInt64;
 }
 
 struct LoadChanged {
-  # Clients of the laboratory's own work on the cluster as this command says; empty: none do.
+  # The lab's own clients generate the load that this command describes; empty: no load.
 
   text @0 :Text;
 }
 
 struct LoadMeasured {
-  # How the load's operations went that ended within the last seconds.
+  # Statistics of the load's operations that ended during the last interval, of this many seconds.
 
   seconds @0 :Float64;
   # All times are virtual.
@@ -518,15 +517,15 @@ struct LoadMeasured {
   failed @2 :UInt64;
   unknown @3 :UInt64;
   waiting @4 :UInt64;
-  # Still under way.
+  # Operations still in flight.
   p50 @5 :Float64;
   p90 @6 :Float64;
   p99 @7 :Float64;
-  # Latencies of those that were ok; 0 if there were none.
+  # Latency percentiles of the successful operations; 0 if there were none.
 }
 
 struct ChaosChanged {
-  # Faults come at random, as this command says; empty: no more.
+  # The lab injects the random faults that this command describes; empty: chaos is off.
 
   text @0 :Text;
 }

@@ -1,8 +1,8 @@
 @0xbf59daa510a960a7;
-# What Raft servers say to each other (Figure 2 of the paper), and the entries of the log.
+# The messages between Raft servers (Figure 2 of the paper), and log entries.
 #
-# A server id is a whole number from 1; 0 stands for "none". Terms and indexes are whole
-# numbers from 0; index 0 is the place before the first entry and has term 0.
+# Server ids are integers from 1; 0 means "none". Terms and indexes are integers from 0; index 0
+# precedes the first entry and has term 0.
 
 using Names = import "names.capnp";
 $Names.cxxNamespace("raft::protocol");
@@ -19,7 +19,7 @@ struct Entries {
   terms @0 :List(UInt64);
   kinds @1 :List(UInt16);
   # 0 no-op, appended by each new leader (§5.4.2, §8); 1 a command for the state machine;
-  # 2 a configuration, as JSON: who belongs to the cluster from here on (§6); 3 several commands
+  # 2 a cluster configuration, as JSON (§6); 3 a batch of several commands
   # (README.md). Kind 3 is not sent to a server whose Welcome has no revision.
   datas @2 :List(Data);
 }
@@ -37,7 +37,7 @@ struct RequestVote {
 }
 
 struct RequestVoteReply {
-  # term is the voter's term after it decided.
+  # term is the voter's term after handling the request.
 
   src @0 :UInt64;
   dst @1 :UInt64;
@@ -59,13 +59,14 @@ struct VoteOutcome {
 }
 
 struct AlreadyVoted {
-  # The voter's one vote of this term belongs to another candidate.
+  # The voter has already voted for another candidate in this term.
 
   candidate @0 :UInt64;
 }
 
 struct LogBehind {
-  # The candidate's log is less up-to-date than the voter's, which ends here (§5.4.1).
+  # The candidate's log is less up-to-date than the voter's (§5.4.1). The fields describe the
+  # voter's last entry.
 
   lastLogIndex @0 :UInt64;
   lastLogTerm @1 :UInt64;
@@ -91,14 +92,14 @@ struct AppendEntries {
   round @7 :UInt64;
   # Counts the leader's broadcasts in this term; the reply repeats it.
   matchIndex @8 :UInt64;
-  # Up to where the follower has acknowledged its log in this term. One whose log ends before that
-  # has forgotten what it promised.
+  # The highest index that the follower has acknowledged in this term. If the follower's log is
+  # shorter, its disk has lost entries.
   recovered @9 :UInt64;
-  # The number of the follower's recovery (see AppendEntriesReply) if that is over; else 0.
+  # The follower's recovery number (see AppendEntriesReply) once its recovery is complete, else 0.
 }
 
 struct AppendEntriesReply {
-  # term is the follower's term after it decided.
+  # term is the follower's term after handling the request.
 
   src @0 :UInt64;
   dst @1 :UInt64;
@@ -106,12 +107,12 @@ struct AppendEntriesReply {
   outcome @3 :AppendOutcome;
   round @4 :UInt64;
   patience @5 :UInt64;
-  # For so many milliseconds after the request came the follower lets nobody else be elected
-  # (thesis §6.4.1); 0: it promises nothing.
+  # The follower denies votes to other servers for this many milliseconds after the request
+  # arrived (thesis §6.4.1); 0: no such guarantee.
   recovery @6 :UInt64;
-  # 0 but for a server that has forgotten what it promised, since its disk was lost. Then it is the
-  # number of its recovery, which it draws at random: it gives no votes, and counts in no majority,
-  # until an AppendEntries repeats that number as recovered.
+  # 0 unless the follower lost its disk. It then draws a random recovery number and sends it here.
+  # It neither votes nor counts toward a majority until an AppendEntries echoes that number in
+  # recovered.
 }
 
 struct AppendOutcome {
@@ -133,7 +134,7 @@ struct Mismatch {
   # The follower has no entry with the leader's prevLogTerm at prevLogIndex (end of §5.3).
 
   prevLogIndex @0 :UInt64;
-  # What was refused, so that the leader knows which request this answers.
+  # Echoes the request, so that the leader can tell which request was rejected.
   conflictTerm @1 :UInt64;
   # The term of the follower's entry there; 0: its log is shorter.
   firstIndex @2 :UInt64;
@@ -156,7 +157,7 @@ struct RequestPreVoteReply {
   term @2 :UInt64;
   # The voter's own term.
   electionTerm @3 :UInt64;
-  # The term that was asked about.
+  # The term of the RequestPreVote.
   outcome @4 :VoteOutcome;
 }
 
@@ -169,7 +170,7 @@ struct TimeoutNow {
 }
 
 struct InstallSnapshot {
-  # A leader sends a piece of its snapshot to a follower that lags too far behind (§7).
+  # A leader sends a chunk of its snapshot to a follower that lags too far behind (§7).
 
   src @0 :UInt64;
   dst @1 :UInt64;
@@ -177,16 +178,16 @@ struct InstallSnapshot {
   lastIndex @3 :UInt64;
   lastTerm @4 :UInt64;
   configuration @5 :Data;
-  # The one in force at lastIndex, as in an entry of kind 2.
+  # The configuration as of lastIndex, encoded as in an entry of kind 2.
   size @6 :UInt64;
   checksum @7 :UInt64;
-  # Of the whole snapshot: its bytes, and their CRC-32.
+  # The length and the CRC-32 of the whole snapshot.
   offset @8 :UInt64;
   data @9 :Data;
-  # This piece of it, and where it belongs.
+  # The chunk, and its offset in the snapshot.
   round @10 :UInt64;
   configurationIndex @11 :UInt64;
-  # The entry that the configuration stands in; 0: it is that of the beginning.
+  # The index of the entry that holds the configuration; 0: it is the initial configuration.
 }
 
 struct InstallSnapshotReply {
@@ -195,9 +196,9 @@ struct InstallSnapshotReply {
   term @2 :UInt64;
   lastIndex @3 :UInt64;
   nextOffset @4 :UInt64;
-  # Where the leader should go on.
+  # The offset of the chunk that the follower needs next.
   installed @5 :Bool;
-  # The follower has all that the snapshot stands for.
+  # The follower has all of the state that the snapshot covers.
   round @6 :UInt64;
   patience @7 :UInt64;
   recovery @8 :UInt64;
@@ -205,7 +206,7 @@ struct InstallSnapshotReply {
 }
 
 struct ReadIndex {
-  # A follower asks its leader at which index a read is up to date (thesis §6.4).
+  # A follower asks its leader for the index that a linearizable read must see (thesis §6.4).
 
   src @0 :UInt64;
   dst @1 :UInt64;
@@ -214,7 +215,7 @@ struct ReadIndex {
 }
 
 struct ReadIndexReply {
-  # Whoever has applied index may answer the read.
+  # The follower may serve the read once it has applied index.
 
   src @0 :UInt64;
   dst @1 :UInt64;

@@ -1,10 +1,10 @@
 @0xa3c07d9be15f2846;
-# Annotations that tell code generators what to call the code that they make of a schema.
+# Annotations that name the namespace or package of generated code.
 #
-# The generators know them by their ids. They are declared here, with the ids that c++.capnp,
-# go.capnp and java.capnp give them, so that these schemas compile wherever `capnp` is installed,
-# without any of those files. A schema of your own that imports one of these must take its
-# annotations from here, too: the compiler takes an id only once.
+# Code generators recognize annotations by id. These have the ids from c++.capnp, go.capnp and
+# java.capnp, so the schemas compile wherever `capnp` is installed, without those files. A schema of
+# your own that imports one of these schemas must also take its annotations from here, because the
+# compiler accepts each id only once.
 
 annotation cxxNamespace @0xb9c6f99ebf805f2c (file) :Text;
 annotation goPackage @0xbea97f1023792be0 (file) :Text;

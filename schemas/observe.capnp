@@ -1,8 +1,8 @@
 @0x9262f35123499f7a;
-# What a server tells an observer, and what an observer may ask of it.
+# The events that a server sends to an observer, and the observer's control frames.
 #
-# Each event is a fact, stated after it became true in memory. Folded in order, from a
-# ServerState on, they give the state of the server exactly. All times are in seconds.
+# A server emits each event after the change has happened in memory. Applying the events in order to
+# a ServerState gives the server's exact state. All times are in seconds.
 
 using Names = import "names.capnp";
 $Names.cxxNamespace("raft::protocol");
@@ -15,9 +15,9 @@ using Messages = import "messages.capnp";
 
 struct Observation {
   virtualTime @0 :Float64;
-  # Of the cluster's clock, see SetClock.
+  # The cluster's clock, see SetClock.
   monotonicTime @1 :Float64;
-  # Of the machine's clock, which all its processes share.
+  # The host's monotonic clock, which all of its processes share.
   event :union {
     serverState @2 :ServerState;
     observationsLost @3 :ObservationsLost;
@@ -50,7 +50,7 @@ struct Observation {
 # --- A server's whole state -----------------------------------------------------------------
 
 struct ServerState {
-  # The first observation, and again after some were lost.
+  # The first observation. It is resent after ObservationsLost.
 
   server @0 :UInt64;
   pid @1 :UInt64;
@@ -61,7 +61,7 @@ struct ServerState {
   votedFor @5 :UInt64;
   leader @6 :UInt64;
   firstIndex @7 :UInt64;
-  # The index of the first of the entries; 0 is taken for 1.
+  # The index of the first of the entries; 0 means 1.
   entries @8 :Messages.Entries;
   commitIndex @9 :UInt64;
   lastApplied @10 :UInt64;
@@ -74,7 +74,7 @@ struct ServerState {
   # Virtual time; 0 with no timer armed.
   timerInterval @15 :Float64;
   snapshotTerm @16 :UInt64;
-  # The term of the last entry before firstIndex, which a snapshot stands for (0: there is none).
+  # The term of the entry before firstIndex, which a snapshot covers (0: there is none).
   configuration @17 :ConfigurationChanged;
   forgotten @18 :Bool;
   # As in PromisesForgotten.
@@ -89,7 +89,7 @@ struct FollowerProgress {
   nextIndex @1 :UInt64;
   matchIndex @2 :UInt64;
   forgotten @3 :Bool;
-  # The follower has forgotten what it promised: it gets the log, but does not count.
+  # The follower lost its disk: it receives entries, but does not count toward a majority.
 }
 
 struct ObservationsLost {
@@ -98,26 +98,26 @@ struct ObservationsLost {
   count @0 :UInt64;
 }
 
-# --- What the core tells --------------------------------------------------------------------
+# --- Events of the core ---------------------------------------------------------------------
 
 struct RoleChanged {
   role @0 :UInt16;
   # 0 follower, 1 candidate, 2 leader, 3 pre-candidate.
   term @1 :UInt64;
   reason @2 :UInt16;
-  # 0 started, 1 election timeout, 2 asked, 3 won the election, 4 saw a higher term,
-  # 5 a leader of this term exists, 6 the pre-votes were won, 7 no majority answers,
-  # 8 the leader hands over, 9 it was removed from the cluster, 10 it has forgotten its promises.
+  # 0 started, 1 election timeout, 2 requested by the user, 3 won the election, 4 saw a higher term,
+  # 5 a leader of this term exists, 6 won the pre-vote, 7 lost contact with the majority,
+  # 8 leadership transfer, 9 removed from the cluster, 10 lost its disk.
 }
 
 struct TermChanged {
-  # currentTerm rose; the vote of the old term is void.
+  # currentTerm increased, and votedFor is cleared.
 
   term @0 :UInt64;
 }
 
 struct VoteCast {
-  # The server decided on a RequestVote. Granted: votedFor is now the candidate.
+  # The server granted or denied a vote. If it granted it, votedFor is now the candidate.
 
   term @0 :UInt64;
   candidate @1 :UInt64;
@@ -125,7 +125,7 @@ struct VoteCast {
 }
 
 struct VoteReceived {
-  # A candidate counted a reply (its own vote first).
+  # A candidate received a vote or a denial. Its own vote is reported first.
 
   term @0 :UInt64;
   voter @1 :UInt64;
@@ -133,14 +133,14 @@ struct VoteReceived {
 }
 
 struct LeaderChanged {
-  # The server learnt who leads the term; 0: that it does not know.
+  # The server's known leader of the term changed; 0: it knows of none.
 
   term @0 :UInt64;
   leader @1 :UInt64;
 }
 
 struct TimerArmed {
-  # The server's one timer will fire at deadline (virtual time), interval after now.
+  # The server's single timer was reset to fire after interval, at deadline (virtual time).
 
   kind @0 :UInt16;
   # 0 election, 1 heartbeat.
@@ -164,23 +164,23 @@ struct CommitAdvanced {
 }
 
 struct Applied {
-  # lastApplied rose to index.
+  # lastApplied advanced to index.
 
   index @0 :UInt64;
 }
 
 struct ProgressChanged {
-  # What the leader knows of one follower.
+  # The leader's nextIndex or matchIndex for one follower changed.
 
   follower @0 :UInt64;
   nextIndex @1 :UInt64;
   matchIndex @2 :UInt64;
   forgotten @3 :Bool;
-  # The follower has forgotten what it promised: it gets the log, but does not count.
+  # The follower lost its disk: it receives entries, but does not count toward a majority.
 }
 
 struct MessageIgnored {
-  # A message changed nothing, and why.
+  # The server ignored a message.
 
   src @0 :UInt64;
   kind @1 :Text;
@@ -188,7 +188,7 @@ struct MessageIgnored {
 }
 
 struct PreVoteCast {
-  # The server said whether it would vote for a candidate in electionTerm.
+  # The server granted or denied a pre-vote for electionTerm.
 
   electionTerm @0 :UInt64;
   candidate @1 :UInt64;
@@ -196,7 +196,7 @@ struct PreVoteCast {
 }
 
 struct PreVoteReceived {
-  # A pre-candidate counted an answer (its own first).
+  # A pre-candidate received a pre-vote or a denial. Its own pre-vote is reported first.
 
   electionTerm @0 :UInt64;
   voter @1 :UInt64;
@@ -204,7 +204,7 @@ struct PreVoteReceived {
 }
 
 struct ConfigurationChanged {
-  # Who belongs to the cluster, by the entry at index (0: from the beginning).
+  # The server now uses the configuration in the entry at index (0: the initial configuration).
 
   index @0 :UInt64;
   voters @1 :List(UInt64);
@@ -222,7 +222,7 @@ struct LogCompacted {
 }
 
 struct SnapshotSent {
-  # A leader sent a follower the bytes of a snapshot from offset on, size in all.
+  # The leader sent a follower the chunk at offset of a snapshot of size bytes.
 
   follower @0 :UInt64;
   index @1 :UInt64;
@@ -231,8 +231,8 @@ struct SnapshotSent {
 }
 
 struct SnapshotInstalled {
-  # A leader's snapshot up to index replaced this server's state. Retained: the log goes on
-  # behind it; otherwise all of the log was discarded.
+  # A leader's snapshot up to index replaced this server's state. If retained, the server kept the
+  # entries after index; otherwise it discarded its log.
 
   index @0 :UInt64;
   term @1 :UInt64;
@@ -240,41 +240,41 @@ struct SnapshotInstalled {
 }
 
 struct PromisesForgotten {
-  # Forgotten: the server's disk has lost what it promised, so it gives no votes and counts in no
-  # majority. Not forgotten: it is as any other again.
+  # True: the server lost its disk, so it neither votes nor counts toward a majority. False: it has
+  # recovered.
 
   forgotten @0 :Bool;
 }
 
 struct TransferChanged {
-  # A leader hands its leadership to target; 0: no longer.
+  # The leader started a leadership transfer to target; 0: the transfer ended.
 
   target @0 :UInt64;
 }
 
 struct RuleApplied {
-  # By which rule the server decides what it tells next. All values are in words.
+  # The rule that caused the server's next events. All values are formatted as text.
 
   rule @0 :Text;
   # The method's name in raft/core/rules.py.
   values @1 :List(RuleValue);
-  # What it ran on.
+  # The values that the rule used.
   result @2 :Text;
   broken @3 :Text;
   # If the rule is broken on purpose: the class in raft/testing/mutants whose method ran instead.
   right @4 :Text;
-  # Then what the rule would have returned.
+  # If the rule is broken on purpose: what the correct rule would have returned.
 }
 
 struct RuleValue {
   name @0 :Text;
-  # As it stands in the text of the method, such as request.term.
+  # An expression in the method's source, such as request.term.
   value @1 :Text;
 }
 
 struct DiskBusy {
-  # A slow disk (SetDisk) works until then (virtual time), and what promises that something is
-  # stored waits for it; 0: it is done.
+  # A slow disk (SetDisk) is busy until this virtual time; 0: it is idle again. Messages that must
+  # wait for stable storage are delayed until then.
 
   until @0 :Float64;
 }
@@ -283,7 +283,7 @@ struct DiskBusy {
 
 struct SetClock {
   # From now on virtual time is virtual + rate · (monotonic clock − monotonic). At rate 0 it is
-  # frozen: no timer fires, and no slow disk gets done.
+  # frozen: no timer fires, and no slow sync completes.
 
   virtual @0 :Float64;
   monotonic @1 :Float64;
@@ -291,44 +291,44 @@ struct SetClock {
 }
 
 struct SetDisk {
-  # From now on the disk fails like this; all zero: it is in order.
+  # The faults that the disk injects from now on; all zero: the disk is healthy.
 
   delay @0 :Float64;
-  # Virtual seconds that each sync takes longer.
+  # The extra virtual seconds that each sync takes.
   full @1 :Bool;
-  # It takes nothing new, also where a file holds only zeros.
+  # The disk accepts no new data, not even in place of a file's zeros.
   failSync @2 :Bool;
   # The next sync fails.
   tear @3 :Bool;
   # The power fails in the middle of the next write.
 }
 
-# --- A server that a laboratory holds -------------------------------------------------------
+# --- A server in lockstep with a lab --------------------------------------------------------
 
 struct Turn {
-  # To the server: all that came before this has arrived, and it is now this late. Work it off.
+  # To the server: advance the clock to now, and handle all preceding frames.
 
   now @0 :Float64;
-  # Seconds since the laboratory began; it never goes back.
+  # Seconds since the lab started; never decreases.
 }
 
 struct Resting {
-  # To the laboratory: everything is worked off, and all that follows from it was sent before.
+  # To the lab: the server has handled all input, has sent all resulting frames, and is idle.
 
   next @0 :Float64;
-  # When the server has something to do by itself; 0: never.
+  # The time of the server's next timer; 0: it has none.
 }
 
 struct Opened {
-  # A connection to this port is wanted, or (from the one who was asked) it is there.
+  # Requests a connection to this port. The other end echoes it once the connection is open.
 
   connection @0 :UInt64;
-  # Even numbers are the laboratory's, odd ones the server's.
+  # The lab uses even numbers, the server odd ones.
   port @1 :UInt16;
 }
 
 struct Carried {
-  # So many bytes follow behind this frame, which are not one: they are the connection's.
+  # The next bytes bytes of the stream are not a frame, but data of this connection.
 
   connection @0 :UInt64;
   bytes @1 :UInt32;

@@ -1,5 +1,5 @@
 @0xf531e6a01dfc5d28;
-# The one root type of every frame on every connection; README.md tells which frames go where.
+# The root type of every frame on every connection. README.md lists the frames of each connection.
 
 using Names = import "names.capnp";
 $Names.cxxNamespace("raft::protocol");
@@ -36,12 +36,12 @@ struct Envelope {
     # From an observer
     setClock @11 :Observe.SetClock;
     fireTimer @12 :Void;
-    # Let the armed timer fire now, whatever its deadline: one step of frozen time.
+    # Fire the timer now, whatever its deadline: one step of frozen time.
     campaign @13 :Void;
     # Start an election now, as if the election timer had fired. A leader ignores it.
     unused14 @14 :Void;
 
-    # From a peer, too
+    # From a peer (continued)
     requestPreVote @15 :Messages.RequestPreVote;
     requestPreVoteReply @16 :Messages.RequestPreVoteReply;
     timeoutNow @17 :Messages.TimeoutNow;
@@ -50,17 +50,17 @@ struct Envelope {
     readIndex @20 :Messages.ReadIndex;
     readIndexReply @21 :Messages.ReadIndexReply;
 
-    # From an observer, too
+    # From an observer (continued)
     setDisk @22 :Observe.SetDisk;
     cutPower @23 :Void;
-    # Lose at once what is not synced, and end without a word.
+    # Discard all unsynced writes and exit at once, sending nothing more.
 
-    # From a client, too, and to it
+    # From and to a client (continued)
     proposals @24 :Client.Proposals;
     queries @25 :Client.Queries;
     results @26 :Client.Results;
 
-    # Between a laboratory and a server that it holds (README.md, "How a laboratory holds a server")
+    # Between a lab and a server that runs in lockstep with it (see README.md)
     turn @27 :Observe.Turn;
     resting @28 :Observe.Resting;
     opened @29 :Observe.Opened;
@@ -68,33 +68,33 @@ struct Envelope {
     closed @31 :Observe.Closed;
 
     endSync @32 :Void;
-    # From an observer, as fireTimer is: the disk has done now what it works on.
+    # From an observer: complete the slow disk's current sync now.
   }
 }
 
 struct Preamble {
-  # The first frame of a connection: who calls, and whom it wants.
+  # The first frame of a connection. It identifies the caller and the server that it wants.
 
   version @0 :UInt32;
   cluster @1 :Text;
   caller @2 :UInt16;
   # 0 peer, 1 client, 2 observer.
   src @3 :UInt64;
-  # The caller's server id; 0 if it is none. A server may call as a client or an observer, too.
+  # The caller's server id; 0 if it is not a server. A server may also call as client or observer.
   dst @4 :UInt64;
-  # The server it wants.
+  # The server that the caller wants.
   nonce @5 :Data;
   # 32 fresh random bytes; empty under TLS.
   address @6 :Text;
-  # Where the caller itself listens, if it is a peer. It is called there, unless a relay leads to it
-  # (README.md, "Peers"). Empty: it does not say.
+  # The address at which a calling peer listens; empty if it announces none. The receiver connects
+  # to the peer there, unless it reaches the peer through a relay (README.md, "Peers").
   clientSecret @7 :Bool;
-  # The proofs are made with the secret of clients, and not with that of servers.
+  # The proofs use the client secret instead of the servers' secret.
   disk @8 :UInt64;
-  # A number that the caller drew when it first used its disk; 0: it does not say.
+  # A random number that the caller drew when it first used its disk; 0: not given.
   known @9 :UInt64;
-  # The first such number that the caller heard from the server that it wants, in all its life; 0:
-  # none. A server that has another one now has lost its disk, and what it promised.
+  # The first disk number that the caller ever received from dst; 0: none. If dst now has a
+  # different number, it has lost its disk, including its votes and its log.
 }
 
 struct Welcome {
@@ -105,7 +105,7 @@ struct Welcome {
   proof @1 :Data;
   # HMAC-SHA256 with the cluster's secret, whose input README.md gives; empty under TLS.
   revision @2 :UInt32;
-  # What the server knows of all that was added to the protocol since its version 1:
+  # The latest addition to protocol version 1 that the server supports:
   # 1 log entries of kind 3.
 }
 
@@ -116,7 +116,7 @@ struct Proof {
 }
 
 struct Refused {
-  # The server does not want this connection; it closes right after.
+  # The server refuses this connection, and closes it after this frame.
 
   reason @0 :UInt16;
   # 0 version, 1 cluster, 2 wrong server, 3 unknown peer, 4 proof, 5 busy, 6 expected preamble.

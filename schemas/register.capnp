@@ -1,5 +1,5 @@
 @0xb1d8a5f04c7e9d23;
-# What the register, a state machine with one value, understands: the contents of a command entry
+# The formats of the register, a state machine with one value: the contents of a command entry
 # (Propose.data), and of the answers to commands and queries (Result.data). Any query reads the
 # register and is answered with `holds`.
 
@@ -15,19 +15,19 @@ struct RegisterCommand {
     write @0 :Write;
     # Answered with done.
     cas @1 :Cas;
-    # Answered with done, or with `holds`, and nothing is changed.
+    # Answered with done, or with `holds` if the comparison fails, which changes nothing.
   }
 }
 
 struct RegisterAnswer {
-  # When sessions expire (README.md) `holds` counts as 40 bytes and the value, rounded up to a
-  # multiple of 8, and the others as 32.
+  # For session expiry (README.md), `holds` counts as 40 bytes plus the length of the value rounded
+  # up to a multiple of 8. The other answers count as 32 bytes.
 
   union {
     done @0 :Void;
     holds @1 :Holds;
     malformed @2 :Void;
-    # The command made no sense and changed nothing.
+    # The command was malformed and changed nothing.
   }
 }
 

@@ -1,8 +1,8 @@
-"""Consensus and nothing else: no clock, no socket, no file, no waiting (sans-IO).
+"""How do servers reach consensus? The Raft algorithm, without clocks, sockets or files (sans-IO).
 
-A :class:`Core` is one server's part in it. Whoever runs it gives it the messages that arrive, the
-time and what clients ask for, and does what each :class:`Ready` says. All that this takes can be
-imported from here, and is loaded when it is first used.
+A :class:`Core` is the Raft state of one server. The caller feeds it messages, the time and client
+requests, and performs the work in each :class:`Ready` that it returns. This package exports every
+name needed for that, and loads each on first use.
 """
 
 from __future__ import annotations

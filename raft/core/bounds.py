@@ -1,10 +1,10 @@
-"""The highest terms, indexes and server ids that a server accepts from others.
+"""The highest terms, indexes and server ids that a server accepts in a message.
 
-Terms only rise, and each election needs a higher one. If a server accepted the highest number that
-fits into a message, there would be no higher term for the next election. A fixed limit does not
-help: a message with exactly that term has the same effect. So the limit rises with time, by a
-million a second; a cluster holds a few elections a second, and appends far fewer entries than that.
-The limit is the same for all servers, also for one that is new or was down.
+Terms only increase, and each election needs a higher one. A server that accepted the largest term
+that fits in a message could never hold another election. A fixed limit does not help, because a
+message with exactly that term has the same effect. So the limit grows with wall-clock time, by a
+million per second, which far exceeds a cluster's rate of elections and of appended entries. The
+limit is the same on all servers, including new and restarted ones.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import Final
 
 CERTAIN: Final = 2**50
-"""Terms and indexes up to here are accepted whatever the clock says."""
+"""Terms and indexes up to this value are accepted regardless of the clock."""
 
 MAX_SERVER: Final = 2**63 - 1
 """The highest server id."""

@@ -1,7 +1,6 @@
 """Rules for servers: candidates (§5.2), and pre-candidates (thesis §9.6).
 
-An election is an object that lives as long as its server is a candidate. What follows from its
-result is in ``core.py``.
+An ``Election`` exists while its server is a candidate. ``core.py`` acts on its result.
 """
 
 from __future__ import annotations
@@ -23,10 +22,10 @@ class Election:
     """One attempt to become leader: the votes of one term."""
 
     def __init__(self, state: State, now: float, reason: RoleReason) -> None:
-        """On conversion to candidate: raise the term, vote for oneself, reset the timer, ask all.
+        """On conversion to candidate: increment the term, vote for self, reset the timer.
 
-        The requests are sent when the candidate's own vote is on disk: if it forgot that in a
-        crash, it could vote for another one in the same term.
+        The RequestVote RPCs are sent once the candidate's own vote is on disk. If it lost that vote
+        in a crash, it could vote for another candidate in the same term.
         """
         self.granted: set[ServerId] = set()
         self._state = state
@@ -53,15 +52,15 @@ class Election:
     def won(self) -> bool:
         """Whether a majority voted for this server, and its own vote is on disk.
 
-        The disk matters for a server that is a majority by itself: else it could lead, crash, and
-        lead the same term again with other entries.
+        The disk matters when the server is a majority by itself: it could otherwise lead, crash,
+        and lead the same term again with different entries.
         """
         state = self._state
         stored = state.saves.stable_hard_state == state.hard_state
         return stored and state.is_quorum(self.granted)
 
     def on_reply(self, reply: RequestVoteReply) -> None:
-        """Count a vote, or note why it was refused."""
+        """Count a granted vote, or report a denied one."""
         if isinstance(reply.outcome, Granted):
             self._count(reply.src)
         else:
@@ -73,7 +72,7 @@ class Election:
 
 
 class PreElection:
-    """Asks whether an election could be won. That changes neither term nor vote."""
+    """One round of pre-votes. It changes neither currentTerm nor votedFor."""
 
     def __init__(self, state: State, now: float, reason: RoleReason) -> None:
         self.granted: set[ServerId] = set()
@@ -97,7 +96,7 @@ class PreElection:
         return self._state.is_quorum(self.granted)
 
     def on_reply(self, reply: RequestPreVoteReply) -> None:
-        """Count an answer, unless it is about another term."""
+        """Count a pre-vote reply, unless it is for another term."""
         if reply.election_term != self._term:
             self._state.ignore(reply, f"it is about term {reply.election_term}")
         elif isinstance(reply.outcome, Granted):

@@ -24,37 +24,37 @@ class Config:
     """
 
     server: ServerId
-    """The number of this server."""
+    """The id of this server."""
     members: tuple[ServerId, ...]
-    """The voters when the cluster was founded; the log and the snapshot know about later changes.
-    Empty for a server that joins an existing cluster: it waits until the leader calls it."""
+    """The initial voters of the cluster; the log and the snapshot record later changes. Empty for
+    a server that joins an existing cluster, which waits until the leader contacts it."""
     election_timeout_min: float = 0.150
     election_timeout_max: float = 0.300
-    """The timeout of each wait is drawn at random between these two."""
+    """Each election timeout is drawn at random between the minimum and the maximum."""
     heartbeat_interval: float = 0.050
     """Must be much shorter than the election timeouts (§5.6)."""
     addresses: tuple[tuple[ServerId, str], ...] = ()
-    """Where the first members listen, for servers that join later."""
+    """The addresses of the initial members, for servers that join later."""
     pre_vote: bool = False
     """Ask whether an election can be won before starting one (thesis §9.6)."""
     check_quorum: bool = False
-    """A leader steps down if no majority answers it, and voters that hear from a leader vote for
-    nobody else (§6; thesis §4.2.3, §6.2). Lease reads need it."""
+    """A leader steps down if no majority replies, and voters with a current leader deny votes to
+    other servers (§6; thesis §4.2.3, §6.2). Lease reads require this."""
     max_append_bytes: int = 256 * 1024
-    """The most bytes of entries in one AppendEntries; a longer entry travels alone."""
+    """The maximum size of the entries in one AppendEntries. A larger entry is sent alone."""
     max_inflight_messages: int = 256
-    """The most AppendEntries to one follower that may wait for an acknowledgement."""
+    """The maximum number of unacknowledged AppendEntries to one follower."""
     max_inflight_bytes: int = 4 * 1024 * 1024
-    """The most bytes of entries in them."""
+    """The maximum size of the unacknowledged entries sent to one follower."""
     max_uncommitted_bytes: int = 32 * 1024 * 1024
-    """A leader refuses proposals while this many bytes of entries wait to be committed."""
+    """A leader declines proposals that would take its uncommitted entries beyond this size."""
     snapshot_chunk_bytes: int = 64 * 1024
-    """The most bytes of a snapshot in one InstallSnapshot."""
+    """The maximum size of the snapshot chunk in one InstallSnapshot."""
     clock_drift: float = 0.1
     """How much faster one server's clock may run than another's, as a fraction (lease reads)."""
 
     def __post_init__(self) -> None:
-        """Check the values, alone and against each other."""
+        """Validate the settings."""
         if not all(0 < server <= MAX_SERVER for server in (self.server, *self.members)):
             raise ValueError(
                 f"servers have numbers from 1 to {MAX_SERVER}: server {self.server}, "
@@ -82,7 +82,7 @@ class Config:
 
     @property
     def patience(self) -> int:
-        """Milliseconds after hearing from a leader in which this server votes for nobody else.
+        """For how many milliseconds after hearing from a leader this server denies other votes.
 
         0 without ``check_quorum``. Rounded down, because a leader's lease depends on it.
         """
@@ -90,7 +90,7 @@ class Config:
 
     @property
     def heartbeat_warning(self) -> str | None:
-        """Return a warning if heartbeats are too rare for the election timeouts (§5.6)."""
+        """A warning if heartbeats are too rare for the election timeouts (§5.6), else None."""
         interval, shortest = self.heartbeat_interval * 1000, self.election_timeout_min * 1000
         if round(3 * interval, 3) <= round(shortest, 3):
             return None
@@ -104,7 +104,7 @@ class Config:
     def timing_warning(self, broadcast_time: float) -> str | None:
         """Return a warning unless broadcastTime ≪ electionTimeout (§5.6).
 
-        ``broadcast_time``: seconds from a request to all servers until their answers are here.
+        ``broadcast_time`` is the time in seconds to send RPCs to all servers and get their replies.
         """
         if self.election_timeout_min < 10 * broadcast_time:
             return (

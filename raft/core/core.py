@@ -1,17 +1,17 @@
-"""The consensus machine: inputs in, work and explanations out. No clock, no IO, no waiting.
+"""``Core``: the Raft algorithm for one server. It reads no clock, does no IO and never blocks.
 
-Feed it messages, time and proposals; take :class:`Ready` from it and do what it says::
+Feed it messages, the time and proposals. Then take a :class:`Ready` and perform its work::
 
     core.step(message, now)          core.ready()  →  send messages
     core.tick(now)                                    save hard state, snapshot, entries, then
     core.propose(data)                                core.persisted(ready.number)
     core.read_index(context)                          send messages_after_persist
-                                                      restore the snapshot, apply what is
-                                                      committed, then core.applied(index)
+                                                      restore the snapshot, apply the committed
+                                                      entries, then core.applied(index)
 
-Figure 2 of the paper by its boxes: "State" is in ``state.py``; "Rules for Servers" is here for
-all servers, in ``candidate.py`` and ``leader.py`` for those; what receivers of the RPCs do is
-in ``follower.py``; every decision is a method of ``rules.py``.
+The modules follow the boxes of the paper's Figure 2. "State" is in ``state.py``. "Rules for
+Servers" is in this module (all servers), ``candidate.py`` and ``leader.py``. The receiver
+implementations of the RPCs are in ``follower.py``. Every decision is a method in ``rules.py``.
 """
 
 from __future__ import annotations
@@ -72,7 +72,7 @@ _NOT_LEADER = Declined(Refusal.NOT_LEADER, "this server does not lead")
 
 
 class Core:
-    """One server's part in the consensus. Single-threaded; the caller says what time it is."""
+    """The Raft state of one server. Not thread-safe. The caller passes the time as ``now``."""
 
     def __init__(
         self,
@@ -84,7 +84,7 @@ class Core:
         rules: Rules | None = None,
         snapshot: Snapshot | None = None,
     ) -> None:
-        """Start with what is stored; ``entries`` are those behind ``snapshot``, if there is one."""
+        """Start from the stored state. ``entries`` follow ``snapshot``, if there is one."""
         self.config = config
         self.rules = rules or Rules()
         self._state = State(config, self.rules, random, hard_state, snapshot, entries)
@@ -98,7 +98,7 @@ class Core:
         self._state.begin(now)
         self._state.arm_election_timer(now)
 
-    # --- State, to be read ------------------------------------------------------------------------
+    # --- Read-only state -------------------------------------------------------------------------
 
     @property
     def term(self) -> Term:
@@ -122,7 +122,7 @@ class Core:
 
     @property
     def log(self) -> Log:
-        """The log, from the snapshot on. Not to be changed."""
+        """The entries that have not been compacted. Callers must not modify the log."""
         return self._state.log
 
     @property
@@ -132,12 +132,12 @@ class Core:
 
     @property
     def configuration(self) -> Configuration:
-        """The members, by the latest configuration in the log."""
+        """The latest configuration in the log, committed or not."""
         return self._state.configuration
 
     @property
     def configuration_index(self) -> Index:
-        """The index of the entry with that configuration."""
+        """The index of the entry that holds ``configuration``."""
         return self._state.configurations.index
 
     @property
@@ -152,7 +152,7 @@ class Core:
 
     @property
     def role(self) -> Role:
-        """What this server is at the moment."""
+        """The current role."""
         return self._state.role
 
     @property
@@ -162,18 +162,18 @@ class Core:
 
     @property
     def votes(self) -> frozenset[ServerId]:
-        """The servers that voted for this candidate, or (pre-candidate) would."""
+        """The servers that granted this server their vote, or pre-vote, in its current election."""
         election = self._election or self._pre_election
         return frozenset(election.granted) if election else frozenset()
 
     @property
     def progress(self) -> Mapping[ServerId, Progress]:
-        """What this leader knows about the other members; empty if this server does not lead."""
+        """The replication progress of each other member; empty unless this server is the leader."""
         return self._leadership.progress if self._leadership else {}
 
     @property
     def transferee(self) -> ServerId | None:
-        """The server that takes over from this leader, during a transfer of leadership."""
+        """The target of the leadership transfer in progress, if any."""
         return self._leadership.transferee if self._leadership else None
 
     @property
@@ -183,15 +183,15 @@ class Core:
 
     @property
     def timer_kind(self) -> TimerKind:
-        """What the one timer is for."""
+        """Whether the timer is the election timer or the heartbeat timer."""
         return self._state.timer_kind
 
     @property
     def timer_interval(self) -> float:
-        """What the timer was set to, in seconds."""
+        """The duration that the timer was last set to, in seconds."""
         return self._state.timer_interval
 
-    # --- Inputs: time and people -----------------------------------------------------------------
+    # --- Inputs: time and operators --------------------------------------------------------------
 
     def tick(self, now: float) -> None:
         """Fire the timer if it is due. ``deadline`` says when to call this next."""
@@ -204,10 +204,10 @@ class Core:
             self._become_follower(reason, now)
 
     def campaign(self, now: float) -> bool:
-        """Start an election now; False: this server leads already, or may not lead.
+        """Start an election now. Return False if this server is the leader or may not campaign.
 
-        Do not call this while a leader may answer lease reads (``lease_read``): its lease depends
-        on servers that start no election before their timeout.
+        Do not call this while a leader may serve lease reads (``lease_read``): a lease assumes that
+        no server starts an election before its timeout.
         """
         if self._leadership is not None or not self._state.may_campaign:
             return False
@@ -215,34 +215,34 @@ class Core:
         return True
 
     def wait_anew(self, now: float) -> None:
-        """Start the election timeout again at ``now``, because the clock was not right before."""
+        """Restart the election timer at ``now``, after the clock has been corrected."""
         self._state.begin(now)
         self._state.arm(TimerKind.ELECTION, now, self._state.timer_interval)
 
     def forget_leader(self) -> None:
         """Forget a leader that is known to be dead, so that another one can be elected at once.
 
-        The leader must not run any more. If it is only cut off, it may still answer lease reads,
-        and could answer with old data once another leader is elected (thesis §6.4.1).
+        The leader must have stopped. A leader that is only partitioned may still serve lease reads,
+        and could return stale data once another leader is elected (thesis §6.4.1).
         """
         if self._leadership is None:
             self._state.forget_leader()
 
     def forget_promises(self, now: float) -> None:
-        """Note that this server has lost its disk (``raft.core.forgotten``).
+        """Record that this server has lost its disk (``raft.core.forgotten``).
 
-        Call this before ``step`` with a message of the server that noticed the loss: this server
-        must not vote before it knows.
+        Call this before passing ``step`` any message from the server that detected the loss, so
+        that this server cannot vote first.
         """
         self._state.forget_promises()
         if self.has_forgotten and self.role is not Role.FOLLOWER:
             self._become_follower(RoleReason.FORGOTTEN, now)
 
     def transfer_leadership(self, to: ServerId | None, now: float) -> Declined | None:
-        """Begin to hand leadership to ``to``, or (None) to the best voter (thesis §3.10).
+        """Start transferring leadership to ``to``, or to the best voter if None (thesis §3.10).
 
-        Returns why not, or None. The transfer ends with another leader, or after an election
-        timeout.
+        Return None if the transfer started, or the reason why it did not. The transfer ends when
+        another leader is elected, or after an election timeout.
         """
         if self._leadership is None:
             return _NOT_LEADER
@@ -252,16 +252,16 @@ class Core:
 
     @old_arguments()
     def propose(self, data: bytes) -> Index | Declined:
-        """Append a command to the log of a leader; return its index."""
+        """Append a command to the leader's log. Return its index, or why it was declined."""
         return self.propose_all((data,))
 
     @old_arguments()
     def propose_all(
         self, datas: Sequence[bytes], kind: EntryKind = EntryKind.COMMAND
     ) -> Index | Declined:
-        """Append commands, or batches of them, to the log of a leader: all or none.
+        """Append commands, or batches of commands, to the leader's log: all or none.
 
-        Return the index of the first entry.
+        Return the index of the first entry, or why they were declined.
         """
         if self._leadership is None:
             return _NOT_LEADER
@@ -275,15 +275,16 @@ class Core:
         *,
         force: bool = False,
     ) -> Index | Declined:
-        """Begin to change the members; return the index of the first step's entry (§6).
+        """Start a membership change. Return the index of its first configuration entry (§6).
 
-        With ``expected_index``: only if the configuration is still the one at that index. It must
-        have been committed there: else another leader may have replaced it by another one.
+        With ``expected_index``, the change is declined unless the current configuration is the one
+        at that index. The caller must have seen that configuration committed; otherwise another
+        leader may have replaced it with a different one.
 
-        A change that needs servers which do not answer is refused (``raft.core.silence``): without
-        them nothing could be committed any more. If the change removes this leader, it first hands
-        over to another server, which must then be asked for the change. ``force`` skips both
-        checks.
+        A change that needs unresponsive servers is declined (``raft.core.silence``), because the
+        cluster could no longer commit. If the change removes this leader, the leader transfers
+        leadership instead, and the caller must repeat the request at the new leader. ``force``
+        skips both checks.
         """
         if self._leadership is None:
             return _NOT_LEADER
@@ -291,12 +292,12 @@ class Core:
 
     @old_arguments()
     def read_index(self, context: int) -> bool:
-        """Ask for the index at which a read sees every acknowledged write.
+        """Request the index at which a read sees every acknowledged write.
 
-        Returns False if no leader is known. The answer is a ReadState with the same ``context``. It
-        never comes if leadership changes first, or if a message between follower and leader is
-        lost. Each ``context`` must be new, also after a restart: a late answer could belong to an
-        old one.
+        Return False if no leader is known. The result is a ReadState with the same ``context`` in a
+        later Ready. It never arrives if leadership changes first, or if a message between follower
+        and leader is lost. Never reuse a ``context``, even after a restart: a delayed reply could
+        be matched to the wrong read.
         """
         state = self._state
         if self._leadership is not None:
@@ -308,13 +309,13 @@ class Core:
         return True
 
     def lease_read(self, now: float) -> Index | None:
-        """Return the index for a read that asks no follower; None: no lease (thesis §6.4.1)."""
+        """Return the index for a local read, or None without a valid lease (thesis §6.4.1)."""
         return self._leadership.lease_read(now) if self._leadership else None
 
     # --- Inputs: the state machine and the disk --------------------------------------------------
 
     def persisted(self, number: int, now: float) -> None:
-        """Note that Ready ``number`` is stored. Calls may come in any order."""
+        """Record that Ready ``number`` is on stable storage. Calls may come in any order."""
         done = self._state.saves.completed(number)
         self._state.end_recovery_if_over()
         if done:
@@ -322,17 +323,17 @@ class Core:
             self._advance_commit(now)
 
     def applied(self, index: Index) -> None:
-        """Note that the state machine has applied everything up to ``index``."""
+        """Record that the state machine has applied all entries up to ``index``."""
         state = self._state
         if not state.last_applied <= index <= state.commit_index:
-            raise state.violation(f"applied {index} is outside of what is committed")
+            raise state.violation(f"applied {index} is not between lastApplied and commitIndex")
         state.last_applied = index
         state.emit(Applied(index))
 
     def compact(self, data: bytes, keep_entries: int = 0) -> None:
-        """Replace the log up to ``last_applied`` by ``data``, the state of the state machine there.
+        """Replace the log up to ``last_applied`` with ``data``, a snapshot taken at that index.
 
-        The last ``keep_entries`` of those entries stay in memory, for followers that lag a little.
+        The last ``keep_entries`` of those entries stay in memory, for slightly lagging followers.
         """
         state = self._state
         index = state.last_applied
@@ -341,7 +342,7 @@ class Core:
             return
         placed = state.configurations.at(index)
         if not placed.configuration.voters:
-            # A new server has not reached the entry yet that says who belongs to the cluster.
+            # A new server has not yet applied the entry that holds its first configuration.
             return
         snapshot = Snapshot(index, term, placed.configuration, data, placed.index)
         state.compact(snapshot, Index(index - keep_entries + 1))
@@ -386,10 +387,10 @@ class Core:
                 self._on_other(message, now)
 
     def _on_other(self, message: Message, now: float) -> None:
-        """Handle a reply, or a message that only counts in its own term."""
+        """Handle a reply, or a request that is valid only in its own term."""
         state = self._state
-        # A reply to a pre-vote names the term of the election; its sender may be in an older term,
-        # as a new member is. If such a reply did not count, there might never be a leader.
+        # A pre-vote reply identifies its election by ``election_term``. Its sender, such as a new
+        # member, may be in an older term. Ignoring such replies could prevent every election.
         about_election = isinstance(message, RequestPreVoteReply)
         if not about_election and self.rules.is_stale_reply(message, state.term):
             state.ignore(message, _why_stale(message))
@@ -403,7 +404,7 @@ class Core:
                 self._lead_if_elected(now)
             case RequestPreVoteReply() if self._pre_election is not None:
                 self._pre_election.on_reply(message)
-                self._elect_if_hopeful(now)
+                self._start_election_if_pre_vote_won(now)
             case InstallSnapshotReply() if self._leadership is not None:
                 self._leadership.on_snapshot_reply(message, now)
                 self._advance_commit(now)
@@ -421,7 +422,7 @@ class Core:
                 state.ignore(message, "this server does not lead")
 
     def _follow(self, message: AppendEntries | InstallSnapshot, now: float) -> None:
-        """Accept the sender as the leader of this term, and end an election of one's own (§5.2)."""
+        """Accept the sender as the leader of this term, and abandon any election (§5.2)."""
         state = self._state
         if self._leadership is not None:
             raise state.violation(f"S{message.src} also leads term {state.term}")
@@ -452,19 +453,19 @@ class Core:
     # --- Roles (Figure 4) ------------------------------------------------------------------------
 
     def _campaign(self, now: float, reason: RoleReason) -> None:
-        """Convert to candidate, by way of a pre-vote if so configured (§5.2; thesis §9.6)."""
+        """Convert to candidate, or to pre-candidate if pre-vote is on (§5.2; thesis §9.6)."""
         if not self._state.may_campaign:
-            # Learners and removed servers wait until a leader calls them.
+            # Learners and removed servers wait until a leader contacts them.
             self._state.set_leader(None)
             self._state.arm_election_timer(now)
         elif self.config.pre_vote:
             self._election = None
             self._pre_election = PreElection(self._state, now, reason)
-            self._elect_if_hopeful(now)
+            self._start_election_if_pre_vote_won(now)
         else:
             self._start_election(now, reason)
 
-    def _elect_if_hopeful(self, now: float) -> None:
+    def _start_election_if_pre_vote_won(self, now: float) -> None:
         if self._pre_election is not None and self._pre_election.won:
             self._start_election(now, RoleReason.PRE_VOTES_WON)
 
@@ -488,20 +489,20 @@ class Core:
         if led:
             if state.leader == state.me:
                 state.set_leader(None)
-            # A leader's timer was for heartbeats; others keep the timeout they wait for.
+            # The leader's timer was the heartbeat timer. Other roles keep their election timer.
             state.arm_election_timer(now)
 
     def _advance_commit(self, now: float) -> None:
         leadership = self._leadership
         if leadership is not None and leadership.advance_commit(now) and leadership.removed:
-            # Tell the others that the change which removed this server is committed.
+            # Let the followers know that the change that removed this server is committed.
             leadership.send_last_appends(now)
             self._become_follower(RoleReason.REMOVED, now)
 
     # --- Output ----------------------------------------------------------------------------------
 
     def ready(self, now: float) -> Ready | None:
-        """Return the work since the last call, None if there is none."""
+        """Return the work that has accumulated since the last call, or None if there is none."""
         state, saves, outbox = self._state, self._state.saves, self._state.outbox
         if self._leadership is not None:
             self._leadership.send_appends(now)
@@ -542,28 +543,28 @@ class Core:
         )
 
     def _take_committed(self) -> tuple[Index, tuple[Entry, ...]]:
-        # All servers: if commitIndex > lastApplied, apply what lies between, in order (§5.3).
-        # ``applied`` raises lastApplied when the state machine has done so.
+        # All servers: if commitIndex > lastApplied, apply the entries in between, in order (§5.3).
+        # ``applied`` advances lastApplied once the state machine has done so.
         state = self._state
         first_index = self.rules.next_to_apply(self._handed_to_apply)
         self._handed_to_apply = state.commit_index
         return first_index, state.log.entries(first_index, state.commit_index)
 
     def decide_by(self, rules: Callable[[Callable[[CoreEvent], None]], Rules]) -> None:
-        """Go on with other rules; they are made with what adds an event to the others."""
+        """Replace the rules with ``rules(emit)``, where ``emit`` adds an event to the core's."""
         self.rules = self._state.rules = rules(self._state.emit)
 
     def take_events(self) -> list[CoreEvent]:
-        """Return what happened since the last call, in order."""
+        """Return the events since the last call, in order."""
         events, self._state.outbox.events = self._state.outbox.events, []
         return events
 
 
 def _why_stale(reply: Message) -> str:
-    """Say why a reply of an older term changes nothing.
+    """Return the reason to report for ignoring a reply with a stale term.
 
-    A voter that hears from a leader refuses without entering the candidate's term. So its reply is
-    of an older term although it is not late, and its reason is what matters (thesis §4.2.3).
+    A voter that has a current leader denies its vote without entering the candidate's term. Such a
+    reply has a stale term although it is not late, so report the voter's reason (thesis §4.2.3).
     """
     match reply:
         case RequestVoteReply(src=voter, outcome=LeaderAlive() as outcome):

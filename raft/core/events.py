@@ -1,8 +1,8 @@
-"""Events: what happens inside one server, for observers.
+"""Events that report a server's state changes to observers.
 
-Each event is a fact, reported after it became true in the server's memory. Raft does not depend on
-them. A viewer that begins with the full state, and applies all events in their order, always knows
-the exact state of the server.
+The core emits each event after the change has happened in memory. Raft does not depend on events.
+An observer that starts from the full state and applies every event in order has the server's exact
+state.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from raft.core.value import value
 
 
 class Role(enum.IntEnum):
-    """The three roles of a server (Figure 4)."""
+    """The three roles of Figure 4, and the pre-candidate."""
 
     FOLLOWER = 0
     CANDIDATE = 1
@@ -24,21 +24,21 @@ class Role(enum.IntEnum):
 
 
 class TimerKind(enum.IntEnum):
-    """A server has one timer; its role says what it is for."""
+    """The purpose of a server's single timer, which depends on its role."""
 
     ELECTION = 0
     HEARTBEAT = 1
 
 
 class RoleReason(enum.IntEnum):
-    """Why a server took a role."""
+    """Why a server changed its role."""
 
     STARTED = 0
     """Every server begins as a follower (§5.2)."""
     ELECTION_TIMEOUT = 1
     """No message from a leader for a whole election timeout."""
     ASKED = 2
-    """A person asked for an election."""
+    """The user requested an election (``Core.campaign``)."""
     WON_ELECTION = 3
     """A majority of the cluster granted its vote."""
     HIGHER_TERM = 4
@@ -48,18 +48,18 @@ class RoleReason(enum.IntEnum):
     PRE_VOTES_WON = 6
     """A majority would vote for this server, so it starts an election."""
     QUORUM_LOST = 7
-    """A leader had no answer from a majority for an election timeout (thesis §6.2)."""
+    """The leader did not hear from a majority for an election timeout (thesis §6.2)."""
     TRANSFER = 8
-    """The leader handed its leadership to this server (thesis §3.10)."""
+    """The leader transferred leadership to this server (thesis §3.10)."""
     REMOVED = 9
-    """A change that removed the leader, or took its vote, is committed (§6)."""
+    """A change that removes or demotes the leader was committed (§6)."""
     FORGOTTEN = 10
-    """The server learnt that it has lost its disk, and with it its promises."""
+    """The server learned that it lost its disk (``raft.core.forgotten``)."""
 
 
 @value
 class RoleChanged:
-    """The server took a role. ``term`` is its current term from here on."""
+    """The server changed its role. ``term`` is its currentTerm in the new role."""
 
     role: Role
     term: Term
@@ -68,14 +68,14 @@ class RoleChanged:
 
 @value
 class TermChanged:
-    """currentTerm rose, and the server has not voted in the new term yet."""
+    """currentTerm increased. The server has not voted in the new term yet."""
 
     term: Term
 
 
 @value
 class VoteCast:
-    """The server decided on a RequestVote. Granted: votedFor is now the candidate."""
+    """The server granted or denied a vote. If it granted it, votedFor is now ``candidate``."""
 
     term: Term
     candidate: ServerId
@@ -84,7 +84,7 @@ class VoteCast:
 
 @value
 class VoteReceived:
-    """A candidate counted a reply (its own vote first)."""
+    """A candidate received a vote or a denial. Its own vote is reported first."""
 
     term: Term
     voter: ServerId
@@ -93,7 +93,7 @@ class VoteReceived:
 
 @value
 class LeaderChanged:
-    """The server knows another leader of the term than before; None: it knows none."""
+    """The server's known leader of ``term`` changed. ``leader`` is None if it knows of none."""
 
     term: Term
     leader: ServerId | None
@@ -101,7 +101,7 @@ class LeaderChanged:
 
 @value
 class TimerArmed:
-    """The one timer fires at ``deadline`` (virtual seconds), ``interval`` after it was armed."""
+    """The timer was reset to fire after ``interval``, at ``deadline`` (virtual seconds)."""
 
     kind: TimerKind
     deadline: float
@@ -125,23 +125,24 @@ class EntriesTruncated:
 
 @value
 class CommitAdvanced:
-    """commitIndex rose to ``index``."""
+    """commitIndex advanced to ``index``."""
 
     index: Index
 
 
 @value
 class Applied:
-    """lastApplied rose to ``index``."""
+    """lastApplied advanced to ``index``."""
 
     index: Index
 
 
 @value
 class ProgressChanged:
-    """What the leader knows of one follower: nextIndex and matchIndex.
+    """The leader's nextIndex or matchIndex for one follower changed.
 
-    A follower that has ``forgotten`` its promises gets the log, but does not count in majorities.
+    ``forgotten`` marks a follower that lost its disk. It receives entries, but does not count
+    toward a majority.
     """
 
     follower: ServerId
@@ -152,7 +153,7 @@ class ProgressChanged:
 
 @value
 class MessageIgnored:
-    """A message changed nothing, for this reason."""
+    """The server ignored a message of type ``kind`` from ``src``."""
 
     src: ServerId
     kind: str
@@ -161,7 +162,7 @@ class MessageIgnored:
 
 @value
 class PreVoteCast:
-    """The server said whether it would vote for a candidate in ``election_term``."""
+    """The server granted or denied a pre-vote for ``election_term``."""
 
     election_term: Term
     candidate: ServerId
@@ -170,7 +171,7 @@ class PreVoteCast:
 
 @value
 class PreVoteReceived:
-    """A pre-candidate counted an answer (its own first)."""
+    """A pre-candidate received a pre-vote or a denial. Its own pre-vote is reported first."""
 
     election_term: Term
     voter: ServerId
@@ -179,7 +180,7 @@ class PreVoteReceived:
 
 @value
 class ConfigurationChanged:
-    """The members of the cluster have changed, by the entry at ``index`` (0: the first members).
+    """The server now uses the configuration in the entry at ``index`` (0: the initial one).
 
     ``outgoing`` are the old voters while the configuration is joint.
     """
@@ -201,7 +202,7 @@ class LogCompacted:
 
 @value
 class SnapshotSent:
-    """A leader sent a follower the bytes of a snapshot from ``offset`` on, ``size`` in all."""
+    """The leader sent a follower the chunk at ``offset`` of a snapshot of ``size`` bytes."""
 
     follower: ServerId
     index: Index
@@ -213,7 +214,7 @@ class SnapshotSent:
 class SnapshotInstalled:
     """A leader's snapshot up to ``index`` replaced this server's state.
 
-    ``retained``: the log goes on behind it; otherwise all of the log was discarded.
+    If ``retained``, the server kept the entries after ``index``; otherwise it discarded its log.
     """
 
     index: Index
@@ -223,21 +224,21 @@ class SnapshotInstalled:
 
 @value
 class PromisesForgotten:
-    """The server lost its disk, and with it its promises; or (False) it has recovered from that."""
+    """The server lost its disk (``forgotten`` is True), or has recovered from that (False)."""
 
     forgotten: bool
 
 
 @value
 class TransferChanged:
-    """A leader hands its leadership to ``target`` (None: no longer)."""
+    """The leader started a leadership transfer to ``target``, or ended it (``target`` is None)."""
 
     target: ServerId | None
 
 
 @value
 class RuleValue:
-    """What something in the text of a rule was when the rule ran: ``entry_term``, ``2``."""
+    """An expression in a rule's source and its value when the rule ran: ``entry_term``, ``2``."""
 
     name: str
     value: str
@@ -245,18 +246,18 @@ class RuleValue:
 
 @value
 class RuleApplied:
-    """The server decided by this method of ``raft.core.rules``; what it decided comes next.
+    """The server called the method ``rule`` of ``raft.core.rules``. The effects follow as events.
 
-    Only observers are told (``raft.server.reasons``).
+    Only observers receive this event (``raft.server.reasons``).
     """
 
     rule: str
     values: tuple[RuleValue, ...]
     result: str
     broken: str = ""
-    """If the rule is broken on purpose: the mutant whose method ran in its place ..."""
+    """The mutant whose method ran instead, if the rule is broken on purpose."""
     right: str = ""
-    """... and what the rule would have returned."""
+    """What the correct rule would have returned, if the rule is broken on purpose."""
 
 
 CoreEvent = (

@@ -1,4 +1,4 @@
-"""Lets a package export names whose modules are loaded only when they are used."""
+"""Lazy exports: a package imports the module behind a name when the name is first used."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def exports(
 ) -> tuple[Callable[[str], Any], Callable[[], list[str]]]:
     """Return ``__getattr__`` and ``__dir__`` for a package that exports these names.
 
-    The ``modules`` are searched in this order: name the cheapest to load first. A name is
+    The ``modules`` are searched in order, so list the cheapest to import first. A module name is
     relative to the package unless it starts with ``raft.``.
     """
 

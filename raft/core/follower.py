@@ -1,6 +1,6 @@
-"""How servers answer requests (Figures 2 and 13, receiver implementations).
+"""The receiver implementations of the RPCs (Figures 2 and 13).
 
-Servers of all roles answer requests for votes. Entries and snapshots come from the leader of the
+Servers in every role reply to vote requests. Entries and snapshots come from the leader of the
 term, so their receiver is a follower.
 """
 
@@ -39,31 +39,31 @@ def on_request_vote(state: State, request: RequestVote, now: float) -> None:
     granted = isinstance(outcome, Granted)
     if granted:
         state.remember(state.term, request.src)
-    _wait_anew(state, now, accepted=granted)
-    _answer_vote(state, request, outcome)
+    _reset_election_timer(state, now, accepted=granted)
+    _reply_to_vote(state, request, outcome)
 
 
-def _wait_anew(state: State, now: float, *, accepted: bool) -> None:
-    """Start the election timeout again, if the rules say so for such a request."""
+def _reset_election_timer(state: State, now: float, *, accepted: bool) -> None:
+    """Reset the election timer if the rules require it for an accepted or rejected request."""
     if state.rules.waits_anew(accepted=accepted) and state.role is not Role.LEADER:
         state.arm_election_timer(now)
 
 
 def refuse_if_disruptive(state: State, request: RequestVote, now: float) -> bool:
-    """If a leader is alive, refuse a vote and ignore its term. Returns whether it was refused."""
+    """Deny a vote and ignore its term if a current leader exists. Return whether it was denied."""
     if not state.config.check_quorum:
         return False
     alive = _leader_alive(state, request, now)
     if alive is None or not state.rules.is_disruptive(request):
         return False
-    _answer_vote(state, request, alive)
+    _reply_to_vote(state, request, alive)
     return True
 
 
 def _leader_alive(
     state: State, request: RequestVote | RequestPreVote, now: float
 ) -> LeaderAlive | None:
-    """Return which leader, other than the one that asks, this server still hears."""
+    """Return LeaderAlive if this server has a current leader other than the requester."""
     if state.role is Role.LEADER:
         return LeaderAlive(state.me)
     if state.heard != request.src and state.hears_leader(now):
@@ -71,13 +71,13 @@ def _leader_alive(
     return None
 
 
-def _answer_vote(state: State, request: RequestVote, outcome: VoteOutcome) -> None:
+def _reply_to_vote(state: State, request: RequestVote, outcome: VoteOutcome) -> None:
     state.emit(VoteCast(state.term, request.src, outcome))
     state.promise(RequestVoteReply(state.me, request.src, state.term, outcome))
 
 
 def on_request_pre_vote(state: State, request: RequestPreVote, now: float) -> None:
-    """Answer whether this server would vote for the sender; that changes nothing (thesis §9.6)."""
+    """Reply whether this server would vote for the sender. No state changes (thesis §9.6)."""
     alive = _leader_alive(state, request, now)
     outcome = state.rules.pre_vote(request, state.term, alive, state.log)
     state.emit(PreVoteCast(request.term, request.src, outcome))
@@ -96,7 +96,7 @@ def on_append_entries(state: State, request: AppendEntries) -> None:
         state.ignore(request, fault)
         return
     if request.match_index > state.log.last_index:
-        # What a server acknowledged in this term can only be missing if its disk lost it.
+        # Entries acknowledged in this term can be missing only if the disk lost them.
         state.forget_promises()
     elif state.recovery and request.recovered == state.recovery:
         state.promise_anew(request.src)
@@ -105,9 +105,9 @@ def on_append_entries(state: State, request: AppendEntries) -> None:
         # 2. Reply false if there is no entry at prevLogIndex with prevLogTerm.
         answer_append(state, request, state.rules.conflict(state.log, request.prev_log_index))
         return
-    _take_entries(state, request)
+    _append_new_entries(state, request)
     match_index = state.rules.match_index(request, state.log)
-    # 5. If leaderCommit > commitIndex, follow it as far as the logs are known to match.
+    # 5. If leaderCommit > commitIndex, advance commitIndex as far as the logs are known to match.
     state.commit_to(
         state.rules.follower_commit(request.leader_commit, match_index, state.commit_index)
     )
@@ -135,7 +135,7 @@ def _without_compacted(state: State, request: AppendEntries) -> AppendEntries:
     )
 
 
-def _take_entries(state: State, request: AppendEntries) -> None:
+def _append_new_entries(state: State, request: AppendEntries) -> None:
     if not request.entries:
         return
     known = state.rules.first_new(state.log, request)
@@ -151,7 +151,7 @@ def _take_entries(state: State, request: AppendEntries) -> None:
 
 
 def answer_append(state: State, request: AppendEntries, outcome: AppendOutcome) -> None:
-    """Answer an AppendEntries, once its entries are on disk."""
+    """Reply to an AppendEntries once its entries are on disk."""
     state.promise(
         AppendEntriesReply(
             state.me,
@@ -170,7 +170,7 @@ def refuse_append(state: State, request: AppendEntries, now: float) -> None:
 
     The reply has no round, because rounds count the broadcasts of one term.
     """
-    _wait_anew(state, now, accepted=False)
+    _reset_election_timer(state, now, accepted=False)
     state.promise(AppendEntriesReply(state.me, request.src, state.term, StaleTerm()))
 
 
@@ -179,7 +179,7 @@ def refuse_append(state: State, request: AppendEntries, now: float) -> None:
 
 @value
 class _SnapshotKey:
-    """Identifies a snapshot: pieces with the same key belong together, whoever sent them."""
+    """Identifies a snapshot. Chunks with the same key belong together, even from two leaders."""
 
     index: Index
     term: Term
@@ -188,7 +188,7 @@ class _SnapshotKey:
 
 
 class SnapshotReceiver:
-    """Assembles a snapshot from its pieces."""
+    """Assembles a snapshot from its chunks."""
 
     def __init__(self, state: State) -> None:
         self._state = state
@@ -198,25 +198,25 @@ class SnapshotReceiver:
     def receive(self, request: InstallSnapshot) -> None:
         """InstallSnapshot, receiver implementation 2 to 8; the request is of the current term.
 
-        The answer says how much is there, and so asks for the next piece, or for a missing one.
+        The reply carries the number of bytes received, which is the offset of the next chunk.
         """
         state = self._state
         if request.last_index <= state.commit_index:
-            # What it stands for is there already: a late or repeated piece.
-            self._forget()
-            self._answer(request, request.size, installed=True)
+            # A late or duplicate chunk: all entries that the snapshot covers are committed here.
+            self._reset()
+            self._reply(request, request.size, installed=True)
             return
         key = _SnapshotKey(request.last_index, request.last_term, request.size, request.checksum)
         if key != self._key:
-            # 2. Create a new snapshot file at the first chunk: whatever its offset, since pieces
-            #    may overtake each other; one that comes too early is asked for again.
+            # 2. Create a new snapshot file at the first chunk to arrive, whatever its offset,
+            #    because chunks may be reordered. A chunk that arrives early is requested again.
             self._key, self._data = key, bytearray()
         if request.offset == len(self._data):
             # 3. Write data into the snapshot file at the given offset.
             self._data += request.data
         if len(self._data) < request.size:
             # 4. Reply and wait for more data chunks if this was not the last (the paper's "done").
-            self._answer(request, len(self._data), installed=False)
+            self._reply(request, len(self._data), installed=False)
             return
         self._complete(request)
 
@@ -224,7 +224,7 @@ class SnapshotReceiver:
         try:
             configuration = Configuration.decode(request.configuration)
         except ConfigurationError as error:
-            self._forget()
+            self._reset()
             self._state.ignore(request, str(error))
             return
         snapshot = Snapshot(
@@ -234,19 +234,19 @@ class SnapshotReceiver:
             bytes(self._data),
             request.configuration_index,
         )
-        self._forget()
+        self._reset()
         if len(snapshot.data) != request.size or snapshot.checksum != request.checksum:
             self._state.ignore(request, "the snapshot arrived damaged; it is asked for again")
-            self._answer(request, 0, installed=False)
+            self._reply(request, 0, installed=False)
             return
-        # For 5 to 8 see ``State.install``.
+        # Steps 5 to 8 are in ``State.install``.
         self._state.install(snapshot)
-        self._answer(request, request.size, installed=True)
+        self._reply(request, request.size, installed=True)
 
-    def _forget(self) -> None:
+    def _reset(self) -> None:
         self._key, self._data = None, bytearray()
 
-    def _answer(self, request: InstallSnapshot, next_offset: int, *, installed: bool) -> None:
+    def _reply(self, request: InstallSnapshot, next_offset: int, *, installed: bool) -> None:
         state = self._state
         state.promise(
             InstallSnapshotReply(
@@ -265,7 +265,7 @@ class SnapshotReceiver:
 
 def refuse_snapshot(state: State, request: InstallSnapshot, now: float) -> None:
     """InstallSnapshot, receiver implementation 1: reply immediately if term < currentTerm."""
-    _wait_anew(state, now, accepted=False)
+    _reset_election_timer(state, now, accepted=False)
     state.promise(
         InstallSnapshotReply(
             state.me, request.src, state.term, request.last_index, 0, installed=False

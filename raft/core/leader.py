@@ -1,7 +1,7 @@
 """Rules for servers: leaders (§5.3, §5.4; §6 to §8; thesis §3.10, §6.2, §6.4).
 
-A leadership is an object that lives as long as its server leads, and holds the volatile state of
-leaders (Figure 2).
+A ``Leadership`` exists while its server is the leader, and holds the volatile state on leaders
+(Figure 2).
 """
 
 from __future__ import annotations
@@ -41,19 +41,19 @@ from raft.core.state import State
 
 
 class Leadership:
-    """What a server knows and does while it leads one term."""
+    """The state and behavior of a leader during one term."""
 
     def __init__(self, state: State, now: float) -> None:
-        """Upon election: nextIndex starts after the last entry, and a heartbeat goes to all others.
+        """Upon election: initialize each nextIndex to the last index + 1, and send heartbeats.
 
-        It carries a no-op, the first entry of the term: when that is committed, the leader knows
-        which older entries are (§5.4.2, §8).
+        The heartbeats carry a no-op, the first entry of the term. Once it is committed, the leader
+        knows which earlier entries are committed (§5.4.2, §8).
         """
         self.progress: dict[ServerId, Progress] = {}
         self.transferee: ServerId | None = None
         self._state = state
         self._transfer_deadline = 0.0
-        self._asked_to_elect = False
+        self._sent_timeout_now = False
         self._reads = ReadQueue()
         self._round = 0
         self._confirmed_round = 0
@@ -83,10 +83,10 @@ class Leadership:
         return None
 
     def _hears_quorum(self, now: float) -> bool:
-        """Tell whether a majority answered within the last election timeout (thesis §6.2).
+        """Return whether a majority replied within the last election timeout (thesis §6.2).
 
-        Followers that lost their disks count here, too: they elect nobody else, and this leader may
-        be needed to remove one of them.
+        Followers that lost their disks count here: they cannot elect another leader, and this
+        leader may be needed to remove one of them.
         """
         state = self._state
         heard = {peer: progress.heard_at for peer, progress in self.progress.items()}
@@ -117,17 +117,17 @@ class Leadership:
         self._uncommitted_bytes += size_of((entry,))
         return self._state.log.last_index
 
-    # --- Answers from followers ------------------------------------------------------------------
+    # --- Replies from followers ------------------------------------------------------------------
 
     def on_append_reply(self, reply: AppendEntriesReply, now: float) -> None:
-        """Raise matchIndex and nextIndex of a follower, or lower nextIndex after a mismatch."""
+        """Advance a follower's matchIndex and nextIndex, or lower nextIndex after a mismatch."""
         if isinstance(reply.outcome, StaleTerm):
-            # It answers a request of an older term; the follower has entered this term since.
+            # The reply is to a request from an older term; the follower has since entered this one.
             self._state.ignore(reply, "it refuses a term that it shares")
             return
         outcome = reply.outcome
         index = outcome.match_index if isinstance(outcome, Appended) else outcome.prev_log_index
-        progress = self._heard(reply, index, now)
+        progress = self._record_reply(reply, index, now)
         if progress is None:
             return
         before = (progress.next_index, progress.match_index)
@@ -139,16 +139,16 @@ class Leadership:
                 # If it fails because of log inconsistency: decrement nextIndex and retry (§5.3).
                 retry_from = self._state.rules.retry_from(self._state.log, conflict)
                 if progress.refused(conflict.prev_log_index, retry_from, reply.round):
-                    # By their round, answers to what was sent before are known from now on.
+                    # Start a new round, so that replies to earlier requests count as stale.
                     self._round += 1
                     progress.back_since = self._round
                 else:
                     self._state.ignore(reply, "a later answer has overtaken this refusal")
-        self._tell_progress(reply.src, progress, before)
+        self._emit_progress_if_changed(reply.src, progress, before)
 
     def on_snapshot_reply(self, reply: InstallSnapshotReply, now: float) -> None:
-        """Send the next piece of a snapshot, or go on with the log behind it."""
-        progress = self._heard(reply, reply.last_index, now)
+        """Record a follower's progress with a snapshot: its next offset, or that it is done."""
+        progress = self._record_reply(reply, reply.last_index, now)
         if progress is None:
             return
         before = (progress.next_index, progress.match_index)
@@ -159,12 +159,12 @@ class Leadership:
             self._state.ignore(reply, "that snapshot is not on its way any more")
         elif not transfer.go_on_from(reply.next_offset, reply.round):
             self._state.ignore(reply, "it may be an earlier answer; a heartbeat will tell")
-        self._tell_progress(reply.src, progress, before)
+        self._emit_progress_if_changed(reply.src, progress, before)
 
-    def _heard(
+    def _record_reply(
         self, reply: AppendEntriesReply | InstallSnapshotReply, index: Index, now: float
     ) -> Progress | None:
-        """Note that a follower answered, about ``index``; return what is known of it."""
+        """Record a follower's reply about ``index``. Return its Progress, or None to ignore it."""
         last_index = self._state.log.last_index
         if index > last_index or reply.round > self._round:
             raise ImpossibleMessage(
@@ -190,9 +190,9 @@ class Leadership:
         return progress
 
     def _note_recovery(self, follower: ServerId, progress: Progress, recovery: int) -> None:
-        """Start again with a follower that lost its disk, or count a recovered one again.
+        """Reset the progress of a follower that lost its disk, or count a recovered one again.
 
-        The others must commit the no-op without this follower (``raft.core.forgotten``).
+        The other servers must commit the no-op without this follower (``raft.core.forgotten``).
         """
         state = self._state
         if recovery:
@@ -206,9 +206,9 @@ class Leadership:
     def _acknowledge(self, follower: ServerId, progress: Progress, match_index: Index) -> None:
         progress.acknowledged(match_index)
         if follower == self.transferee:
-            self._hand_over_if_ready(follower)
+            self._send_timeout_now_if_ready(follower)
 
-    def _tell_progress(
+    def _emit_progress_if_changed(
         self, peer: ServerId, progress: Progress, before: tuple[Index, Index]
     ) -> None:
         if (progress.next_index, progress.match_index) != before:
@@ -220,17 +220,17 @@ class Leadership:
         )
 
     def _counted(self) -> Iterator[tuple[ServerId, Progress]]:
-        """Yield the followers whose copies and answers count in majorities."""
+        """Yield the followers that count toward a majority."""
         counts = self._state.rules.counts
         return ((p, progress) for p, progress in self.progress.items() if counts(progress.recovery))
 
     # --- Commitment ------------------------------------------------------------------------------
 
     def advance_commit(self, now: float) -> bool:
-        """Commit up to the last entry of the current term that a majority has (§5.3, §5.4.2).
+        """Commit up to the last entry of this term that a majority stores (§5.3, §5.4.2).
 
-        The leader's own log counts as far as it is on its disk, and only if the leader is a voter.
-        Returns whether anything was committed.
+        The leader's own log counts only as far as it is on disk, and only if the leader is a voter.
+        Return whether commitIndex advanced.
         """
         state = self._state
         if state.commit_index == state.log.last_index:
@@ -256,7 +256,7 @@ class Leadership:
 
     @property
     def removed(self) -> bool:
-        """Whether this server is not a voter any more, by a committed entry: it steps down (§6)."""
+        """Whether a committed configuration has removed or demoted this leader (§6)."""
         state = self._state
         committed = state.configurations.index <= state.commit_index
         return committed and not state.configuration.is_voter(state.me)
@@ -264,7 +264,7 @@ class Leadership:
     # --- Replication -----------------------------------------------------------------------------
 
     def send_appends(self, now: float) -> None:
-        """Send each follower what it lacks.
+        """Send each follower the entries that it is missing.
 
         If last log index ≥ nextIndex for a follower: send AppendEntries with the log entries
         starting at nextIndex (Figure 2, rules for servers: leaders; §5.3).
@@ -281,19 +281,19 @@ class Leadership:
                 self._send(peer, progress, broadcast=broadcast)
 
     def send_last_appends(self, now: float) -> None:
-        """Send the last commitIndex to all others, before stepping down."""
+        """Send the final commitIndex to all followers before stepping down."""
         self._broadcast_due = True
         self.send_appends(now)
 
     def _send(self, peer: ServerId, progress: Progress, *, broadcast: bool) -> None:
-        """Send a follower what it lacks; if it lacks nothing, only a ``broadcast`` is sent.
+        """Send a follower its missing entries, or else a heartbeat if ``broadcast`` is set.
 
-        A broadcast does not repeat entries that are not acknowledged yet: on a slow link, the
-        copies would delay everything new. The reply to the broadcast says whether they were lost.
+        A heartbeat does not repeat unacknowledged entries: on a slow link, the copies would delay
+        new entries. The reply to the heartbeat shows whether they were lost.
         """
         last_index = self._state.log.last_index
         if progress.transfer is not None or progress.next_index <= self._state.log.prev_index:
-            self._send_piece(peer, progress, must_send=broadcast)
+            self._send_chunk(peer, progress, must_send=broadcast)
         elif progress.may_append(last_index):
             while progress.may_append(last_index):
                 self._send_batch(peer, progress)
@@ -306,10 +306,10 @@ class Leadership:
         self._send_append(peer, progress, entries)
         before = (progress.next_index, progress.match_index)
         progress.sent(Index(progress.next_index + len(entries) - 1), size)
-        self._tell_progress(peer, progress, before)
+        self._emit_progress_if_changed(peer, progress, before)
 
     def _send_append(self, peer: ServerId, progress: Progress, entries: tuple[Entry, ...]) -> None:
-        """Send AppendEntries with these entries from nextIndex on; without any: a heartbeat."""
+        """Send AppendEntries with ``entries``, which start at nextIndex and may be empty."""
         state = self._state
         prev_index = Index(progress.next_index - 1)
         prev_term = state.log.term_at(prev_index)
@@ -331,18 +331,18 @@ class Leadership:
         )
 
     def _recovered(self, progress: Progress) -> int:
-        """Return the number of a follower's recovery if that is over, else 0."""
+        """Return the follower's recovery number if its recovery is complete, else 0."""
         state, recovery = self._state, progress.recovery
         over = recovery and state.rules.has_returned(
             progress.first_new, progress.match_index, state.commit_index
         )
         return recovery if over else 0
 
-    def _send_piece(self, peer: ServerId, progress: Progress, *, must_send: bool) -> None:
-        """Send the next piece of a snapshot (§7).
+    def _send_chunk(self, peer: ServerId, progress: Progress, *, must_send: bool) -> None:
+        """Send the next chunk of a snapshot (§7).
 
-        There is one unanswered piece at a time, so that other messages are not delayed. Meanwhile a
-        broadcast is a piece without data, which asks where to go on.
+        Only one chunk is in flight at a time, so that other messages are not delayed. Meanwhile the
+        heartbeat is an empty chunk, which asks for the follower's offset.
         """
         state = self._state
         snapshot = state.snapshot
@@ -379,7 +379,7 @@ class Leadership:
     # --- Reads (§8; thesis §6.4) -----------------------------------------------------------------
 
     def read(self, request: ReadRequest) -> None:
-        """Begin to find the index at which a read is up to date."""
+        """Start a ReadIndex read, or queue it until an entry of this term is committed."""
         state = self._state
         if state.rules.may_read(state.log.term_at(state.commit_index), state.term):
             self._begin_read(request)
@@ -387,12 +387,12 @@ class Leadership:
             self._reads.wait_for_commit(request)
 
     def _begin_read(self, request: ReadRequest) -> None:
-        """Note the commitIndex, and wait until a majority has answered the next broadcast."""
+        """Record commitIndex, and queue the read until a majority acknowledges the next round."""
         self._reads.wait_for_round(PendingRead(request, self._round + 1, self._state.commit_index))
         self._broadcast_due = True
 
     def _confirm_round(self, now: float) -> None:
-        """If a majority has answered a broadcast, answer its reads and extend the lease."""
+        """Release the reads of the rounds that a majority acknowledged, and extend the lease."""
         if not self._reads.waiting and not self._rounds_sent_at:
             return
         state = self._state
@@ -401,7 +401,7 @@ class Leadership:
         confirmed = state.rules.confirmed_round(state.configuration, rounds)
         self._confirmed_round = confirmed
         for read in self._reads.take_confirmed(confirmed):
-            self._answer_read(read)
+            self._release_read(read)
         if any(round_ <= confirmed for round_ in self._rounds_sent_at):
             lease = self._patience(confirmed) * (1 - state.config.clock_drift)
             for round_ in [r for r in self._rounds_sent_at if r <= confirmed]:
@@ -409,22 +409,22 @@ class Leadership:
                 self._lease_end = max(self._lease_end, start + lease)
 
     def _patience(self, round_: int) -> float:
-        """Return for how many seconds the voters that answered ``round_`` elect no other leader.
+        """Return for how many seconds the voters that acknowledged ``round_`` deny other votes.
 
-        Those voters are a majority; in a joint configuration, one of the old and one of the new
-        voters. So another leader needs the vote of one of them, unless this leader hands over. Each
-        reply says how long its sender waits: while the settings of a cluster are being changed, the
-        servers differ. Servers without check-quorum, and old versions, say 0.
+        Those voters are a majority (of both C_old and C_new in a joint configuration), so another
+        leader needs the vote of one of them, unless this leader transfers leadership. Each reply
+        carries its sender's own duration, because servers differ while a cluster's settings are
+        being changed. Servers without check-quorum, and old versions, report 0.
         """
         state = self._state
-        told = [
+        reported = [
             progress.patience
             for peer, progress in self.progress.items()
             if progress.round >= round_ and state.configuration.is_voter(peer)
         ]
-        return min([state.config.patience, *told]) / 1000
+        return min([state.config.patience, *reported]) / 1000
 
-    def _answer_read(self, read: PendingRead) -> None:
+    def _release_read(self, read: PendingRead) -> None:
         state = self._state
         if read.request.server == state.me:
             state.outbox.read_states.append(ReadState(read.request.context, read.index))
@@ -436,24 +436,24 @@ class Leadership:
             )
 
     def lease_read(self, now: float) -> Index | None:
-        """Return the index for a read that asks no follower, None without a lease (thesis §6.4.1).
+        """Return the index for a local read, or None without a valid lease (thesis §6.4.1).
 
-        During the lease no other leader can be elected, as long as clocks differ by no more than
-        ``clock_drift``. A leader that ever sent TimeoutNow has no lease any more: that message may
-        arrive at any time, long after the transfer was given up.
+        No other leader can be elected during the lease, provided that clock rates differ by at most
+        ``clock_drift``. A leader that has sent TimeoutNow has no lease for the rest of its term:
+        that message may arrive at any time, long after the transfer was aborted.
 
-        Two things that people do can break a lease: to start an election by ``Core.campaign``; and
-        to restart a voter with shorter timeouts than it had when it answered the leader.
+        An operator can break a lease in two ways: by starting an election with ``Core.campaign``,
+        or by restarting a voter with shorter timeouts than it reported to the leader.
         """
         state, config = self._state, self._state.config
         holds = now < self._lease_end
         fresh = state.rules.may_read(state.log.term_at(state.commit_index), state.term)
-        void = self._asked_to_elect or self.transferee is not None
+        void = self._sent_timeout_now or self.transferee is not None
         if config.check_quorum and holds and fresh and not void:
             return state.commit_index
         return None
 
-    # --- Members (§6; thesis chapter 4) ----------------------------------------------------------
+    # --- Membership changes (§6; thesis chapter 4) -----------------------------------------------
 
     def change(
         self,
@@ -463,7 +463,7 @@ class Leadership:
         *,
         force: bool,
     ) -> Index | Declined:
-        """Begin to change the members; return the index of the first step's entry."""
+        """Start a membership change. Return the index of its first configuration entry."""
         state = self._state
         placed = state.configurations
         if self.transferee is not None:
@@ -490,35 +490,35 @@ class Leadership:
             return Declined(Refusal.IMPOSSIBLE, reason)
         if not force and (
             refused := refuse_if_silent(state, self.progress, step, now)
-            or self._hand_over_if_leaving(target, now)
+            or self._transfer_if_leaving(target, now)
         ):
             return refused
         return self._append_configuration(step, now)
 
-    def _hand_over_if_leaving(self, target: Configuration, now: float) -> Declined | None:
-        """Hand over first if this change takes this leader's vote (thesis §4.2.2).
+    def _transfer_if_leaving(self, target: Configuration, now: float) -> Declined | None:
+        """Transfer leadership first if ``target`` removes or demotes this leader (thesis §4.2.2).
 
-        If it made the change itself, there would be no leader until an election timeout is over,
-        and clients would not learn the results of their last commands.
+        If the leader made the change itself, the cluster would have no leader for an election
+        timeout, and clients would not learn the results of their last commands.
         """
         state = self._state
         if state.me in target.voters:
             return None
         counted = {peer for peer, _ in self._counted()}
         stays = counted & set(state.configuration.voters) & set(target.voters)
-        heir = max(stays, key=lambda peer: self._fitness(peer, now), default=None)
-        if heir is None or not self._fitness(heir, now)[0]:
+        successor = max(stays, key=lambda peer: self._fitness(peer, now), default=None)
+        if successor is None or not self._fitness(successor, now)[0]:
             return None
-        self.transfer(heir, now)
+        self.transfer(successor, now)
         return Declined(
-            Refusal.TRANSFERRING, f"it leads, and hands over to S{heir} before it leaves"
+            Refusal.TRANSFERRING, f"it leads, and hands over to S{successor} before it leaves"
         )
 
     def _leave_joint(self, now: float) -> None:
         """Append C_new once C_old,new is committed, whichever leader began the change (§6).
 
-        But not during a transfer of leadership: the target could lose the election because it does
-        not have this entry. It will append C_new itself.
+        Not during a leadership transfer: the target could lose its election for lack of this entry.
+        The target will append C_new itself.
         """
         state = self._state
         placed = state.configurations
@@ -536,15 +536,15 @@ class Leadership:
         entry = Entry(self._state.term, EntryKind.CONFIGURATION, configuration.encode())
         index = self._append(entry)
         self._follow_configuration(index, now)
-        # A new lease begins when a majority of this configuration has answered a round. It shares a
-        # server with every majority of this configuration and of the one before. The majority that
-        # gave the old lease may share none with a majority of two configurations later.
+        # The lease restarts when a majority of this configuration acknowledges a round. That
+        # majority overlaps every majority of this configuration and of the previous one. The
+        # majority that granted the old lease may not overlap a majority two configurations later.
         self._rounds_sent_at.clear()
         self._lease_end = float("-inf")
         return index
 
     def _follow_configuration(self, next_index: Index, now: float) -> None:
-        """Have a Progress for each other member; new ones are probed at ``next_index``."""
+        """Keep one Progress for each other member. New members are probed at ``next_index``."""
         state = self._state
         for peer in [p for p in self.progress if p not in state.peers]:
             del self.progress[peer]
@@ -559,9 +559,9 @@ class Leadership:
     # --- Leadership transfer (thesis §3.10) ------------------------------------------------------
 
     def transfer(self, target: ServerId | None, now: float) -> Declined | None:
-        """Begin to hand over to ``target``, or (None) to the voter that has most of the log.
+        """Start transferring leadership to ``target``, or if None to the most up-to-date voter.
 
-        Voters that answered lately come first: one that is down would never take over.
+        Voters that replied recently are preferred, because a crashed one would never take over.
         """
         voters = [p for p, _ in self._counted() if p in self._state.configuration.voters]
         if target is None:
@@ -577,10 +577,10 @@ class Leadership:
         if self.transferee is not None and self.transferee != target:
             return Declined(Refusal.TRANSFERRING, f"leadership already goes to S{self.transferee}")
         if self.transferee is None:
-            # A repeated request does not extend the time: writes are refused meanwhile.
+            # A repeated request does not extend the deadline: writes are declined until then.
             self._transfer_deadline = now + self._state.config.election_timeout_max
         self._set_transferee(target)
-        self._hand_over_if_ready(target)
+        self._send_timeout_now_if_ready(target)
         return None
 
     def _fitness(self, peer: ServerId, now: float) -> tuple[bool, Index, int]:
@@ -593,9 +593,9 @@ class Leadership:
             self.transferee = target
             self._state.emit(TransferChanged(target))
 
-    def _hand_over_if_ready(self, target: ServerId) -> None:
+    def _send_timeout_now_if_ready(self, target: ServerId) -> None:
         state = self._state
         match_index = self.progress[target].match_index
         if state.rules.may_take_over(match_index, state.log.last_index):
-            self._asked_to_elect = True
+            self._sent_timeout_now = True
             state.send(TimeoutNow(state.me, target, state.term))

@@ -1,7 +1,7 @@
 """The replicated log as the core sees it (§5.3).
 
-Indexes start at 1; index 0 is the place before the first entry and has term 0. The whole log
-is in memory here; a store keeps the durable copy (``raft.storage``).
+Indexes start at 1. Index 0 precedes the first entry and has term 0. The core keeps the whole log in
+memory; a log store keeps the durable copy (``raft.storage``).
 """
 
 from __future__ import annotations
@@ -17,20 +17,20 @@ from raft.core.value import value
 _CONFIGURATION: Final = EntryKind.CONFIGURATION  # slow to look up (Python 3.11)
 
 ENTRY_OVERHEAD = 32
-"""Approximate number of bytes that an entry takes beside its data."""
+"""The approximate size of an entry in bytes, excluding its data."""
 
 
 class InvariantViolation(Exception):  # noqa: N818 - not an error of the caller
-    """The core is in a state that Raft proves impossible. Stop, and read the dump."""
+    """The core is in a state that Raft proves impossible. The server must stop."""
 
 
 class ImpossibleMessage(InvariantViolation):
-    """A message says what no correct server can say. It was ignored; its sender is at fault."""
+    """The core ignored a message that no correct server could send. The sender is at fault."""
 
 
 @value
 class HardState:
-    """currentTerm and votedFor: one value, because they must reach the disk as one (§5.2).
+    """currentTerm and votedFor, in one value because they must be persisted atomically (§5.2).
 
     ``recovering`` is 0, except for a server that lost entries of its log (``raft.core.recovering``)
     or its whole disk (``raft.core.forgotten``).
@@ -43,10 +43,10 @@ class HardState:
 
 @value
 class LogSlice:
-    """Entries that follow directly on ``prev_index``, whose term is ``prev_term``.
+    """Consecutive entries that follow the entry at ``prev_index``, whose term is ``prev_term``.
 
-    Its invariants: there are no gaps (an entry's place is its index), terms never fall from one
-    entry to the next, ``prev_term`` included (§5.3), and configurations can be read.
+    Invariants: terms never decrease, starting from ``prev_term`` (§5.3), and every configuration
+    entry can be decoded.
     """
 
     prev_index: Index
@@ -59,7 +59,7 @@ class LogSlice:
         return Index(self.prev_index + len(self.entries))
 
     def fault(self, leader_term: Term) -> str | None:
-        """Return which invariant is broken, None if none is. No leader may send a broken slice."""
+        """Describe the first violated invariant, or return None. A correct leader violates none."""
         term = self.prev_term
         if (self.prev_index == 0) != (self.prev_term == 0):
             return f"entry {self.prev_index} cannot have term {self.prev_term}"
@@ -80,7 +80,7 @@ class LogSlice:
 
 @value
 class Snapshot:
-    """The state machine after ``index``, in place of all entries up to there (§7)."""
+    """The state of the state machine at ``index``. It replaces the log up to that index (§7)."""
 
     index: Index
     term: Term
@@ -101,10 +101,10 @@ def size_of(entries: Iterable[Entry]) -> int:
 
 
 class Log:
-    """The entries of one server behind its snapshot.
+    """The entries of one server that have not been compacted.
 
-    ``prev_index`` and ``prev_term`` are those of the last entry that was compacted away, or 0. The
-    entries up to there are committed, so they are the same on all servers (§7).
+    ``prev_index`` and ``prev_term`` belong to the last compacted entry, or are 0. Compacted entries
+    are committed, so they are the same on all servers (§7).
     """
 
     __slots__ = ("_entries", "last_index", "prev_index", "prev_term")
@@ -148,7 +148,7 @@ class Log:
         return self._entries[index - self.prev_index - 1]
 
     def entries(self, first: int, last: int) -> tuple[Entry, ...]:
-        """Return the entries from ``first`` to ``last``, both included, as far as they exist."""
+        """Return the existing entries from ``first`` to ``last``, inclusive."""
         if first > last:
             return ()
         offset = self.prev_index + 1
@@ -157,7 +157,7 @@ class Log:
     def batch(self, first: Index, limit: int) -> tuple[tuple[Entry, ...], int]:
         """Return the entries from ``first`` on that fit in ``limit`` bytes, and their size.
 
-        Returns at least one entry, because one that is over the limit must be sent, too.
+        The result has at least one entry, because an entry over the limit must be sent too.
         """
         start = end = first - self.prev_index - 1
         size = 0
@@ -180,14 +180,14 @@ class Log:
         self.last_index = Index(self.prev_index + len(self._entries))
 
     def compact(self, index: Index) -> None:
-        """Forget the entries up to ``index``, which must be there."""
+        """Discard the entries up to ``index``, which must be in the log."""
         term = self.term_at(index)
         assert term is not None
         del self._entries[: index - self.prev_index]
         self.prev_index, self.prev_term = index, term
 
     def restart(self, prev_index: Index, prev_term: Term) -> None:
-        """Forget all entries. The next one will have the index after ``prev_index``."""
+        """Discard all entries. The next entry will have index ``prev_index`` + 1."""
         self._entries.clear()
         self.prev_index, self.prev_term = prev_index, prev_term
         self.last_index = prev_index
@@ -202,7 +202,7 @@ class Log:
     def last_index_of_term(self, term: Term, not_after: int) -> Index | None:
         """Return the last index ≤ ``not_after`` with an entry of ``term``, None if there is none.
 
-        Terms never fall along a log, so the search ends where they get smaller.
+        Terms never decrease along a log, so the backward search stops at the first smaller term.
         """
         for index in range(min(not_after, self.last_index), max(0, self.prev_index - 1), -1):
             found = self.term_at(index)

@@ -1,12 +1,12 @@
-"""The members of the cluster, and the legal steps from one configuration to the next.
+"""Cluster configurations, and the safe steps from one configuration to the next.
 
-A configuration is an entry of the log and counts from the moment it is *appended*, committed
-or not (§6; thesis §4.1); if the entry is removed again, the one before it counts. What makes
-changes safe is that the majorities of neighbouring configurations share a server:
+A configuration is a log entry that takes effect when it is *appended*, committed or not (§6; thesis
+§4.1). If the entry is deleted, the server falls back to the previous configuration. Changes are
+safe because the majorities of consecutive configurations overlap:
 
-* one voter more or less: majorities overlap by themselves (thesis §4.1);
+* if one voter is added or removed, any two majorities overlap (thesis §4.1);
 * any other change goes through a *joint* configuration, in which elections and commitment
-  need a majority of the old voters and one of the new (§6)::
+  need separate majorities of the old and the new voters (§6)::
 
       C_old ────▶ C_old,new ────▶ C_new
                appended        appended when C_old,new is committed
@@ -25,24 +25,24 @@ from raft.core.quorum import is_quorum, quorum_value
 from raft.core.value import value
 
 MAX_CONFIGURATION_BYTES = 128 * 1024
-"""A longer one is refused: a configuration must fit into a message, beside other data."""
+"""The maximum size of an encoded configuration, which must fit in a message with other data."""
 
 _NOT_A_CONFIGURATION = (
     *(ValueError, KeyError, TypeError, AttributeError),
     OverflowError,  # JSON can hold an infinite number,
-    RecursionError,  # and lists in lists without end
+    RecursionError,  # and arbitrarily nested lists
 )
 
 Number = TypeVar("Number", int, float)
 
 
 class ConfigurationError(ValueError):
-    """A change that is impossible; the message says why."""
+    """A membership change is impossible, or an encoded configuration is malformed."""
 
 
 @value
 class AddLearner:
-    """Let a server receive the log without counting in any majority (thesis §4.2.1)."""
+    """Add a server that receives the log but does not count toward a majority (thesis §4.2.1)."""
 
     server: ServerId
     address: str = ""
@@ -50,7 +50,7 @@ class AddLearner:
 
 @value
 class AddVoter:
-    """Make a server a voter: a new one, or a learner that is promoted."""
+    """Add a new voter, or promote a learner."""
 
     server: ServerId
     address: str = ""
@@ -65,18 +65,18 @@ class Demote:
 
 @value
 class Remove:
-    """Take a server out of the cluster."""
+    """Remove a server from the cluster."""
 
     server: ServerId
 
 
 Change = AddLearner | AddVoter | Demote | Remove
-"""The changes that users can ask for."""
+"""The membership changes that users can request."""
 
 
 @value
 class Move:
-    """Write down the new address of a member that has moved. Leaders do this by themselves."""
+    """Record the new address of a member. Leaders propose this change automatically."""
 
     server: ServerId
     address: str
@@ -86,11 +86,11 @@ class Move:
 class Configuration:
     """The servers of a cluster. Ids are sorted; ``addresses`` covers those that have one.
 
-    ``outgoing`` are the old voters while the configuration is joint, else empty. A voter on its
-    way to learner is in ``outgoing`` and in ``learners``.
+    ``outgoing`` holds the old voters while the configuration is joint, and is empty otherwise. A
+    voter that is being demoted is in both ``outgoing`` and ``learners``.
 
-    ``removed`` are the numbers of all servers that were removed. They are never used again: other
-    servers may still count the promises of the removed server, and a new server with its number
+    ``removed`` holds the ids of all removed servers. These ids are never reused: other servers may
+    still count the removed server's votes and acknowledgements, and a new server with the same id
     could vote a second time in a term.
     """
 
@@ -102,7 +102,7 @@ class Configuration:
 
     @property
     def is_joint(self) -> bool:
-        """Elections and commitment need a majority of both ``voters`` and ``outgoing``."""
+        """Whether elections and commitment need majorities of both ``voters`` and ``outgoing``."""
         return bool(self.outgoing)
 
     @property
@@ -111,11 +111,11 @@ class Configuration:
         return tuple(sorted({*self.voters, *self.outgoing, *self.learners}))
 
     def is_voter(self, server: ServerId) -> bool:
-        """Tell whether a server's vote counts in one of the majorities."""
+        """Return whether a server is among the old or the new voters."""
         return server in self.voters or server in self.outgoing
 
     def is_quorum(self, agreeing: Iterable[ServerId], quorum: Callable[[int], int]) -> bool:
-        """Tell whether enough voters agree: of both sets, if the configuration is joint (§6)."""
+        """Return whether enough voters agree; in a joint configuration, of both sets (§6)."""
         agreed = set(agreeing)
         return all(is_quorum(half, agreed, quorum(len(half))) for half in self._halves())
 
@@ -124,8 +124,8 @@ class Configuration:
     ) -> Number:
         """Return the highest value that enough voters have reached.
 
-        Voters that are not in ``values`` count with ``missing``. For a joint configuration this is
-        the lower one of the values for the two sets of voters.
+        A voter that is not in ``values`` has the value ``missing``. In a joint configuration, the
+        result is the lower of the results for the two sets of voters.
         """
         reached = quorum_value(
             [values.get(v, missing) for v in self.voters], quorum(len(self.voters))
@@ -145,7 +145,7 @@ class Configuration:
     # --- Steps -------------------------------------------------------------------------------
 
     def after(self, changes: Iterable[Change | Move]) -> Configuration:
-        """Return the configuration that these changes ask for. Raises ConfigurationError."""
+        """Return the configuration that results from ``changes``. Raises ConfigurationError."""
         voters, learners, removed = set(self.voters), set(self.learners), set(self.removed)
         addresses = dict(self.addresses)
         for change in changes:
@@ -189,7 +189,7 @@ class Configuration:
         return _configuration(voters, learners, (), addresses, removed)
 
     def next_step(self, target: Configuration) -> Configuration:
-        """Return what to append on the way to ``target``: itself, or the joint step before it."""
+        """Return the next configuration to append: ``target``, or the joint one before it."""
         if len(set(self.voters) ^ set(target.voters)) <= 1:
             return target
         return _configuration(
@@ -207,7 +207,7 @@ class Configuration:
     # --- In the log --------------------------------------------------------------------------
 
     def encode(self) -> bytes:
-        """Return the configuration as the data of a log entry: JSON, so that people can read it."""
+        """Return the configuration as the data of a log entry, in human-readable JSON."""
         return json.dumps(
             {
                 "voters": self.voters,
@@ -220,7 +220,7 @@ class Configuration:
         ).encode()
 
     def too_long(self) -> str | None:
-        """Return why this configuration is too long for the log, None if it is not."""
+        """Return an error message if the configuration is too large for the log, else None."""
         if (size := len(self.encode())) <= MAX_CONFIGURATION_BYTES:
             return None
         return f"the configuration has {size} bytes; at most {MAX_CONFIGURATION_BYTES} are taken"
@@ -229,7 +229,7 @@ class Configuration:
     def decode(cls, data: bytes) -> Configuration:
         """Read what ``encode`` wrote. Raises ConfigurationError."""
         try:
-            fields = {"removed": (), **json.loads(data)}  # Older logs do not have it.
+            fields = {"removed": (), **json.loads(data)}  # Older logs lack "removed".
             addresses = {ServerId(int(s)): str(a) for s, a in fields["addresses"].items()}
             parts = [
                 [ServerId(int(s)) for s in fields[name]]
@@ -263,16 +263,16 @@ def _sorted(servers: Iterable[ServerId]) -> tuple[ServerId, ...]:
 
 @value
 class Placed:
-    """A configuration and the index of the entry that it stands in."""
+    """A configuration and the index of the entry that holds it."""
 
     index: Index
     configuration: Configuration
 
 
 class Configurations:
-    """The configurations in one server's log; the latest one counts.
+    """The configurations in one server's log. The latest one is in effect.
 
-    Invariant: indexes rise; the first configuration is that of the snapshot, or of the founders.
+    Invariant: indexes increase, and the first configuration is the snapshot's or the initial one.
     """
 
     __slots__ = ("_placed",)
@@ -282,39 +282,39 @@ class Configurations:
 
     @property
     def latest(self) -> Configuration:
-        """The configuration that counts."""
+        """The configuration that is in effect."""
         return self._placed[-1].configuration
 
     @property
     def index(self) -> Index:
-        """The index of the entry that the latest configuration stands in."""
+        """The index of the entry that holds the latest configuration."""
         return self._placed[-1].index
 
     @property
     def before(self) -> Configuration:
-        """The configuration before the latest; the latest if that is all there is."""
+        """The previous configuration, or the latest if there is only one."""
         return self._placed[-2:][0].configuration
 
     def at(self, index: Index) -> Placed:
-        """Return the configuration that counted at ``index``."""
+        """Return the configuration that was in effect at ``index``."""
         for placed in reversed(self._placed):
             if placed.index <= index:
                 return placed
         return self._placed[0]
 
     def append(self, index: Index, configuration: Configuration) -> None:
-        """Note a configuration that was appended at ``index``."""
+        """Record a configuration that was appended at ``index``."""
         self._placed.append(Placed(index, configuration))
 
     def truncate(self, from_index: Index) -> bool:
-        """Forget configurations from ``from_index`` on; tell whether the latest changed."""
+        """Drop the configurations from ``from_index`` on. Return whether the latest changed."""
         before = len(self._placed)
         while len(self._placed) > 1 and self._placed[-1].index >= from_index:
             self._placed.pop()
         return len(self._placed) != before
 
     def compact(self, index: Index) -> None:
-        """Forget all configurations before the one that counted at ``index``."""
+        """Drop all configurations before the one that was in effect at ``index``."""
         while len(self._placed) > 1 and self._placed[1].index <= index:
             del self._placed[0]
 

@@ -1,8 +1,8 @@
-"""What Raft servers say to each other, in the paper's words (Figure 2).
+"""The messages between Raft servers, named as in the paper (Figure 2).
 
-Messages are immutable. The core returns and receives them, and does not know how they travel.
-Server ids are whole numbers from 1; terms and log indexes are whole numbers from 0, where 0 means
-"none yet". Every refusal says why.
+Messages are immutable, and the core does not know how they are transported. Server ids are integers
+from 1. Terms and log indexes are integers from 0, where 0 means "none yet". Every rejection carries
+its reason.
 """
 
 from __future__ import annotations
@@ -18,21 +18,21 @@ Index = NewType("Index", int)
 
 
 class EntryKind(enum.IntEnum):
-    """What an entry of the log is for."""
+    """The type of a log entry."""
 
     NOOP = 0
     """Every new leader appends one, so that it can commit older entries (§5.4.2, §8)."""
     COMMAND = 1
     """A command for the state machine."""
     CONFIGURATION = 2
-    """The members of the cluster from here on (§6)."""
+    """A cluster configuration (§6)."""
     BATCH = 3
-    """Several commands, each with the effect of an entry of its own (``raft.machine.batch``)."""
+    """Several commands, each applied as if it had its own entry (``raft.machine.batch``)."""
 
 
 @value
 class Entry:
-    """One entry of the log. Its index is its place, so a slice of entries has no gaps."""
+    """A log entry. Its index is implied by its position, so a sequence of entries has no gaps."""
 
     term: Term
     kind: EntryKind = EntryKind.COMMAND
@@ -44,24 +44,27 @@ class Entry:
 
 @value
 class Granted:
-    """The voter gave its one vote of this term to the candidate."""
+    """The voter granted its vote for this term to the candidate."""
 
 
 @value
 class StaleTerm:
-    """The sender's term is older than the receiver's; the reply's term says how far."""
+    """The request's term is older than the receiver's, which is in the reply's ``term``."""
 
 
 @value
 class AlreadyVoted:
-    """The voter's one vote of this term belongs to another candidate."""
+    """The voter has already voted for another candidate in this term."""
 
     candidate: ServerId
 
 
 @value
 class LogBehind:
-    """The candidate's log is less up-to-date than the voter's, which ends here (§5.4.1)."""
+    """The candidate's log is less up-to-date than the voter's (§5.4.1).
+
+    The fields describe the voter's last entry.
+    """
 
     last_log_index: Index
     last_log_term: Term
@@ -71,7 +74,7 @@ class LogBehind:
 class LeaderAlive:
     """The voter heard from a leader less than an election timeout ago (§6; thesis §4.2.3).
 
-    None: the voter itself started less than that ago, and may have heard from one before.
+    ``leader`` is None if the voter restarted within that time, and may have heard from one before.
     """
 
     leader: ServerId | None
@@ -93,9 +96,10 @@ class Appended:
 class Mismatch:
     """The follower has no entry with the leader's prevLogTerm at prevLogIndex (end of §5.3).
 
-    ``prev_log_index`` repeats what was refused, so that the leader knows which request this
-    answers. ``conflict_term`` is the term of the follower's entry there (0: its log is
-    shorter), ``first_index`` the first index it stores for that term (or one past its last).
+    ``prev_log_index`` echoes the request, so that the leader can tell which request was rejected.
+    ``conflict_term`` is the term of the follower's entry at that index, and ``first_index`` the
+    first index that it stores for that term. If the follower's log is shorter, they are 0 and its
+    last index + 1.
     """
 
     prev_log_index: Index
@@ -112,8 +116,8 @@ AppendOutcome = Appended | StaleTerm | Mismatch
 class RequestVote:
     """A candidate asks for a vote (§5.2).
 
-    ``transfer``: the leader itself asked for this election (TimeoutNow), so voters that still
-    hear from it do not refuse for that reason (thesis §4.2.3).
+    ``transfer`` is set if the leader requested this election with TimeoutNow. Voters then consider
+    the request even though they have a current leader (thesis §4.2.3).
     """
 
     src: ServerId
@@ -126,7 +130,7 @@ class RequestVote:
 
 @value
 class RequestVoteReply:
-    """The answer to RequestVote; ``term`` is the voter's term after deciding."""
+    """The reply to RequestVote. ``term`` is the voter's term after handling the request."""
 
     src: ServerId
     dst: ServerId
@@ -138,11 +142,12 @@ class RequestVoteReply:
 class AppendEntries:
     """A leader replicates entries; without entries it is a heartbeat (§5.2, §5.3).
 
-    ``round`` counts the leader's broadcasts in this term. The reply repeats it, which proves that
+    ``round`` counts the leader's broadcasts in this term. The reply echoes it, which proves that
     the follower still accepted this leader after the round began (§8).
-    ``match_index`` is the index up to which the follower has acknowledged its log in this term. A
-    follower whose log is shorter knows by this that its disk lost entries. ``recovered`` is the
-    number of a recovery that is over, else 0 (``raft.core.forgotten``).
+
+    ``match_index`` is the highest index that the follower has acknowledged in this term. If the
+    follower's log is shorter, its disk has lost entries. ``recovered`` is the follower's recovery
+    number once that recovery is complete, else 0 (``raft.core.forgotten``).
     """
 
     src: ServerId
@@ -159,11 +164,11 @@ class AppendEntries:
 
 @value
 class AppendEntriesReply:
-    """The answer to AppendEntries; ``term`` is the follower's term after deciding.
+    """The reply to AppendEntries. ``term`` is the follower's term after handling the request.
 
-    For ``patience`` milliseconds after the request arrived, the follower votes for nobody else
-    (thesis §6.4.1): the leader's lease depends on it. ``recovery`` is 0, except in the replies of a
-    server that lost its disk (``raft.core.forgotten``), which count in no majority.
+    The follower denies votes to other servers for ``patience`` milliseconds after the request
+    arrived. The leader's lease depends on that (thesis §6.4.1). ``recovery`` is 0 unless the
+    follower lost its disk and must not count toward a majority (``raft.core.forgotten``).
     """
 
     src: ServerId
@@ -179,8 +184,8 @@ class AppendEntriesReply:
 class RequestPreVote:
     """A server asks whether it could win an election in ``term``, the one after its own.
 
-    Neither the question nor the answer changes a term, so a server that was cut off does not make
-    the terms rise (thesis §9.6).
+    Neither the request nor the reply changes a term, so a partitioned server does not drive terms
+    up (thesis §9.6).
     """
 
     src: ServerId
@@ -192,7 +197,7 @@ class RequestPreVote:
 
 @value
 class RequestPreVoteReply:
-    """The answer about ``election_term``; ``term`` is the current term of the voter."""
+    """The reply to RequestPreVote for ``election_term``. ``term`` is the voter's current term."""
 
     src: ServerId
     dst: ServerId
@@ -212,10 +217,10 @@ class TimeoutNow:
 
 @value
 class InstallSnapshot:
-    """A leader sends a piece of its snapshot to a follower that lags too far behind (§7).
+    """A leader sends a chunk of its snapshot to a follower that lags too far behind (§7).
 
-    ``size`` and ``checksum`` (CRC-32) are those of the whole snapshot, of which ``data`` is the
-    part at ``offset``. ``configuration`` is the one in force at ``last_index``, from the entry at
+    ``size`` and ``checksum`` (CRC-32) describe the whole snapshot, and ``data`` is the chunk at
+    ``offset``. ``configuration`` is the configuration as of ``last_index``, from the entry at
     ``configuration_index``.
     """
 
@@ -234,16 +239,16 @@ class InstallSnapshot:
 
     @property
     def asks(self) -> bool:
-        """The message has no data: it only asks where to go on, while a piece is on its way."""
+        """Whether this is an empty chunk, which only asks for the follower's offset."""
         return self.size > 0 and not self.data
 
 
 @value
 class InstallSnapshotReply:
-    """The answer to InstallSnapshot: how much of the snapshot the follower has.
+    """The reply to InstallSnapshot: how much of the snapshot the follower has.
 
-    ``next_offset`` is where the leader should go on; it is 0 after a restart of the follower.
-    ``installed``: the follower has all of it.
+    ``next_offset`` is the offset of the chunk that the follower needs next; a restart resets it to
+    0. ``installed`` is set once the follower has the whole snapshot.
     ``patience`` and ``recovery`` are as in :class:`AppendEntriesReply`.
     """
 
@@ -260,7 +265,7 @@ class InstallSnapshotReply:
 
 @value
 class ReadIndex:
-    """A follower asks its leader at which index a read is up to date (thesis §6.4)."""
+    """A follower asks its leader for the index that a linearizable read must see (thesis §6.4)."""
 
     src: ServerId
     dst: ServerId
@@ -270,7 +275,7 @@ class ReadIndex:
 
 @value
 class ReadIndexReply:
-    """The answer to ReadIndex: the read ``context`` may be answered once ``index`` is applied."""
+    """The reply to ReadIndex: the read ``context`` may be served once ``index`` is applied."""
 
     src: ServerId
     dst: ServerId

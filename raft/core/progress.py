@@ -1,17 +1,17 @@
-"""What a leader knows of one follower (Figure 2, volatile state on leaders).
+"""The leader's view of one follower's log (Figure 2, volatile state on leaders).
 
 ::
 
-            a refusal, or a new leader
+            a rejection, or a new leader
       ┌────────────────────────────────────┐
       ▼                                    │
     PROBE ──────── an acknowledgement ──▶ REPLICATE
-    one append at a time,                 appends follow each other without
-    nextIndex waits for the answer        waiting; nextIndex runs ahead
+    one append at a time;                 appends are pipelined;
+    nextIndex waits for the reply         nextIndex advances optimistically
       │                                    ▲
-      │ what it needs is compacted away    │ it has the snapshot
+      │ the next entry was compacted       │ the snapshot is installed
       └──────────────▶ SNAPSHOT ───────────┘
-                       one piece at a time
+                       one chunk at a time
 """
 
 from __future__ import annotations
@@ -26,23 +26,23 @@ from raft.core.messages import Index
 
 
 class ProgressState(enum.Enum):
-    """How a leader sends to a follower."""
+    """How the leader replicates to a follower."""
 
     PROBE = "probe"
-    """It does not know where the logs part: one append at a time."""
+    """The leader does not know where the logs diverge, and sends one append at a time."""
     REPLICATE = "replicate"
-    """It knows that the follower keeps up: appends are sent ahead of their answers."""
+    """The logs match, and the leader sends appends without waiting for replies."""
     SNAPSHOT = "snapshot"
-    """The follower needs entries that are compacted away: it gets a snapshot in pieces."""
+    """The follower needs compacted entries, so the leader sends a snapshot in chunks."""
 
 
-# To look up a member of an enumeration costs Python 3.11 as much as a method call, or two.
+# In Python 3.11, looking up an enum member costs as much as one or two method calls.
 _REPLICATE: Final = ProgressState.REPLICATE
 
 
 @dataclass(slots=True)
 class Window:
-    """The appends that are out and not acknowledged, bounded in number and in bytes."""
+    """The unacknowledged appends to one follower, limited in number and in bytes."""
 
     max_messages: int
     max_bytes: int
@@ -51,11 +51,11 @@ class Window:
 
     @property
     def full(self) -> bool:
-        """Nothing more may be sent until something is acknowledged."""
+        """Whether the leader must wait for an acknowledgement before it sends more."""
         return len(self._appends) >= self.max_messages or self._bytes >= self.max_bytes
 
     def add(self, last_index: Index, size: int) -> None:
-        """Note an append that went out."""
+        """Record an append that was sent."""
         self._appends.append((last_index, size))
         self._bytes += size
 
@@ -78,21 +78,21 @@ class Transfer:
     checksum: int
     offset: int = 0
     waiting: bool = False
-    """The piece at ``offset`` was sent and is not answered yet."""
+    """Whether the chunk at ``offset`` is in flight."""
     sent_in: int = 0
-    """The number of the last broadcast when that piece was sent."""
+    """The heartbeat round in which that chunk was sent."""
 
     def sent(self, round_: int) -> None:
-        """Note that a piece went out."""
+        """Record that the chunk at ``offset`` was sent."""
         self.waiting = True
         self.sent_in = round_
 
     def go_on_from(self, offset: int, round_: int) -> bool:
-        """Go on at the ``offset`` that a reply asks for; False: the reply may be old.
+        """Continue at the ``offset`` in a reply. Return False if the reply may be stale.
 
-        A reply that asks for the same or an earlier offset is ambiguous: the piece was lost, or the
-        reply was sent before the piece arrived. Only the reply to a broadcast that was sent after
-        the piece proves the loss (unless messages overtook each other: then a piece is sent twice).
+        A reply with the same or an earlier offset is ambiguous: either the chunk was lost, or the
+        reply was sent before the chunk arrived. Only a reply from a later round proves the loss.
+        If messages were reordered, the chunk is merely sent twice.
         """
         if offset <= self.offset and round_ <= self.sent_in:
             return False
@@ -105,8 +105,8 @@ class Transfer:
 class Progress:
     """nextIndex and matchIndex of one follower (Figure 2, volatile state on leaders).
 
-    Invariant: 0 ≤ match_index < next_index. While one leader leads, match_index never falls, unless
-    the follower loses its disk.
+    Invariant: 0 ≤ match_index < next_index. Within a term, match_index never decreases unless the
+    follower loses its disk.
     """
 
     next_index: Index
@@ -114,26 +114,26 @@ class Progress:
     match_index: Index = Index(0)
     state: ProgressState = ProgressState.PROBE
     round: int = 0
-    """The newest broadcast of this leader that the follower has answered."""
+    """The latest heartbeat round that the follower has acknowledged."""
     patience: int = 0
-    """Milliseconds after that broadcast in which the follower votes for nobody else."""
+    """For how many milliseconds after that round the follower denies votes to other servers."""
     heard_at: float = 0.0
-    """When the follower last answered anything, in virtual seconds."""
+    """The time of the follower's last reply, in virtual seconds."""
     waiting: bool = False
-    """PROBE only: an append was sent and is not answered yet. Heartbeats probe the same index."""
+    """PROBE only: whether an append is in flight. Heartbeats probe the same index."""
     back_since: int = 0
-    """The first broadcast after next_index last went back; replies to earlier ones are old."""
+    """The first round after ``next_index`` last decreased. Earlier rejections are stale."""
     recovery: int = 0
-    """The number of the recovery of a follower that lost its disk, else 0."""
+    """The recovery number of a follower that lost its disk, else 0."""
     recovering_since: int = 0
-    """The first broadcast after the leader learnt of the loss; earlier replies do not count."""
+    """The first round after the leader learned of the loss. Earlier replies are ignored."""
     first_new: Index = Index(0)
-    """The first entry that was appended after this leader learnt of the loss."""
+    """The index of the first entry appended after the leader learned of the loss."""
     transfer: Transfer | None = None
-    """SNAPSHOT only."""
+    """SNAPSHOT only: the snapshot that is being sent."""
 
     def may_append(self, last_index: Index) -> bool:
-        """Tell whether there are entries that may be sent now."""
+        """Return whether there are entries that may be sent now."""
         return (
             self.transfer is None
             and self.next_index <= last_index
@@ -142,7 +142,7 @@ class Progress:
         )
 
     def sent(self, last_index: Index, size: int) -> None:
-        """Note that an append with entries up to ``last_index`` went out."""
+        """Record that an append with entries up to ``last_index`` was sent."""
         if self.state is not _REPLICATE:
             self.waiting = True
         else:
@@ -150,18 +150,18 @@ class Progress:
             self.window.add(last_index, size)
 
     def send_snapshot(self, snapshot: Snapshot) -> Transfer:
-        """Begin to send a snapshot, or go on with the one that is on its way."""
+        """Start sending ``snapshot``, unless a transfer is in progress. Return the transfer."""
         if self.transfer is None:
             self.state = ProgressState.SNAPSHOT
             self.transfer = Transfer(snapshot, snapshot.checksum)
         return self.transfer
 
     def acknowledged(self, match_index: Index) -> None:
-        """Note that the logs agree up to ``match_index``; an older answer changes nothing.
+        """Record that the logs match up to ``match_index``.
 
-        Acknowledgements may arrive late, twice and out of order, so both indexes only rise. A probe
-        is answered by an acknowledgement that reaches the probed index, and a snapshot by one that
-        reaches the snapshot's end.
+        Acknowledgements may be late, duplicated or reordered, so both indexes only increase. PROBE
+        ends when an acknowledgement reaches the probed index, and SNAPSHOT when one reaches the
+        snapshot's last index.
         """
         reached = self.next_index - 1 if self.transfer is None else self.transfer.snapshot.index
         if match_index >= reached:
@@ -174,21 +174,22 @@ class Progress:
             self.window.acknowledged(match_index)
 
     def forgotten(self, recovery: int, round_: int, first_new: Index) -> None:
-        """Start again with a follower that says that it lost its disk."""
+        """Reset the progress of a follower that reports that it lost its disk."""
         self.recovery, self.recovering_since, self.first_new = recovery, round_, first_new
         self.match_index, self.next_index = Index(0), first_new
         self.state, self.transfer, self.waiting = ProgressState.PROBE, None, False
         self.window.clear()
 
     def refused(self, prev_log_index: Index, retry_from: Index, round_: int) -> bool:
-        """Go back to ``retry_from`` because ``prev_log_index`` did not match.
+        """Lower nextIndex to ``retry_from`` because the follower rejected ``prev_log_index``.
 
-        But never below matchIndex, because up to there the logs are equal. (``retry_from`` can be
-        lower if the leader has compacted the entries of the conflicting term: then it is only the
-        follower's hint, the first index of that term.)
-        Returns False, and changes nothing, if the refusal is old: the request was sent before
-        nextIndex last went back, or an acknowledgement contradicts it, or it does not answer the
-        current probe. (For a follower that lost its disk see ``forgotten``.)
+        nextIndex stays above matchIndex, because the logs match up to there. ``retry_from`` can be
+        lower if the leader has compacted the entries of the conflicting term: it is then only the
+        follower's hint, the first index of that term.
+
+        Return False and change nothing if the rejection is stale: its request was sent before
+        nextIndex last decreased, an acknowledgement contradicts it, or it is not the reply to the
+        current probe. See ``forgotten`` for a follower that lost its disk.
         """
         if self.state is ProgressState.SNAPSHOT or round_ < self.back_since:
             return False

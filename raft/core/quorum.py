@@ -14,7 +14,7 @@ def majority(size: int) -> int:
 
 
 def is_quorum(members: Collection[int], agreeing: Iterable[int], quorum: int) -> bool:
-    """Tell whether at least ``quorum`` of the members agree; others do not count."""
+    """Return whether at least ``quorum`` of the members agree. Non-members do not count."""
     return len(set(agreeing) & set(members)) >= quorum
 
 

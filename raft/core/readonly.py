@@ -1,8 +1,8 @@
-"""Reads that need no entry in the log (§8; ReadIndex, thesis §6.4).
+"""Linearizable reads that do not go through the log (§8; ReadIndex, thesis §6.4).
 
-A leader notes its commitIndex and sends a round of heartbeats. When a majority has answered, no
-newer leader had replaced it when the read came. Then a server that has applied the noted index may
-answer the read: the leader itself, or the follower that asked.
+The leader records its commitIndex and sends a round of heartbeats. Replies from a majority prove
+that no newer leader existed when the read arrived. The leader, or the follower that asked, may then
+serve the read once it has applied the recorded index.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from raft.core.value import value
 
 @value
 class ReadState:
-    """The read ``context`` may be answered once ``index`` is applied."""
+    """The read ``context`` may be served once ``index`` is applied."""
 
     context: int
     index: Index
@@ -21,7 +21,7 @@ class ReadState:
 
 @value
 class ReadRequest:
-    """A read that ``server`` wants to answer."""
+    """A read that ``server`` wants to serve."""
 
     server: ServerId
     context: int
@@ -29,9 +29,9 @@ class ReadRequest:
 
 @value
 class PendingRead:
-    """A read that waits for the answers to the broadcast ``round``.
+    """A read that waits for a majority to acknowledge the heartbeats of ``round``.
 
-    ``index`` is the commitIndex when the read came.
+    ``index`` is the commitIndex when the read arrived.
     """
 
     request: ReadRequest
@@ -54,20 +54,20 @@ class ReadQueue:
         return bool(self._pending)
 
     def wait_for_commit(self, request: ReadRequest) -> None:
-        """Keep a read until this leader has committed an entry of its term."""
+        """Queue a read until this leader has committed an entry of its term."""
         self._early.append(request)
 
     def take_early(self) -> list[ReadRequest]:
-        """Return the reads that ``wait_for_commit`` kept, and forget them."""
+        """Remove and return the reads that ``wait_for_commit`` queued."""
         early, self._early = self._early, []
         return early
 
     def wait_for_round(self, read: PendingRead) -> None:
-        """Keep a read until its round is confirmed. Rounds must not be lower than before."""
+        """Queue a read until its round is confirmed. Rounds must not decrease between calls."""
         self._pending.append(read)
 
     def take_confirmed(self, round_: int) -> list[PendingRead]:
-        """Return the reads that wait for ``round_`` or an earlier one, and forget them."""
+        """Remove and return the reads that wait for ``round_`` or an earlier round."""
         done = 0
         while done < len(self._pending) and self._pending[done].round <= round_:
             done += 1

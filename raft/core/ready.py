@@ -1,4 +1,4 @@
-"""What the core hands out: work to do, and why something was refused."""
+"""The core's outputs: ``Ready``, the work to perform, and ``Declined``, a refused request."""
 
 from __future__ import annotations
 
@@ -13,39 +13,39 @@ from raft.core.value import value
 
 @value
 class Ready:
-    """Work that the core hands out.
+    """Work that the caller of ``Core.ready`` must perform, in this order.
 
     1. Send ``messages``.
     2. Store ``hard_state``, ``snapshot`` and ``entries``, all or nothing (``LogStore.save``). Then
-       call ``persisted(number)``; if there was nothing to store, that may be left out.
+       call ``persisted(number)``, which is optional if there was nothing to store.
     3. Send ``messages_after_persist``, once this Ready *and every earlier one* is stored.
-    4. If ``restore``, let the state machine take over ``snapshot``, and call ``applied`` with its
+    4. If ``restore``, restore the state machine from ``snapshot`` and call ``applied`` with its
        index. Then apply ``committed_entries``, and call ``applied`` with the index of the last one.
     """
 
     number: int
     hard_state: HardState | None
-    """None: unchanged."""
+    """None if the hard state is unchanged."""
     snapshot: Snapshot | None
     """Replaces the stored snapshot, and all stored entries up to its index."""
     restore: bool
-    """The snapshot comes from a leader, so the state machine does not have its state yet."""
+    """Whether ``snapshot`` comes from a leader, so that the state machine must load it."""
     first_index: Index
-    """Where ``entries`` begin; all stored entries from there on are replaced, even by none. 0: the
-    stored log is unchanged."""
+    """The index of the first of ``entries``. All stored entries from this index on are deleted,
+    even if ``entries`` is empty. 0 if the stored log is unchanged."""
     entries: tuple[Entry, ...]
     messages: tuple[Message, ...]
     messages_after_persist: tuple[Message, ...]
-    """Votes and acknowledgements: they promise that something is stored."""
+    """Votes and acknowledgements, which are valid only once the state is stored."""
     first_committed: Index
     """The index of the first of ``committed_entries``."""
     committed_entries: tuple[Entry, ...]
     read_states: tuple[ReadState, ...]
-    """Reads that may be answered as soon as their index is applied."""
+    """Reads that may be served as soon as their index is applied."""
 
     @property
     def to_store(self) -> bool:
-        """There is something for the disk."""
+        """Whether there is anything to store."""
         return self.first_index > 0 or self.hard_state is not None or self.snapshot is not None
 
 
@@ -54,29 +54,29 @@ class Refusal(enum.IntEnum):
 
     NOT_LEADER = 0
     TRANSFERRING = 1
-    """Leadership is being handed over: ask the next leader."""
+    """A leadership transfer is in progress. Retry at the next leader."""
     BUSY = 2
-    """Too many bytes wait to be committed."""
+    """The leader has too many bytes of uncommitted entries."""
     NO_COMMIT_YET = 3
-    """The leader cannot change the members yet: it has not committed an entry of its term (without
-    this rule the single-server change, as first published, is unsafe; raft-dev, 2015), or not heard
-    from all servers that the change needs. Or a stale read reached a server that does not know yet
-    which entries are committed."""
+    """The leader cannot change the membership yet. It has not committed an entry of its term
+    (without this rule, single-server changes as first published are unsafe; raft-dev, 2015), or has
+    not heard from all servers that the change needs. Or a stale read reached a server that does not
+    yet know which entries are committed."""
     CHANGE_IN_PROGRESS = 4
-    """A change of the members is not committed yet."""
+    """The previous membership change is not committed yet."""
     CONFIGURATION_MOVED = 5
-    """The members have changed since the caller looked at them."""
+    """The configuration has changed since the caller read it."""
     IMPOSSIBLE = 6
-    """The change, or the target of the transfer, cannot be; the detail says why."""
+    """The change or the transfer target is invalid; ``Declined.detail`` explains why."""
     GIVEN_UP = 7
-    """Leadership was not handed over in time, or another server was elected meanwhile."""
+    """The leadership transfer timed out, or another server was elected meanwhile."""
     SILENT = 8
-    """Servers that the change needs do not answer. The change can be forced."""
+    """The change needs servers that do not respond. It can be forced."""
 
 
 @value
 class Declined:
-    """Nothing was done, for ``reason``; ``detail`` says it for a person."""
+    """A request was declined and had no effect. ``detail`` is a human-readable explanation."""
 
     reason: Refusal
     detail: str = ""

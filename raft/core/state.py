@@ -1,7 +1,7 @@
-"""A server's state (Figure 2, "State"), and the few ways in which it may change.
+"""A server's state (Figure 2, "State") and the operations that change it.
 
-What all roles share is here, with the invariants that no role may break. What each role does is in
-``follower.py``, ``candidate.py`` and ``leader.py``.
+This module holds the state that all roles share, and enforces its invariants. The behavior of each
+role is in ``follower.py``, ``candidate.py`` and ``leader.py``.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ from raft.core.messages import Entry, EntryKind, Index, Message, ServerId, Term
 from raft.core.readonly import ReadState
 from raft.core.rules import Rules
 
-# To look up a member of an enumeration costs Python 3.11 as much as a method call, or two.
+# In Python 3.11, looking up an enum member costs as much as one or two method calls.
 _ELECTION: Final = TimerKind.ELECTION
 _HEARTBEAT: Final = TimerKind.HEARTBEAT
 _CONFIGURATION: Final = EntryKind.CONFIGURATION
@@ -54,7 +54,7 @@ class Outbox:
 
 
 class State:
-    """The state of one server, in memory. ``Saves`` says how much of it is on disk."""
+    """The in-memory state of one server. ``saves`` tracks how much of it is on disk."""
 
     def __init__(
         self,
@@ -73,7 +73,7 @@ class State:
 
         # Persistent state on all servers.
         self.recovering = hard_state.recovering
-        self.recovery = self._number_recovery() if self.recovering == FORGOTTEN else 0
+        self.recovery = self._new_recovery_number() if self.recovering == FORGOTTEN else 0
         self.remember(hard_state.term, hard_state.voted_for)
         self.snapshot = snapshot
         if snapshot is None:
@@ -101,11 +101,11 @@ class State:
             if (entry := self.log.entry(index)).kind is _CONFIGURATION:
                 self._note_configuration(Index(index), entry)
 
-    # --- Who belongs to the cluster --------------------------------------------------------------
+    # --- Membership ------------------------------------------------------------------------------
 
     @property
     def configuration(self) -> Configuration:
-        """The latest configuration in the log, committed or not: the one that counts (§6)."""
+        """The latest configuration in the log. It is in effect, committed or not (§6)."""
         return self.configurations.latest
 
     @property
@@ -114,16 +114,16 @@ class State:
         return tuple(server for server in self.configuration.members if server != self.me)
 
     def is_quorum(self, agreeing: Iterable[ServerId]) -> bool:
-        """Tell whether these servers are enough to elect a leader."""
+        """Return whether these servers are enough to elect a leader."""
         return self.rules.is_quorum(self.configuration, agreeing)
 
     @property
     def may_campaign(self) -> bool:
-        """Tell whether this server may start an election: it must be a voter.
+        """Whether this server may start an election, which requires it to be a voter.
 
-        While the change that removes it is not committed, it still may: perhaps no other server has
-        a log that is good enough to win (thesis §4.2.2). But its own vote does not count any more.
-        A server that lost entries, or its disk, may not until it has recovered.
+        It still may while the change that removes it is uncommitted, because no other server's log
+        may be up-to-date enough to win (thesis §4.2.2). Its own vote does not count then. A server
+        that lost entries or its disk may not campaign until it has recovered.
         """
         placed = self.configurations
         return not self.recovering and (
@@ -131,29 +131,29 @@ class State:
             or (placed.index > self.commit_index and placed.before.is_voter(self.me))
         )
 
-    # --- Promises that were forgotten (``raft.core.forgotten``) -----------------------------------
+    # --- Recovery from a lost disk (``raft.core.forgotten``) -------------------------------------
 
     def forget_promises(self) -> None:
-        """Note that this server has lost its disk, and with it its promises."""
+        """Start recovering: this server lost its disk, including its votes and its log."""
         if not self.recovery and self.rules.recovers_from_forgetting():
-            self.recovering, self.recovery = FORGOTTEN, self._number_recovery()
+            self.recovering, self.recovery = FORGOTTEN, self._new_recovery_number()
             self.remember(self.term, self.voted_for)
             self.emit(PromisesForgotten(True))
 
     def promise_anew(self, leader: ServerId) -> None:
-        """End the recovery. The vote of this term, which may be given, counts as the leader's."""
+        """End the recovery. Set votedFor to ``leader``: the server may have voted in this term."""
         self.recovering, self.recovery = Term(0), 0
         self.remember(self.term, leader)
         self.emit(PromisesForgotten(False))
 
-    def _number_recovery(self) -> int:
-        """Return a random number for a recovery, from 1 on."""
+    def _new_recovery_number(self) -> int:
+        """Return a random recovery number, which is never 0."""
         return self._random.getrandbits(63) + 1
 
     # --- Terms and time --------------------------------------------------------------------------
 
     def remember(self, term: Term, voted_for: ServerId | None) -> None:
-        """Change currentTerm or votedFor, and with them what the disk must hold (§5.2)."""
+        """Set currentTerm and votedFor, and the hard state that must be persisted (§5.2)."""
         self.term = term
         self.voted_for = voted_for
         self.hard_state = self.rules.hard_state(term, voted_for)
@@ -161,7 +161,7 @@ class State:
             self.hard_state = replace(self.hard_state, recovering=self.recovering)
 
     def enter_term(self, term: Term) -> None:
-        """Raise currentTerm. The vote of the new term is free; its leader is not known."""
+        """Increase currentTerm, and clear votedFor and the known leader."""
         if term <= self.term:
             raise self.violation(f"terms only grow, but {term} follows {self.term}")
         self.remember(term, None)
@@ -169,13 +169,13 @@ class State:
         self.set_leader(None)
 
     def set_leader(self, leader: ServerId | None) -> None:
-        """Note who leads the current term."""
+        """Record the leader of the current term."""
         if leader != self.leader:
             self.leader = leader
             self.emit(LeaderChanged(self.term, leader))
 
     def end_recovery_if_over(self) -> None:
-        """Vote again once the log is known to hold all that this server ever acknowledged."""
+        """End the recovery once the stored log holds every entry this server helped to commit."""
         if self.recovering and self.saves.stable_index >= self.commit_index:
             committed_term = self.log.term_at(self.commit_index)
             if self.rules.has_recovered(self.recovering, committed_term):
@@ -183,16 +183,16 @@ class State:
                 self.remember(self.term, self.voted_for)
 
     def begin(self, now: float) -> None:
-        """Start at ``now`` as if a leader had just spoken.
+        """Act as if this server had heard from a leader at ``now``.
 
-        This server may have heard from a leader just before it crashed, and the lease of that
-        leader depends on it. In term 0 there was no leader.
+        It may have heard from one just before it crashed, and that leader's lease depends on it.
+        Term 0 has no leader.
         """
         if self.config.check_quorum and self.term > 0:
             self.heard_at = now
 
     def hear(self, leader: ServerId, now: float) -> None:
-        """Note that a message came from the leader of this term."""
+        """Record a message from the leader of this term, and reset the election timer."""
         self.set_leader(leader)
         self.heard, self.heard_at = leader, now
         self.arm_election_timer(now)
@@ -203,15 +203,15 @@ class State:
         self.heard, self.heard_at = None, float("-inf")
 
     def hears_leader(self, now: float) -> bool:
-        """Tell whether a leader spoke, or may have, less than the shortest election timeout ago.
+        """Return whether this server may have heard from a leader within the minimum timeout.
 
-        That counts even if this server has entered another term since: the lease of that leader
+        This holds even if the server has since entered another term, because that leader's lease
         still depends on this server.
         """
         return now - self.heard_at < self.config.election_timeout_min
 
     def arm_election_timer(self, now: float) -> None:
-        """Wait for a leader from now on, for a random time (§5.2)."""
+        """Reset the election timer to a new randomized timeout (§5.2)."""
         config = self.config
         timeout = self.rules.election_timeout(
             self._random, config.election_timeout_min, config.election_timeout_max
@@ -219,11 +219,11 @@ class State:
         self.arm(_ELECTION, now, timeout)
 
     def arm_heartbeat_timer(self, now: float) -> None:
-        """Wait until the next heartbeats are due."""
+        """Set the timer to fire when the next heartbeats are due."""
         self.arm(_HEARTBEAT, now, self.config.heartbeat_interval)
 
     def arm(self, kind: TimerKind, now: float, interval: float) -> None:
-        """Set the one timer."""
+        """Set the server's single timer to fire after ``interval``."""
         self.timer_kind = kind
         self.timer_interval = interval
         self.deadline = now + interval
@@ -232,27 +232,27 @@ class State:
     # --- The log ---------------------------------------------------------------------------------
 
     def append(self, entries: tuple[Entry, ...]) -> None:
-        """Add entries at the end; a configuration among them counts from now on (§6)."""
+        """Append entries. A configuration among them takes effect at once (§6)."""
         first_index = Index(self.log.last_index + 1)
         self.log.append(entries)
         self.emit(EntriesAppended(first_index, entries))
         for index, entry in enumerate(entries, first_index):
             if entry.kind is _CONFIGURATION:
                 self._note_configuration(Index(index), entry)
-                self._tell_configuration()
+                self._emit_configuration()
 
     def truncate(self, from_index: Index) -> None:
-        """Remove conflicting entries; a configuration among them no longer counts (§6)."""
+        """Delete conflicting entries. A configuration among them is rolled back (§6)."""
         if from_index <= self.commit_index:
             raise self.violation(f"entry {from_index} is committed and would be removed")
         self.log.truncate(from_index)
         self.saves.truncated(from_index)
         self.emit(EntriesTruncated(from_index))
         if self.configurations.truncate(from_index):
-            self._tell_configuration()
+            self._emit_configuration()
 
     def commit_to(self, index: Index) -> None:
-        """Raise commitIndex."""
+        """Advance commitIndex to ``index``."""
         if index == self.commit_index:
             return
         if not self.commit_index < index <= self.log.last_index:
@@ -271,32 +271,32 @@ class State:
 
     def install(self, snapshot: Snapshot) -> None:
         """Install a leader's snapshot (InstallSnapshot, receiver implementation 5 to 8)."""
-        # 5. Save the snapshot (``saves.install``); one with a smaller index is given up for it.
+        # 5. Save the snapshot (``saves.install``), and discard any with a smaller index.
         self.snapshot = snapshot
-        # 6. If an entry has the snapshot's last index and term, what follows it is retained.
+        # 6. If an entry has the snapshot's last index and term, retain the entries after it.
         retain = self.log.term_at(snapshot.index) == snapshot.term
         if retain:
             self.log.compact(snapshot.index)
             self.configurations.compact(snapshot.index)
-            # A server that joined later does not know the members of the beginning.
+            # A server that joined later does not know the initial configuration.
             self.configurations.begin_with(
                 Placed(snapshot.configuration_index, snapshot.configuration)
             )
         else:
-            # 7. Discard the entire log. Of what is on disk only the committed entries are known to
-            #    be among those that the snapshot stands for, until it is there itself.
+            # 7. Discard the entire log. Until the snapshot is saved, only the committed entries on
+            #    disk are known to agree with it.
             self.log.restart(snapshot.index, snapshot.term)
             self.saves.truncated(Index(self.commit_index + 1), rewrite=True)
             # 8. Load the snapshot's cluster configuration.
             configuration = self.rules.configuration_of(snapshot, self.configuration)
             self.configurations = Configurations(configuration, snapshot.configuration_index)
         self.commit_index = snapshot.index
-        # 8. Reset the state machine using the snapshot's contents: ``Ready.restore`` asks for it
-        #    once the snapshot is on disk. If the log is retained, too: what the snapshot stands for
-        #    is committed, but this server has not applied all of it.
+        # 8. Reset the state machine using the snapshot's contents: ``Ready.restore`` requests this
+        #    once the snapshot is on disk. That is needed even if the log is retained, because this
+        #    server has not applied all of the entries that the snapshot covers.
         self.saves.install(snapshot)
         self.emit(SnapshotInstalled(snapshot.index, snapshot.term, retain))
-        self._tell_configuration()
+        self._emit_configuration()
 
     def _note_configuration(self, index: Index, entry: Entry) -> None:
         try:
@@ -304,7 +304,7 @@ class State:
         except ConfigurationError as error:
             raise self.violation(f"entry {index}: {error}") from error
 
-    def _tell_configuration(self) -> None:
+    def _emit_configuration(self) -> None:
         placed = self.configurations
         latest = placed.latest
         self.emit(
@@ -314,11 +314,11 @@ class State:
     # --- Output ----------------------------------------------------------------------------------
 
     def send(self, message: Message) -> None:
-        """Send a message at once: it promises nothing that a crash could undo."""
+        """Send a message at once. It must not depend on state that a crash could lose."""
         self.outbox.messages.append(message)
 
     def promise(self, message: Message) -> None:
-        """Send a message when everything that the server knows now is on disk."""
+        """Send a message once the server's current state is on disk."""
         if self.rules.waits_for_disk(message):
             self.outbox.after_persist.append(message)
         else:
@@ -329,7 +329,7 @@ class State:
         self.outbox.events.append(event)
 
     def ignore(self, message: Message, reason: str) -> None:
-        """Report that a message changed nothing."""
+        """Emit a MessageIgnored event."""
         self.emit(MessageIgnored(message.src, type(message).__name__, reason))
 
     def violation(self, what: str) -> InvariantViolation:
@@ -348,57 +348,57 @@ class State:
 
 
 class Saves:
-    """Tracks which part of the state is on disk, is being stored, or must still be handed out.
+    """Tracks which state is on disk, which is being saved, and which is not yet in a Ready.
 
-    Stores may complete late and out of order. If an entry was replaced after it was handed out, its
-    completion does not count, even if an equal entry has the same index again.
+    Saves may complete late and out of order. If an entry is replaced while it is being saved, that
+    save does not count for its index, even if an equal entry is later appended there.
     """
 
     def __init__(self, hard_state: HardState, last_index: Index) -> None:
-        """Begin with what was read from the disk."""
+        """Start from the state that was read from disk."""
         self.hard_state = hard_state
-        """The newest hard state that was handed out."""
+        """The latest hard state that was put in a Ready."""
         self.stable_hard_state = hard_state
-        """The newest hard state that is on disk."""
+        """The latest hard state that is on disk."""
         self.stable_index = last_index
-        """The log is on disk up to here."""
+        """The highest index that is on disk."""
         self.snapshot: Snapshot | None = None
-        """The snapshot that must still be handed out."""
+        """The snapshot for the next Ready, if any."""
         self.restore = False
         self._unsaved_from = Index(last_index + 1)
         self._rewrite = False
-        self._under_way: dict[int, tuple[HardState, Index]] = {}
+        self._in_flight: dict[int, tuple[HardState, Index]] = {}
         self._done: set[int] = set()
 
     def truncated(self, from_index: Index, *, rewrite: bool = False) -> None:
-        """Note that the entries from ``from_index`` on were removed from the log."""
+        """Record that the entries from ``from_index`` on were deleted from the log."""
         before = Index(from_index - 1)
         self.stable_index = min(self.stable_index, before)
         self._unsaved_from = min(self._unsaved_from, from_index)
         self._rewrite = self._rewrite or rewrite
-        self._under_way = {
+        self._in_flight = {
             number: (hard_state, min(last, before))
-            for number, (hard_state, last) in self._under_way.items()
+            for number, (hard_state, last) in self._in_flight.items()
         }
 
     def install(self, snapshot: Snapshot) -> None:
-        """Note that a leader's snapshot is to be stored, and the state machine to be restored."""
+        """Put a leader's snapshot in the next Ready, to be saved and restored."""
         self.snapshot = snapshot
         self.restore = True
         if self._unsaved_from <= snapshot.index:
-            # What takes the place of another leader's entries may be in the snapshot and no longer
-            # to be stored: those that the disk has behind it must go all the same.
+            # The entries that replace another leader's may now be in the snapshot, leaving none to
+            # save. The stale entries that the disk holds after the snapshot must still be deleted.
             self._unsaved_from = Index(snapshot.index + 1)
             self._rewrite = True
 
     def take(self, number: int, hard_state: HardState, last_index: Index) -> tuple[Index, bool]:
-        """Hand out the unsaved entries up to ``last_index``.
+        """Mark the unsaved state up to ``last_index`` as being saved by Ready ``number``.
 
-        Returns the index of the first one, and whether the stored entries from there on must be
-        removed even if there is no new one.
+        Return the index of the first unsaved entry, and whether the stored entries from that index
+        on must be deleted even if there are no new ones.
         """
         first_index, rewrite = self._unsaved_from, self._rewrite
-        self._under_way[number] = hard_state, last_index
+        self._in_flight[number] = hard_state, last_index
         self.hard_state = hard_state
         self._unsaved_from = Index(last_index + 1)
         self._rewrite = False
@@ -406,7 +406,7 @@ class Saves:
         return first_index, rewrite
 
     def unsaved(self, hard_state: HardState, last_index: Index) -> bool:
-        """Tell whether anything waits to be handed out."""
+        """Return whether any state is waiting to be put in a Ready."""
         return (
             self._unsaved_from <= last_index
             or self._rewrite
@@ -415,13 +415,13 @@ class Saves:
         )
 
     def completed(self, number: int) -> bool:
-        """Note that Ready ``number`` is stored; tell whether it had anything to store."""
-        if number not in self._under_way:
+        """Record that Ready ``number`` is on disk. Return whether it had anything to save."""
+        if number not in self._in_flight:
             return False
         self._done.add(number)
-        # Only a beginning without gaps counts: a later save may be done before an earlier one.
-        while self._under_way and (oldest := next(iter(self._under_way))) in self._done:
+        # A later save may complete before an earlier one, so only a gapless prefix counts.
+        while self._in_flight and (oldest := next(iter(self._under_way))) in self._done:
             self._done.remove(oldest)
-            self.stable_hard_state, last_index = self._under_way.pop(oldest)
+            self.stable_hard_state, last_index = self._in_flight.pop(oldest)
             self.stable_index = max(self.stable_index, last_index)
         return True

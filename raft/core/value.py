@@ -1,4 +1,4 @@
-"""Immutable values: what goes into the core, and what comes out of it."""
+"""The ``@value`` decorator for the immutable objects that enter and leave the core."""
 
 from __future__ import annotations
 
@@ -9,20 +9,20 @@ from typing import Annotated, Any, TypeVar, cast, dataclass_transform
 T = TypeVar("T")
 
 Unbounded = Annotated[float, "may be infinite"]
-"""A number that may be infinite, in a frame too. Any other number there must be finite."""
+"""A float that may be infinite in a frame. The codec requires all other floats to be finite."""
 
 
 @dataclass_transform(frozen_default=True)
 def value(cls: type[T]) -> type[T]:
-    """Make a dataclass with slots, which is compared and hashed by its fields.
+    """Make ``cls`` a dataclass with slots that is compared and hashed by its fields.
 
-    Immutable for the type checker only: enforcing it at run time, as ``dataclass(frozen=True)``
-    does, makes each object four times as expensive, and a server makes several for every message.
+    Only the type checker enforces immutability. ``dataclass(frozen=True)`` would make each object
+    four times as expensive to create, and a server creates several for every message.
     """
     if cls.__repr__ is object.__repr__:
-        cls.__repr__ = _text  # type: ignore[method-assign]
+        cls.__repr__ = _repr  # type: ignore[method-assign]
     made: Any = dataclass(slots=True, eq=False, repr=False)(cls)
-    # A dataclass would compile these two, as it would its text.
+    # Closures, because ``dataclass`` would compile ``__eq__`` and ``__hash__`` for each class.
     key = attrgetter(
         *[each.name for each in fields(made) if each.compare] or ["__class__.__name__"]
     )
@@ -34,10 +34,10 @@ def value(cls: type[T]) -> type[T]:
     return cast("type[T]", made)
 
 
-def _text(self: Any) -> str:
-    """Return what a dataclass would.
+def _repr(self: Any) -> str:
+    """Return the same text as a dataclass's ``__repr__``.
 
-    It compiles a function for each class; with hundreds of classes every program starts later.
+    ``dataclass`` compiles that method for each class, which slows startup with hundreds of classes.
     """
     shown = (f"{each.name}={getattr(self, each.name)!r}" for each in fields(self) if each.repr)
     return f"{type(self).__qualname__}({', '.join(shown)})"

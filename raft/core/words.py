@@ -1,4 +1,4 @@
-"""Messages and events in words: the same in errors, transcripts, the simulator and on screens."""
+"""Formats messages and events as text for errors, transcripts, the simulator and the explorer."""
 
 from __future__ import annotations
 
@@ -53,9 +53,9 @@ from raft.core.messages import (
     VoteOutcome,
 )
 
-_OLD_REQUEST = "the request is of an older term"
+_STALE_REQUEST = "the request has a stale term"
 _FORGOTTEN = ", does not count"
-"""Added to the replies of a server that has lost its disk (``raft.core.forgotten``)."""
+"""Marks the replies of a server that lost its disk (``raft.core.forgotten``)."""
 
 
 def role_name(role: Role) -> str:
@@ -108,9 +108,9 @@ def message_line(message: Message) -> str:
 
 
 def vote_refusal(outcome: VoteOutcome, voter: ServerId) -> str:
-    """Say why ``voter`` refused its vote, as in ``it voted for S2``; empty if it was granted.
+    """Return why ``voter`` denied its vote, such as ``it voted for S2``; empty if it granted it.
 
-    ``short_vote_refusal`` is for places with little room.
+    Use ``short_vote_refusal`` where space is tight.
     """
     match outcome:
         case Granted():
@@ -120,15 +120,17 @@ def vote_refusal(outcome: VoteOutcome, voter: ServerId) -> str:
         case LogBehind(index, term):
             return f"its own log is more up-to-date (ends at {index}/{term})"
         case StaleTerm():
-            return _OLD_REQUEST
+            return _STALE_REQUEST
         case LeaderAlive(None):
             return "it may have heard from a leader before it restarted"
         case LeaderAlive(leader):
-            return "it leads" if leader == voter else f"it hears from the leader S{leader}"
+            return (
+                "it is the leader" if leader == voter else f"it still hears from leader S{leader}"
+            )
 
 
 def short_vote_refusal(outcome: VoteOutcome) -> str:
-    """Say in two words why a vote was refused."""
+    """Return why a vote was denied, in two or three words; empty if it was granted."""
     match outcome:
         case Granted():
             return ""
@@ -159,9 +161,9 @@ def _content(message: Message) -> str:
         case TimeoutNow():
             return "start an election now"
         case AppendEntries(prev_log_index=index, prev_log_term=term, entries=entries):
-            place = f"after {index}/{term}" if index else "from the start"
+            position = f"after {index}/{term}" if index else "from the start"
             content = f"+{entries_text(len(entries))}" if entries else "heartbeat"
-            return f"{place}, {content}{', count again' if message.recovered else ''}"
+            return f"{position}, {content}{', recovered' if message.recovered else ''}"
         case AppendEntriesReply(outcome=outcome):
             return _append_outcome(outcome) + (_FORGOTTEN if message.recovery else "")
     return _other_content(message)
@@ -176,7 +178,7 @@ def _append_outcome(outcome: AppendOutcome) -> str:
         case Appended(index):
             return f"matches up to {index}"
         case StaleTerm():
-            return f"refused: {_OLD_REQUEST}"
+            return f"refused: {_STALE_REQUEST}"
         case Mismatch(prev, 0, first):
             return f"refused after {prev}: its log ends at {first - 1}"
         case Mismatch(prev, term, first):
@@ -189,16 +191,16 @@ def _other_content(
     match message:
         case InstallSnapshot(last_index=index, last_term=term, offset=offset, size=size):
             end = offset + len(message.data)
-            piece = "where to go on?" if message.asks else f"bytes {offset} to {end} of {size}"
-            return f"snapshot up to {index}/{term}, {piece}"
+            chunk = "asks for the offset" if message.asks else f"bytes {offset} to {end} of {size}"
+            return f"snapshot up to {index}/{term}, {chunk}"
         case InstallSnapshotReply(last_index=index, next_offset=offset, installed=installed):
-            wants = f"wants the snapshot up to {index} from byte {offset} on"
+            wants = f"needs the snapshot up to {index} from byte {offset}"
             has = f"has the snapshot up to {index}" if installed else wants
             return has + (_FORGOTTEN if message.recovery else "")
         case ReadIndex(context=context):
-            return f"from where on may read {context} be answered?"
+            return f"asks for the index of read {context}"
         case ReadIndexReply(context=context, index=index):
-            return f"read {context} may be answered from entry {index} on"
+            return f"read {context} must wait until entry {index} is applied"
 
 
 # --- Events ------------------------------------------------------------------------------------
@@ -229,14 +231,14 @@ Replication = (
 
 
 def event_text(event: Election | Replication, server: ServerId) -> str:
-    """Say what happened in ``server``, to be read after its name: ``enters term 4``."""
+    """Describe an event of ``server`` as a phrase that follows its name: ``enters term 4``."""
     return _election(event, server) if isinstance(event, Election) else _replication(event)
 
 
 def role_text(event: RoleChanged, before: Role | None = None, waited: str = "") -> str:
-    """Say which role a server took, and why, to be read after its name.
+    """Describe a role change and its reason as a phrase that follows the server's name.
 
-    ``before`` is its role until then, and ``waited`` how long its election timer ran, if known.
+    ``before`` is the previous role and ``waited`` the elapsed election timeout as text, if known.
     """
     term, reason = event.term, event.reason
     why = _ROLE_REASONS.get(reason, "")
@@ -257,22 +259,22 @@ def role_text(event: RoleChanged, before: Role | None = None, waited: str = "") 
             which = "another" if before is Role.CANDIDATE else "an"
             return f"starts {which} election in term {term}: {why}"
     if reason is RoleReason.STARTED:
-        return f"begins as a follower in term {term}"
+        return f"starts as a follower in term {term}"
     return f"{_STEPS_DOWN.get(before, 'becomes a follower')}: {why}"
 
 
 _ROLE_REASONS = {
-    RoleReason.ASKED: "somebody asked it to",
+    RoleReason.ASKED: "the user requested it",
     RoleReason.PRE_VOTES_WON: "a majority would vote for it",
-    RoleReason.TRANSFER: "the leader hands over to it",
-    RoleReason.QUORUM_LOST: "no majority answers it any more",
+    RoleReason.TRANSFER: "leadership is transferred to it",
+    RoleReason.QUORUM_LOST: "it lost contact with the majority",
     RoleReason.REMOVED: "it is no longer a member",
-    RoleReason.FORGOTTEN: "it has forgotten what it promised",
+    RoleReason.FORGOTTEN: "it lost its persistent state",
 }
 _STEPS_DOWN: dict[Role | None, str] = {
-    Role.LEADER: "stops leading",
-    Role.CANDIDATE: "gives up its election",
-    Role.PRE_CANDIDATE: "gives up its election",
+    Role.LEADER: "steps down",
+    Role.CANDIDATE: "abandons its election",
+    Role.PRE_CANDIDATE: "abandons its election",
 }
 
 
@@ -286,7 +288,7 @@ def _election(event: Election, server: ServerId) -> str:
             return f"votes for S{candidate} in term {term}"
         case VoteCast(term, candidate, outcome):
             why = vote_refusal(outcome, server)
-            return f"refuses its vote to S{candidate} in term {term}: {why}"
+            return f"denies its vote to S{candidate} in term {term}: {why}"
         case VoteReceived(term, voter, Granted()):
             return f"votes for itself in term {term}" if voter == server else _vote("has", voter)
         case VoteReceived(_, voter, outcome):
@@ -306,13 +308,13 @@ def _election(event: Election, server: ServerId) -> str:
         case LeaderChanged(term, leader):
             return f"{'leads' if leader == server else f'follows S{leader} in'} term {term}"
         case TransferChanged(None):
-            return "no longer hands over its leadership"
+            return "stops transferring leadership"
         case TransferChanged(target):
-            return f"hands over its leadership to S{target}"
+            return f"starts transferring leadership to S{target}"
         case PromisesForgotten(True):
-            return "has forgotten what it promised: it gives no votes, and its copy does not count"
+            return "lost its persistent state: it does not vote or count toward a majority"
         case PromisesForgotten():
-            return "votes and counts again"
+            return "has recovered: it votes and counts again"
 
 
 def _vote(verb: str, voter: ServerId) -> str:
@@ -322,26 +324,26 @@ def _vote(verb: str, voter: ServerId) -> str:
 def _replication(event: Replication) -> str:
     match event:
         case EntriesTruncated(index):
-            return f"removes its entries from {index} on: they conflict with the leader's"
+            return f"deletes its entries from index {index}: they conflict with the leader's"
         case CommitAdvanced(index):
             return f"commits up to {index}"
         case Applied(index):
-            return f"has applied all up to {index}"
+            return f"applies up to {index}"
         case ProgressChanged(follower, next_index, match_index, forgotten):
-            notes = f"notes for S{follower}: nextIndex {next_index}, matchIndex {match_index}"
-            return notes + (_FORGOTTEN if forgotten else "")
+            progress = f"records for S{follower}: nextIndex {next_index}, matchIndex {match_index}"
+            return progress + (_FORGOTTEN if forgotten else "")
         case MessageIgnored(src, kind, reason):
             return f"ignores {kind} from S{src}: {reason}"
         case ConfigurationChanged(index):
-            which = f"configuration of entry {index}" if index else "first configuration"
+            which = f"configuration of entry {index}" if index else "initial configuration"
             return f"uses the {which}: {configuration_text(event)}"
         case LogCompacted(index, term, first_index):
             return f"has a snapshot up to {index}/{term}; its log begins at {first_index}"
         case SnapshotSent(follower, index, offset, size):
-            return f"sends S{follower} its snapshot up to {index}, from byte {offset} of {size} on"
+            return f"sends S{follower} its snapshot up to {index}, from byte {offset} of {size}"
         case SnapshotInstalled(index, term, retained):
             rest = "keeps the entries after it" if retained else "discards its log"
             return f"installs the leader's snapshot up to {index}/{term} and {rest}"
         case RuleApplied(rule, values, result):
-            given = ", ".join(f"{one.name} = {one.value}" for one in values)
-            return f"decides by {rule}: {given} → {result}"
+            inputs = ", ".join(f"{one.name} = {one.value}" for one in values)
+            return f"applies the rule {rule}: {inputs} → {result}"

@@ -1,1 +1,1 @@
-"""State machines: what the replicated log drives."""
+"""What do committed commands do? The state machine interface, its wrappers and two examples."""

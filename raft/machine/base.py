@@ -1,4 +1,4 @@
-"""The interface of the state machine, which is the same on every server (§2)."""
+"""The interface of the replicated state machine (§2)."""
 
 from __future__ import annotations
 
@@ -9,33 +9,33 @@ MAX_COMMAND_BYTES = 128 * 1024
 """A longer command is refused before it enters the log."""
 
 MAX_ANSWER_BYTES = 512 * 1024
-"""A longer answer to a command or a query is not sent: the client gets an error instead.
+"""The client gets an error instead of a longer answer to a command or a query.
 
-In a session, one byte of an answer to a command is used by the session.
+In a session, the answer to a command includes one byte of overhead.
 """
 
 MAX_STATE_BYTES = 512 * 1024 * 1024 - 1
-"""A server whose state is longer cannot take a snapshot, and ends."""
+"""A server whose state is larger cannot take a snapshot, and stops."""
 
 
 def too_long(command: bytes) -> str | None:
-    """Return why a command is too long, None if it is not."""
+    """Return an error message if ``command`` is too long, else None."""
     if len(command) <= MAX_COMMAND_BYTES:
         return None
-    return f"the command has {len(command)} bytes; at most {MAX_COMMAND_BYTES} are taken"
+    return f"the command has {len(command)} bytes; at most {MAX_COMMAND_BYTES} are allowed"
 
 
 ADVICE = (
-    "it is committed, so no server may skip it, and each fails there again when it starts: "
-    "repair the state machine, on all servers alike, and start them again"
+    "the entry is committed, so no server may skip it, and each will fail on it again after a "
+    "restart: fix the state machine on all servers, then restart them"
 )
 
 
 class StateMachineError(Exception):
-    """A state machine failed, which ends its server. ``__cause__`` is what it raised.
+    """A state machine failed, which stops its server. ``__cause__`` is the original exception.
 
-    ``index`` is the entry that it was applying, and ``size`` the number of bytes of its command;
-    both are None if it was doing something else.
+    ``index`` is the index of the entry being applied and ``size`` the length of its command. Both
+    are None if the failure did not occur in ``apply``.
     """
 
     def __init__(self, what: str, index: int | None = None, size: int | None = None) -> None:
@@ -52,53 +52,54 @@ class StateMachineError(Exception):
 
 
 class StateMachine(Protocol):
-    """Turns commands into state. Each application has its own.
+    """The application's state, which changes only by applying committed commands.
 
     It must be deterministic: the same commands in the same order must give the same state and the
     same answers on every server. So it must not use a clock, random numbers, or the order of a set.
 
-    Commands come from clients and may be any bytes, also none. If a command makes no sense, return
-    an answer that says so, and raise nothing: an exception from any method ends the server with a
-    StateMachineError, because it must not skip a committed command. An answer longer than
-    MAX_ANSWER_BYTES does not reach the client, although the command is carried out.
+    Commands come from clients and may be any bytes, even empty. For a malformed command, return an
+    answer that reports the error. Do not raise: an exception from any method stops the server with
+    a StateMachineError, because a server must not skip a committed command. An answer longer than
+    MAX_ANSWER_BYTES does not reach the client, although the command takes effect.
 
-    All methods but ``snapshot`` are called in the thread of the server's event loop, one at a time,
-    and the server waits for them. ``restore`` is called first if there is a snapshot, and again
+    The server calls all methods except ``snapshot`` in its event loop's thread, one at a time, and
+    blocks until they return. It calls ``restore`` at startup if there is a snapshot, and again
     whenever a leader sends a newer one.
 
-    ``raft.testing.conformance`` tests a machine for all of this.
+    ``raft.testing.conformance`` checks a state machine against these requirements.
     """
 
     def check(self, command: bytes) -> str | None:
         """Return why ``command`` must not enter the log, or None if it may (the default).
 
-        The leader calls this before it appends a command; it must not change the state. ``apply``
-        may still get a command that was refused here, from a leader that runs another version. And
-        the state may be another one when the command is applied.
+        The leader calls this before it appends a command. It must not change the state. ``apply``
+        may still receive a command that this method would refuse, from a leader that runs another
+        version. The state may also change between ``check`` and ``apply``.
         """
         return None
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a committed command and return the answer.
+        """Execute a committed command and return the answer.
 
-        ``index`` rises with every command, also within one entry of the log, and is the same on
-        every server. After a restart, the commands since the last snapshot are applied again, with
-        the same indexes, to the state that ``restore`` got.
+        ``index`` increases with every command, even within one log entry, and is the same on every
+        server. After a restart, the commands since the last snapshot are applied again, with the
+        same indexes, to the restored state.
         """
 
     def query(self, query: bytes) -> bytes:
-        """Answer a query, which may be any bytes, from the present state, without changing it."""
+        """Answer a query, which may be any bytes, from the current state, without changing it."""
 
     def snapshot(self) -> bytes:
         """Return the whole state, in at most MAX_STATE_BYTES.
 
-        That is all that answers and further commands depend on.
-        Called in a thread of its own. Nothing is applied or restored meanwhile, but queries may
-        be answered, and commands checked.
+        The result must include everything that later answers and commands depend on.
+
+        The server calls this in a separate thread. It does not call ``apply`` or ``restore``
+        meanwhile, but may call ``query`` and ``check``.
         """
 
     def restore(self, snapshot: bytes) -> None:
-        """Replace the whole state, whatever it is, by one that ``snapshot`` returned.
+        """Replace the whole state with one that ``snapshot`` returned.
 
         The snapshot may come from another server, or from an older version of the program.
         """
@@ -106,21 +107,21 @@ class StateMachine(Protocol):
 
 @runtime_checkable
 class MeasuresAnswers(Protocol):
-    """An addition to a state machine whose answers may be encoded differently on two servers.
+    """An optional interface for state machines whose answers may be encoded differently by servers.
 
-    That happens if the servers are written in different languages, or use different versions of a
-    library. Then the length of an answer must not be used: see ``answer_size``.
+    Encodings can differ if the servers are written in different languages or use different versions
+    of a library. Sessions then cannot rely on the length of an answer: see ``answer_size``.
     """
 
     def answer_size(self, answer: bytes) -> int:
-        """Return how many bytes an answer to a command counts as, however it is encoded.
+        """Return the nominal size in bytes of an answer to a command, whatever its encoding.
 
-        Sessions expire when the answers that are kept for them get too many, and must expire on
-        all servers at the same entry. So this depends on what the answer says, not on how it is
-        encoded, and never changes.
+        Sessions expire when their cached answers exceed a total size, and must expire at the same
+        entry on all servers. So the result must depend only on the answer's content, and must not
+        change between versions.
         """
 
 
 def answer_measure(machine: StateMachine) -> Callable[[bytes], int]:
-    """Return the function that says how many bytes an answer counts as: by default ``len``."""
+    """Return the machine's ``answer_size`` method, or ``len`` if it has none."""
     return machine.answer_size if isinstance(machine, MeasuresAnswers) else len

@@ -1,17 +1,17 @@
-"""Several commands in one entry of the log, and the state machine that gets them one by one.
+"""Batches: several commands in one log entry, applied to the state machine one by one.
 
-Commands that reach a leader together become one entry: they are replicated, stored and acknowledged
-at the cost of one. Clients and state machines see no difference: each command is checked, carried
-out and answered as if it had its own entry, and has its own index::
+Commands that reach a leader together become one entry, so they are replicated, stored and
+acknowledged at the cost of one. Clients and state machines see no difference: each command is
+checked, applied and answered as if it had its own entry, and has its own index::
 
     entry       16      17 (a batch)      18
     command     x=1     x=2  y=1  y=2     x=3
     its index   16      17   18   19      20
 
-So the index of a command is that of its entry plus the number of earlier commands that had no entry
-of their own. That number is part of the state, and of each snapshot.
+The index of a command is the index of its entry plus the number of earlier commands that had no
+entry of their own. That number is part of the state, and of each snapshot.
 
-``schemas/README.md`` has the bytes.
+``schemas/README.md`` specifies the encoding.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ from raft.machine.base import StateMachine, StateMachineError
 from raft.wire.codec import DecodeError
 
 SHOWN = 20
-"""The most commands of an entry that ``describe_batch`` shows."""
+"""The maximum number of commands that ``describe_batch`` shows."""
 
 _SIZE = struct.Struct("<I")
 _SHARED = struct.Struct("<8sQ")
 _MARK = b"batches\n"
-"""The first bytes of a snapshot after a batch. Programs that do not know batches refuse it."""
+"""The prefix of a snapshot taken after a batch. Versions without batches refuse such a snapshot."""
 
 
 def encode_batch(commands: Sequence[bytes]) -> bytes:
@@ -52,22 +52,22 @@ def decode_batch(data: bytes) -> list[bytes]:
 
 
 def needs_batches(snapshot: bytes) -> bool:
-    """Tell by its first bytes whether a snapshot was taken after a batch."""
+    """Return whether a snapshot was taken after a batch. Only its first bytes are needed."""
     return snapshot.startswith(_MARK)
 
 
 def describe_batch(data: bytes, describe: Callable[[bytes], str]) -> str:
-    """Return a batch in words, such as ``x=1, y=2``; ``describe`` does that for one command."""
+    """Format a batch as text, such as ``x=1, y=2``. ``describe`` formats one command."""
     try:
         commands = decode_batch(data)
     except DecodeError:
         return "(not a batch)"
-    words = ", ".join(map(describe, commands[:SHOWN]))
-    return words if len(commands) <= SHOWN else f"{words}, and {len(commands) - SHOWN} more"
+    text = ", ".join(map(describe, commands[:SHOWN]))
+    return text if len(commands) <= SHOWN else f"{text}, and {len(commands) - SHOWN} more"
 
 
 class EntryMachine:
-    """A state machine for entries, which gives their commands to another one."""
+    """Applies log entries to a state machine, unpacking batches into single commands."""
 
     def __init__(self, machine: StateMachine) -> None:
         self._machine = machine
@@ -78,11 +78,11 @@ class EntryMachine:
 
     @property
     def has_batches(self) -> bool:
-        """Whether there was a batch. Programs that do not know batches cannot take part then."""
+        """Whether a batch was applied. If so, versions without batches cannot join the cluster."""
         return self._shared > 0
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a command that is alone in the entry at ``index``."""
+        """Apply the single command in the entry at ``index``."""
         try:
             return self._machine.apply(index + self._shared, command)
         except StateMachineError as error:
@@ -90,7 +90,7 @@ class EntryMachine:
             raise
 
     def apply_batch(self, index: int, data: bytes) -> Iterator[bytes]:
-        """Carry out the commands in the entry at ``index``, each when its answer is asked for.
+        """Apply the commands in the entry at ``index`` lazily, yielding the answer to each.
 
         If the data is not a batch, nothing changes, on any server.
         """
@@ -108,7 +108,7 @@ class EntryMachine:
                 raise
 
     def snapshot(self) -> bytes:
-        """Return the state of the inner machine, and the number of shared entries."""
+        """Return the inner machine's state and the number of commands that had no own entry."""
         state = self._machine.snapshot()
         return _SHARED.pack(_MARK, self._shared) + state if self._shared else state
 

@@ -1,6 +1,6 @@
-"""Keys and values: the state machine that ``raft serve`` runs.
+"""The key-value state machine that ``raft serve`` runs.
 
-Commands, queries and answers travel as ``schemas/kv.capnp`` defines them.
+``schemas/kv.capnp`` defines the encoding of commands, queries and answers.
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ from raft.wire.string_templates import FrameTemplate
 MAX_KEY_BYTES = 1024
 MAX_VALUE_BYTES = 64 * 1024
 MAX_SCAN_BYTES = 256 * 1024
-"""The most bytes of pairs in the answer to a Scan; the client must ask again for the rest."""
+"""The maximum size of the pairs in one answer to a Scan. The client scans again for the rest."""
 
 _PAIR = 16
-"""Bytes that a pair takes in an answer besides its key and its value, each padded to words."""
+"""The overhead of a pair in an answer, besides its key and value, which are padded to words."""
 
 
 @value_class
@@ -43,28 +43,28 @@ class Put:
 
 @value_class
 class Delete:
-    """Command: remove ``key``, if it is there."""
+    """Command: remove ``key`` if it exists."""
 
     key: bytes
 
 
 @value_class
 class Value:
-    """What a key holds; ``value`` is empty when nothing was ``found``."""
+    """The value of a key. ``value`` is empty unless ``found``."""
 
     found: bool
     value: bytes
 
 
 NOTHING = Value(False, b"")
-"""The value of a key that is not there."""
+"""The value of a missing key."""
 
 
 @value_class
 class Cas:
-    """Command: compare and swap; store ``value`` if ``key`` holds what is ``expected``.
+    """Command: compare and swap; store ``value`` if ``key`` has the ``expected`` value.
 
-    Answered Done, or with the Value that it holds instead.
+    The answer is Done, or the actual Value if the comparison fails.
     """
 
     key: bytes
@@ -74,7 +74,7 @@ class Cas:
 
 @value_class
 class Append:
-    """Command: add ``value`` to the end of what ``key`` holds; the answer is its new length.
+    """Command: append ``value`` to the value of ``key``; the answer is the new length.
 
     A missing key counts as empty. The answer is Failed if the value would be too long.
     """
@@ -97,7 +97,7 @@ class Increment:
 
 @value_class
 class Get:
-    """Query: what ``key`` holds."""
+    """Query: the Value of ``key``."""
 
     key: bytes
 
@@ -106,7 +106,7 @@ class Get:
 class Scan:
     """Query: the Pairs whose keys begin with ``prefix``, in the order of their keys.
 
-    Only keys from ``start`` on, ``limit`` of them (0: as many as fit in MAX_SCAN_BYTES).
+    The scan begins at ``start`` and returns up to ``limit`` pairs (0: all that fit MAX_SCAN_BYTES).
     """
 
     prefix: bytes = b""
@@ -116,19 +116,19 @@ class Scan:
 
 @value_class
 class Done:
-    """The command was carried out."""
+    """The command succeeded."""
 
 
 @value_class
 class Number:
-    """The command was carried out, with this result."""
+    """The command succeeded, with this result."""
 
     number: int
 
 
 @value_class
 class Pairs:
-    """The result of a Scan; ``more``: there are more pairs after the last one."""
+    """The result of a Scan. ``more`` is set if further pairs follow the last one."""
 
     pairs: tuple[Put, ...]
     more: bool
@@ -143,14 +143,14 @@ class Failed:
 
 @value_class
 class Malformed:
-    """The command or query made no sense and changed nothing."""
+    """The command or query was malformed and changed nothing."""
 
     detail: str
 
 
 @value_class
 class _Query:
-    """Both queries, as they are encoded."""
+    """The wire form of both Get and Scan."""
 
     key: bytes
     scan: bool = False
@@ -164,7 +164,7 @@ class _Snapshot:
 
 
 class TooLongError(ValueError):
-    """A key, a value or a number has more bytes than a server would take."""
+    """A key, a value or a number is larger than servers accept."""
 
 
 Command = Put | Delete | Cas | Append | Increment
@@ -203,17 +203,17 @@ def decode_command(data: bytes) -> Command:
 
 
 def encode_query(query: Query) -> bytes:
-    """Return the bytes to read with. Raises TooLongError."""
+    """Return the bytes of a query. Raises TooLongError."""
     match query:
         case Get(key):
-            asked = _Query(key)
+            request = _Query(key)
         case Scan(prefix, start, limit):
-            asked = _Query(prefix, True, start, limit)
-    if too_long := _too_long_key(asked.key):
+            request = _Query(prefix, True, start, limit)
+    if too_long := _too_long_key(request.key):
         raise TooLongError(too_long)
     if isinstance(query, Get):
         return _gets.fill(query.key, b"")
-    return _queries.encode(asked)
+    return _queries.encode(request)
 
 
 def _decode_query(data: bytes) -> _Query:
@@ -232,7 +232,7 @@ def describe(data: bytes) -> str:
 
     Others are ``x=2 if 1``, ``x=1 if new``, ``x+=tail`` and ``x+5``.
 
-    In a session it says the same as without one.
+    A command in a session is described in the same way as a plain one.
     """
     if not is_session_request(data):
         return _describe_plain(data)
@@ -271,7 +271,7 @@ def _describe_plain(data: bytes) -> str:
             return f"{key}{amount:+d}"
 
 
-_WITH_VALUE = Put, Cas, Append  # a union would be made anew for every command
+_WITH_VALUE = Put, Cas, Append  # an inline union would be rebuilt for every command
 
 
 def _too_long(command: Command) -> str | None:
@@ -306,16 +306,16 @@ def _fits(number: int) -> bool:
 
 
 def carry_out(values: dict[bytes, bytes], command: Command) -> Answer:
-    """Do to ``values`` what a command says, and return the answer."""
+    """Apply a command to ``values`` and return the answer."""
     match command:
         case Put(key, value):
             values[key] = value
         case Delete(key):
             values.pop(key, None)
         case Cas(key, expected, value):
-            held = _held(values, key)
-            if held != expected:
-                return held
+            current = _value_of(values, key)
+            if current != expected:
+                return current
             values[key] = value
         case Append(key, value):
             longer = values.get(key, b"") + value
@@ -328,16 +328,16 @@ def carry_out(values: dict[bytes, bytes], command: Command) -> Answer:
     return Done()
 
 
-def _held(values: dict[bytes, bytes], key: bytes) -> Value:
+def _value_of(values: dict[bytes, bytes], key: bytes) -> Value:
     value = values.get(key)
     return NOTHING if value is None else Value(True, value)
 
 
 def _increment(values: dict[bytes, bytes], key: bytes, amount: int) -> Answer:
-    held = values.get(key, b"0")
-    if _NUMBER.fullmatch(held) is None:
+    current = values.get(key, b"0")
+    if _NUMBER.fullmatch(current) is None:
         return Failed("the value is no number in decimal digits")
-    number = int(held) + amount
+    number = int(current) + amount
     if not _fits(number):
         return Failed("the sum needs more than 64 bits")
     values[key] = b"%d" % number
@@ -345,8 +345,8 @@ def _increment(values: dict[bytes, bytes], key: bytes, amount: int) -> Answer:
 
 
 _DONE_SIZE, _NUMBER_SIZE, _VALUE_SIZE, _DETAIL_SIZE = 32, 40, 48, 40
-"""How many bytes answers count as; the last two are added to the bytes of the value or text. They
-must never change, because sessions expire by them: servers with other numbers would disagree."""
+"""The nominal sizes of answers; the last two are added to the size of the value or text. They must
+never change: session expiry depends on them, so servers with other numbers would diverge."""
 
 
 def _answer_size(answer: Answer) -> int:
@@ -360,7 +360,7 @@ def _answer_size(answer: Answer) -> int:
         case Malformed(detail) | Failed(detail):
             return _DETAIL_SIZE + _whole_words(detail.encode() + b"\0")
         case Pairs():
-            return 0  # answers queries only, and those are not kept
+            return 0  # only queries return Pairs, and sessions do not cache their answers
 
 
 class KeyValue:
@@ -373,7 +373,7 @@ class KeyValue:
 
     @property
     def values(self) -> Mapping[bytes, bytes]:
-        """All pairs, as they are now."""
+        """A live view of all pairs."""
         return self._values
 
     def check(self, command: bytes) -> str | None:
@@ -387,7 +387,7 @@ class KeyValue:
             return f"not a key-value command: {error}"
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a command. If it is malformed, nothing changes, and the answer is Malformed."""
+        """Apply a command. A malformed command changes nothing, and its answer is Malformed."""
         put = _puts.strings(command)
         if put is not None:
             key, value = put
@@ -406,11 +406,11 @@ class KeyValue:
         return _DONE if isinstance(answer, Done) else _answers.encode(answer)
 
     def answer_size(self, answer: bytes) -> int:
-        """Return how many bytes an answer to a command counts as, however it is encoded.
+        """Return the nominal size of an answer to a command, whatever its encoding.
 
-        ``schemas/README.md`` has the same numbers for other languages. Raises DecodeError.
+        ``schemas/README.md`` specifies these sizes for other languages. Raises DecodeError.
         """
-        if answer == _DONE:  # nearly all of them
+        if answer == _DONE:  # the common case
             return _DONE_SIZE
         if answer[:-8] == _NUMBER_HEAD:
             return _NUMBER_SIZE
@@ -419,32 +419,32 @@ class KeyValue:
     def query(self, query: bytes) -> bytes:
         """Answer a Get or a Scan."""
         try:
-            asked = _decode_query(query)
+            request = _decode_query(query)
         except DecodeError:
             return _answers.encode(Malformed("not a key-value query"))
-        if asked.scan:
-            return _answers.encode(self._scan(asked))
-        value = self._values.get(asked.key)
+        if request.scan:
+            return _answers.encode(self._scan(request))
+        value = self._values.get(request.key)
         return _answers.encode(NOTHING) if value is None else _values.fill(value)
 
-    def _scan(self, asked: _Query) -> Pairs:
+    def _scan(self, request: _Query) -> Pairs:
         pairs: list[Put] = []
         size = 0
-        for key in self._keys(asked):
+        for key in self._keys(request):
             value = self._values[key]
             size += _PAIR + _whole_words(key) + _whole_words(value)
-            if len(pairs) == (asked.limit or -1) or (pairs and size > MAX_SCAN_BYTES):
+            if len(pairs) == (request.limit or -1) or (pairs and size > MAX_SCAN_BYTES):
                 return Pairs(tuple(pairs), more=True)
             pairs.append(Put(key, value))
         return Pairs(tuple(pairs), more=False)
 
-    def _keys(self, asked: _Query) -> Iterator[bytes]:
+    def _keys(self, request: _Query) -> Iterator[bytes]:
         """Yield the keys that a Scan asks for."""
         if self._sorted is None:
             self._sorted = sorted(self._values)
-        first = bisect_left(self._sorted, max(asked.key, asked.start))
+        first = bisect_left(self._sorted, max(request.key, request.start))
         for key in islice(self._sorted, first, None):
-            if not key.startswith(asked.key):
+            if not key.startswith(request.key):
                 return
             yield key
 

@@ -1,4 +1,4 @@
-"""A register: one value that is read, written, and compared and swapped.
+"""A register: a single value with read, write and compare-and-swap.
 
 This is the smallest useful state machine: it can hold a lock, the name of a leader, or a version.
 Tests of linearizability use it. ``schemas/register.capnp`` defines commands and answers.
@@ -12,12 +12,12 @@ from raft.wire.codec import DecodeError, UnionCodec
 from raft.wire.schema import load_schema
 
 READ = b""
-"""The query: what does the register hold?"""
+"""The query that reads the register."""
 
 
 @dataclass(frozen=True, slots=True)
 class Write:
-    """Command: let the register hold ``value``."""
+    """Command: set the register to ``value``."""
 
     value: bytes
 
@@ -26,7 +26,7 @@ class Write:
 class Cas:
     """Command: compare and swap; write ``value`` if the register holds ``expected``.
 
-    Answered Done, or with what it Holds instead.
+    The answer is Done, or Holds with the actual value if the comparison fails.
     """
 
     expected: bytes
@@ -35,19 +35,19 @@ class Cas:
 
 @dataclass(frozen=True, slots=True)
 class Done:
-    """The command was carried out."""
+    """The command succeeded."""
 
 
 @dataclass(frozen=True, slots=True)
 class Holds:
-    """What the register holds."""
+    """The register's current value."""
 
     value: bytes
 
 
 @dataclass(frozen=True, slots=True)
 class Malformed:
-    """The command made no sense and changed nothing."""
+    """The command was malformed and changed nothing."""
 
 
 Command = Write | Cas
@@ -69,13 +69,13 @@ def decode_answer(data: bytes) -> Answer:
 
 
 class Register:
-    """A ``StateMachine`` that holds one value, at first an empty one."""
+    """A ``StateMachine`` that holds one value, initially empty."""
 
     def __init__(self) -> None:
         self._value = b""
 
     def check(self, command: bytes) -> str | None:
-        """Refuse commands that ``apply`` could not carry out."""
+        """Refuse malformed commands."""
         try:
             _commands.decode(command)
         except DecodeError as error:
@@ -83,7 +83,7 @@ class Register:
         return None
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a command."""
+        """Apply a command and return the encoded answer."""
         try:
             decoded = _commands.decode(command)
         except DecodeError:
@@ -94,9 +94,10 @@ class Register:
         return _answers.encode(Done())
 
     def answer_size(self, answer: bytes) -> int:
-        """Return how many bytes an answer counts as, however it is encoded. Raises DecodeError.
+        """Return the nominal size of an answer, whatever its encoding. Raises DecodeError.
 
-        ``schemas/register.capnp`` says the same. Sessions expire by it: it never changes.
+        ``schemas/register.capnp`` specifies these sizes. Session expiry depends on them, so they
+        must never change.
         """
         match decode_answer(answer):
             case Holds(value):
@@ -113,5 +114,5 @@ class Register:
         return self._value
 
     def restore(self, snapshot: bytes) -> None:
-        """Hold the value of a snapshot."""
+        """Set the value from a snapshot."""
         self._value = snapshot

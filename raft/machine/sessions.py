@@ -1,25 +1,24 @@
-"""Exactly-once commands: sessions around any state machine (thesis §6.3).
+"""Client sessions, which give any state machine exactly-once commands (thesis §6.3).
 
-A client whose answer was lost cannot know whether its command took effect. In a session it
-simply sends the command again, with the same number, and the state machine remembers what it
-answered::
+A client whose answer was lost cannot know whether its command took effect. In a session it resends
+the command with the same sequence number, and the state machine returns the cached answer::
 
     client                              log                     machine
     OpenSession        ──▶  17  OpenSession                     session 17
-    Perform 17 #1 x=1  ──▶  18  Perform 17 #1 x=1               x=1, answer kept
+    Perform 17 #1 x=1  ──▶  18  Perform 17 #1 x=1               x=1, answer cached
            (the answer is lost)
-    Perform 17 #1 x=1  ──▶  21  Perform 17 #1 x=1               the same answer, nothing done
-    Perform 17 #2 x=2, has the answers before #2  ──▶  22       x=2, answer of #1 forgotten
+    Perform 17 #1 x=1  ──▶  21  Perform 17 #1 x=1               the cached answer, no effect
+    Perform 17 #2 x=2, has the answers before #2  ──▶  22       x=2, answer of #1 discarded
 
-All servers decide alike, because they only use what is in the log or in the snapshot. The id of a
-session is the index of the command that opened it. If there are too many sessions, or too many
-bytes of kept answers, the session expires that was not used for the longest part of the log. The
-servers never open an expired session again by themselves, because its retries would then be carried
-out a second time. They answer :class:`UnknownSession`, and the client must decide.
+All servers make the same decisions, because they use only the log and the snapshot. The id of a
+session is the index of the command that opened it. When there are too many sessions, or too many
+bytes of cached answers, the least recently used session (in log order) expires. Servers never
+reopen an expired session, because its retries would then be executed twice. They answer
+:class:`UnknownSession`, and the client must decide what to do.
 
-Commands without a session still work. ``schemas/sessions.capnp`` describes the bytes. Requests and
-answers are not Cap'n Proto, because every server must decode all of them, and four numbers in fixed
-places are forty times as fast.
+Commands without a session still work. ``schemas/sessions.capnp`` specifies the encoding. Requests
+and answers do not use Cap'n Proto, because every server must decode all of them, and four numbers
+at fixed offsets decode forty times as fast.
 """
 
 from __future__ import annotations
@@ -34,41 +33,41 @@ from raft.wire.codec import DecodeError, RecordCodec
 from raft.wire.schema import load_schema
 
 MARK = b"session\n"
-"""The first bytes of a session's request. Plain commands must not begin with them."""
+"""The prefix of every session request. Plain commands must not begin with it."""
 
 MAX_SESSIONS = 1000
 MAX_KEPT_BYTES = 16 * 1024 * 1024
 MAX_UNANSWERED = 1024
-"""The most commands of one session that may wait for answers."""
+"""The maximum number of unanswered commands in one session."""
 
 KEPT_OVERHEAD = 64
-"""Bytes added to the size of each kept answer, because an empty one takes memory, too."""
+"""Bytes added to the size of each cached answer, because even an empty one takes memory."""
 
 # --- Requests and answers --------------------------------------------------------------------
 
 
 @value
 class OpenSession:
-    """Open a session. A retry opens another one; the first is not used, and expires."""
+    """Open a session. A retry opens another one; the first stays unused and expires."""
 
 
 @value
 class KeepSession:
-    """Use the session, so that others expire before it."""
+    """A keep-alive: mark the session as recently used, so that others expire before it."""
 
     session: int
 
 
 @value
 class CloseSession:
-    """Forget the session."""
+    """Close the session and discard its cached answers."""
 
     session: int
 
 
 @value
 class Perform:
-    """Carry ``command`` out, unless that was done before.
+    """Execute ``command``, unless it has already been executed.
 
     ``sequence`` counts the session's commands from 1; they may arrive in any order. The client has
     all answers before ``first_unanswered``, and will not ask for them again.
@@ -92,37 +91,37 @@ class SessionOpened:
 
 @value
 class SessionKept:
-    """The session is there."""
+    """The session is still open."""
 
 
 @value
 class SessionClosed:
-    """The session is gone."""
+    """The session was closed."""
 
 
 @value
 class Performed:
-    """The answer of the state machine to the command, which was carried out now or before."""
+    """The state machine's answer to the command, which was executed now or earlier."""
 
     answer: bytes
 
 
 @value
 class UnknownSession:
-    """Nothing was done: the session has expired, was closed, or never existed.
+    """The request had no effect: the session has expired, was closed, or never existed.
 
-    If this was a retry, nobody knows any more whether the command was carried out before.
+    If the request was a retry, it is no longer known whether the command was executed earlier.
     """
 
 
 @value
 class AnswerForgotten:
-    """Nothing was done now: the client has said that it has this command's answer."""
+    """The request had no effect: the client has already acknowledged this command's answer."""
 
 
 @value
 class MalformedRequest:
-    """Nothing was done: the request makes no sense."""
+    """The request was malformed and had no effect."""
 
 
 SessionAnswer = (
@@ -158,7 +157,7 @@ class _Snapshot:
 _snapshots = RecordCodec(load_schema("sessions").SessionsSnapshot, _Snapshot)
 
 _HEAD = struct.Struct("<8sBQQQ")
-"""MARK, kind, session, sequence, first unanswered; a command follows, if it is to be performed."""
+"""MARK, kind, session, sequence, first unanswered. In a Perform, the command follows."""
 _HEAD_SIZE = _HEAD.size
 _unpack = struct.Struct("<8xBQQQ").unpack_from
 _unpack_perform = struct.Struct("<9xQQQ").unpack_from
@@ -166,7 +165,7 @@ _NUMBER = struct.Struct("<Q")
 _OPEN, _KEEP, _CLOSE, _PERFORM = range(4)
 _OPENED, _KEPT, _CLOSED, _PERFORMED, _UNKNOWN, _FORGOTTEN, _MALFORMED = range(7)
 PERFORMED_MARK = bytes([_PERFORMED])
-"""The first byte of an answer to a command that was carried out; the machine's answer follows."""
+"""The first byte of a Performed answer. The state machine's answer follows."""
 _PLAIN_ANSWERS: dict[SessionAnswer, int] = {
     SessionKept(): _KEPT,
     SessionClosed(): _CLOSED,
@@ -178,12 +177,12 @@ _PLAIN_ANSWERS_BY_KIND = {kind: answer for answer, kind in _PLAIN_ANSWERS.items(
 
 
 def is_session_request(command: bytes) -> bool:
-    """Tell whether a command is a session's request, and not for the inner machine."""
+    """Return whether ``command`` is a session request rather than a plain command."""
     return command.startswith(MARK)
 
 
 def _is_perform(command: bytes) -> bool:
-    """Tell whether this is a Perform, as nearly every command is."""
+    """Return whether ``command`` is a Perform, the common case."""
     return command.startswith(MARK) and len(command) >= _HEAD_SIZE and command[8] == _PERFORM
 
 
@@ -213,7 +212,7 @@ def encode_performs(
 
 
 def decode_request(command: bytes) -> SessionRequest:
-    """Return the request that a command is. Raises DecodeError."""
+    """Decode a session request. Raises DecodeError."""
     if len(command) < _HEAD_SIZE or not command.startswith(MARK):
         raise DecodeError("not a session's request")
     kind, session, sequence, first_unanswered = _unpack(command)
@@ -249,7 +248,7 @@ def decode_answer(data: bytes) -> SessionAnswer:
 
 
 class Numbering:
-    """The client's part of a session: numbers commands, and knows which have no answer yet.
+    """The client side of a session: assigns sequence numbers and tracks unanswered commands.
 
     To retry, send the same :class:`Perform` again.
     """
@@ -268,14 +267,14 @@ class Numbering:
         return self._last + 1 - self.first_unanswered
 
     def number(self, command: bytes) -> Perform:
-        """Return the next command of the session."""
+        """Wrap ``command`` in a Perform with the next sequence number."""
         return Perform(self.session, self.take(1), self.first_unanswered, command)
 
     def answered(self, perform: Perform) -> None:
-        """Note that a command's answer has arrived, or that the client has given it up.
+        """Record that a command's answer has arrived, or that the client has abandoned it.
 
-        A command that was given up may still be carried out, until the servers have got a command
-        with a higher ``first_unanswered``.
+        An abandoned command may still be executed, until the servers apply a command with a higher
+        ``first_unanswered``.
         """
         self.give_back(perform.sequence)
 
@@ -287,7 +286,7 @@ class Numbering:
         return first
 
     def give_back(self, first: int) -> None:
-        """Do what ``answered`` does, for all numbers of the ``take`` that returned ``first``."""
+        """Like ``answered``, for all numbers of the ``take`` that returned ``first``."""
         self._unanswered.pop(first, None)
         self.first_unanswered = next(iter(self._unanswered), self._last + 1)
 
@@ -297,16 +296,16 @@ class Numbering:
 
 @dataclass(slots=True)
 class _Session:
-    """Invariant: every kept answer's number is at least ``first_unanswered``."""
+    """Invariant: every key of ``answers`` is at least ``first_unanswered``."""
 
     first_unanswered: int = 1
     answers: dict[int, bytes] = field(default_factory=dict)
 
     def forget_before(self, first_unanswered: int, cost: Callable[[bytes], int]) -> int:
-        """Forget the answers that the client has; return their total cost."""
+        """Discard the answers that the client has acknowledged. Return their total cost."""
         if first_unanswered <= self.first_unanswered:
             return 0
-        # One by one if they are few: a client has the answers before this one most of the time.
+        # Iterate over the smaller of the range and ``answers``; the range is usually one number.
         passed: Iterable[int] = range(self.first_unanswered, first_unanswered)
         if first_unanswered - self.first_unanswered > len(self.answers):
             passed = [sequence for sequence in self.answers if sequence < first_unanswered]
@@ -319,7 +318,7 @@ class _Session:
 
 
 class Sessions:
-    """A ``StateMachine`` around another one, which carries out commands in sessions only once.
+    """Wraps a ``StateMachine`` so that each command in a session is executed at most once.
 
     The limits decide which sessions expire, so they must be the same on all servers of a cluster,
     and never change.
@@ -345,7 +344,7 @@ class Sessions:
         return len(self._sessions)
 
     def check(self, command: bytes) -> str | None:
-        """Refuse requests that make no sense, and commands that the inner machine refuses."""
+        """Refuse malformed requests, and commands that the inner machine refuses."""
         if not is_session_request(command):
             return self._machine.check(command)
         if not _is_perform(command):
@@ -364,12 +363,12 @@ class Sessions:
             return f"a session may have at most {MAX_UNANSWERED} commands without an answer"
         session = self._sessions.get(number)
         if session is not None and sequence in session.answers:
-            # A retry never reaches the machine, which might refuse it because it was carried out.
+            # Skip the machine's check for a retry: the first execution may have made it fail.
             return too_long(command[_HEAD_SIZE:])
         return self._machine.check(command[_HEAD_SIZE:])
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Carry out a request to the sessions, or a plain command."""
+        """Apply a session request or a plain command."""
         if _is_perform(command):
             number, sequence, first_unanswered = _unpack_perform(command)
             return self._perform(index, number, sequence, first_unanswered, command[_HEAD_SIZE:])
@@ -379,9 +378,9 @@ class Sessions:
             request = decode_request(command)
         except DecodeError:
             return _encode_answer(MalformedRequest())
-        return _encode_answer(self._carry_out(index, request))
+        return _encode_answer(self._execute(index, request))
 
-    def _carry_out(self, index: int, request: SessionRequest) -> SessionAnswer:
+    def _execute(self, index: int, request: SessionRequest) -> SessionAnswer:
         if isinstance(request, OpenSession):
             self._sessions[index] = _Session()
             self._expire()
@@ -396,7 +395,7 @@ class Sessions:
     def _perform(
         self, index: int, number: int, sequence: int, first_unanswered: int, command: bytes
     ) -> bytes:
-        """Carry out a Perform, and return the encoded answer."""
+        """Execute a Perform and return the encoded answer."""
         session = self._use(number)
         if session is None:
             return _encode_answer(UnknownSession())
@@ -422,7 +421,7 @@ class Sessions:
         return session
 
     def _expire(self) -> None:
-        """Expire sessions until the limits are kept: first the one that was not used longest."""
+        """Expire the least recently used sessions until both limits are met."""
         while len(self._sessions) > self._max_sessions or self._kept_bytes > self._max_kept_bytes:
             self._forget(next(iter(self._sessions)))
 
@@ -430,7 +429,7 @@ class Sessions:
         self._kept_bytes -= sum(map(self._cost, self._sessions.pop(number).answers.values()))
 
     def _cost(self, answer: bytes) -> int:
-        """Return how many bytes of the limit a kept answer takes. The same on every server."""
+        """Return the bytes that a cached answer counts toward the limit, alike on every server."""
         return self._answer_size(answer) + KEPT_OVERHEAD
 
     def query(self, query: bytes) -> bytes:

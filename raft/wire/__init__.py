@@ -1,4 +1,4 @@
-"""The bytes of every frame, as ``schemas/`` defines them. Nothing else touches pycapnp."""
+"""How are frames encoded? As ``schemas/`` defines them. No other package uses pycapnp."""
 
 from raft.core.compat import keep_old_names
 

@@ -1,6 +1,6 @@
-"""Frozen dataclasses to Cap'n Proto frames and back, by introspection, compiled once per type.
+"""Converts dataclasses to and from Cap'n Proto frames, with converters built once per type.
 
-How a dataclass lies in a struct::
+A dataclass maps to a struct as follows::
 
     snake_case field           camelCase field
     int                        an integer          (``X | None``: 0 stands for None)
@@ -15,14 +15,14 @@ How a dataclass lies in a struct::
     tuple[dataclass, ...]      List of structs, or one struct of columns: a List for every
                                field of the dataclass, named by its plural
 
-A zero value is not written, since an absent field reads as zero. An absent struct is an error: else
-a forgotten vote outcome would be read as "granted".
+Zero values are not written, since an absent field reads as zero. An absent struct is an error;
+otherwise a missing vote outcome would be read as "granted".
 
-pycapnp aborts the whole process on some malformed bytes when asked through ``read``,
-``total_size``, ``as_builder`` or the packed calls. So foreign bytes are only given to
-``from_bytes``, one whole frame at a time whose segment table was checked here, with a traversal
-limit; and all fields are copied before the reader is released. Fields are read by
-``_get_by_field``, with a field that was looked up once: by name it takes three times as long.
+On some malformed bytes, pycapnp aborts the whole process in ``read``, ``total_size``,
+``as_builder`` and the packed calls. So untrusted bytes are passed only to ``from_bytes``, one whole
+frame at a time, with a validated segment table and a traversal limit. All fields are copied before
+the reader is released. Fields are read with ``_get_by_field`` and a cached field object, because
+access by name takes three times as long.
 """
 
 from __future__ import annotations
@@ -49,16 +49,16 @@ HEADER_SIZE = 8
 """Bytes of the segment table of a frame with one segment."""
 
 UNUSED = "unused"
-"""How the names of those members begin that only keep their number: nobody sends them any more."""
+"""The name prefix of retired schema members, which only reserve their ordinal."""
 
 _HEADER = struct.Struct("<II")
 _NESTING_LIMIT = 16
-# A sound frame is read by visiting each word at most once. A hostile one could make the reader
-# visit more: by pointers in circles, or by a list of millions of empty elements.
+# Reading a well-formed frame visits each word at most once. A malicious frame could cause more
+# visits, with cyclic pointers or a list of millions of empty elements.
 _SPARE_WORDS = 8
-_ROOM = 1024
-_MAX_ROOM = 64 * 1024
-"""Words of a message's first segment: from pycapnp's default to 512 KiB."""
+_MIN_SEGMENT_WORDS = 1024
+_MAX_SEGMENT_WORDS = 64 * 1024
+"""The size range of a message's first segment, in words: from pycapnp's default to 512 KiB."""
 
 
 class DecodeError(ValueError):
@@ -66,7 +66,7 @@ class DecodeError(ValueError):
 
 
 class SchemaMismatchError(TypeError):
-    """A dataclass and a struct of the schema do not mirror each other: a bug on our side."""
+    """A dataclass does not match its struct in the schema. This is a programming error."""
 
 
 # --- Frames ----------------------------------------------------------------------------------
@@ -92,7 +92,7 @@ def _frame(builder: Any) -> bytes:
     if frame.startswith(b"\0\0\0\0"):
         return frame
     builder.clear_write_flag()
-    # Without the pointers between segments it is smaller than this, so it fits.
+    # A single segment needs no far pointers, so the copy fits in this many words.
     words = len(frame) // 8
     return bytes(builder.copy(num_first_segment_words=words).to_bytes())
 
@@ -111,31 +111,33 @@ def _reason(error: Exception) -> str:
 
 
 class _Layout(typing.Protocol):
-    """How values of one type lie in one struct."""
+    """Reads and writes values of one type in one struct."""
 
     def read(self, reader: Any) -> Any: ...
     def write(self, builder: Any, value: Any) -> None: ...
 
 
 class _Codec(Generic[T]):
-    """One root type: values to whole frames and back."""
+    """Converts values of one root type to and from whole frames."""
 
     def __init__(self, struct_schema: Any, layout: _Layout) -> None:
         self._struct = struct_schema
         self._layout = layout
-        self._room: dict[type[Any], int] = {}
+        self._segment_words: dict[type[Any], int] = {}
 
     def encode(self, value: T) -> bytes:
         """Return the value as one frame.
 
         Raises ValueError when a float is not finite or a str is not Unicode text.
         """
-        # As much room as the last frame of this type took; if that is too little, data is copied.
-        room = self._room.get(type(value), _ROOM)
-        builder = self._struct.new_message(num_first_segment_words=room)
+        # Size the segment by the last frame of this type. If it is too small, ``_frame`` copies.
+        words = self._segment_words.get(type(value), _MIN_SEGMENT_WORDS)
+        builder = self._struct.new_message(num_first_segment_words=words)
         self._layout.write(builder, value)
         frame = _frame(builder)
-        self._room[type(value)] = min(max(_ROOM, len(frame) // 8 * 5 // 4), _MAX_ROOM)
+        self._segment_words[type(value)] = min(
+            max(_MIN_SEGMENT_WORDS, len(frame) // 8 * 5 // 4), _MAX_SEGMENT_WORDS
+        )
         return frame
 
     def decode(self, data: bytes) -> T:
@@ -155,14 +157,14 @@ class _Codec(Generic[T]):
 
 
 class RecordCodec(_Codec[T]):
-    """A dataclass as a struct: ``RecordCodec(schema.Event, Event)``."""
+    """The codec for one dataclass and its struct: ``RecordCodec(schema.Event, Event)``."""
 
     def __init__(self, struct_schema: Any, record: type[T]) -> None:
         super().__init__(struct_schema, _Record(struct_schema.schema, record))
 
 
 class UnionCodec(_Codec[T]):
-    """One of several dataclasses as a struct with a union.
+    """The codec for a union of dataclasses and a struct with a union.
 
     ``members`` is the union type itself: ``UnionCodec[A | B](schema.AorB, A | B)``.
     """
@@ -172,7 +174,7 @@ class UnionCodec(_Codec[T]):
 
 
 class _Record:
-    """A dataclass in a struct."""
+    """The layout of a dataclass in a struct."""
 
     def __init__(self, schema: Any, record: type[Any]) -> None:
         hints = typing.get_type_hints(record, include_extras=True)
@@ -186,7 +188,7 @@ class _Record:
         self._required = [(fields[at], names[at]) for at, kind in enumerate(kinds) if kind.required]
         self._writes = [(names[at], fields[at], kind.write) for at, kind in enumerate(kinds)]
         self._bounded = [
-            (at, kind) for at, name in enumerate(names) if (kind := _counts(hints[name]))
+            (at, kind) for at, name in enumerate(names) if (kind := _bounded_type(hints[name]))
         ]
 
     def read(self, reader: Any) -> Any:
@@ -197,7 +199,7 @@ class _Record:
         values = [get(field) for field in self._fields]
         for at, kind in self._bounded:
             if values[at] > CERTAIN:
-                _require_believable(kind, values[at])
+                _require_in_bounds(kind, values[at])
         for at, convert in self._reads:
             values[at] = convert(values[at])
         return self._make(*values)
@@ -218,7 +220,7 @@ _records: dict[tuple[int, type[Any]], _Record] = {}
 
 
 def _record(schema: Any, record: type[Any]) -> _Record:
-    """Return a dataclass in a struct: one for all that it is a part of, for each takes a while."""
+    """Return the layout of a dataclass in a struct. It is cached, because building it is slow."""
     key = schema.node.id, record
     if key not in _records:
         _records[key] = _Record(schema, record)
@@ -226,7 +228,7 @@ def _record(schema: Any, record: type[Any]) -> _Record:
 
 
 class _Union:
-    """One of several dataclasses in a struct with a union."""
+    """The layout of a union of dataclasses in a struct with a union."""
 
     def __init__(self, schema: Any, members: object) -> None:
         classes: tuple[type[Any], ...] = typing.get_args(members) or (members,)
@@ -272,12 +274,12 @@ class _Union:
 
 @dataclasses.dataclass(frozen=True, slots=True)
 class _Kind:
-    """How one field is converted; None: it is not."""
+    """The converters of one field. None means that the value needs no conversion."""
 
     read: Callable[[Any], Any] | None = None
     """Converts what pycapnp read to the value of the dataclass."""
     write: Callable[[Any, Any], None] | None = None
-    """Writes a value that is not zero into a struct builder."""
+    """Writes a nonzero value into a struct builder."""
     required: bool = False
 
 
@@ -291,7 +293,7 @@ _PLAIN: dict[Any, set[str]] = {
 
 
 def _kind(hint: Any, field: Any) -> _Kind:
-    """Return how a field of this type is converted. Raises SchemaMismatchError."""
+    """Return the converters for a field of type ``hint``. Raises SchemaMismatchError."""
     hint = _plain_type(hint)
     if hint in _PLAIN:
         _expect(field, hint, _PLAIN[hint])
@@ -318,13 +320,13 @@ def _kind(hint: Any, field: Any) -> _Kind:
     raise SchemaMismatchError(f"no way to put {hint} into {field.proto.name}")
 
 
-def _counts(hint: Any) -> Any:
-    """Return Term, Index or ServerId if the type is one of these, which have limits, else None."""
+def _bounded_type(hint: Any) -> Any:
+    """Return the bounded type in ``hint`` (Term, Index or ServerId), or None."""
     kinds = (hint,) if typing.get_origin(hint) is tuple else (hint, *typing.get_args(hint))
     return next((kind for kind in kinds if kind in (Term, Index, ServerId)), None)
 
 
-def _require_believable(kind: Any, number: int) -> None:
+def _require_in_bounds(kind: Any, number: int) -> None:
     """Raise DecodeError for a number over the limit of its kind (``raft.core.bounds``)."""
     limit = MAX_SERVER if kind is ServerId else highest(time.time())
     if number > limit:
@@ -392,19 +394,19 @@ def _tuple_kind(element: Any, field: Any) -> _Kind:
 
 
 def _plain_list_kind(element: Any, field: Any) -> _Kind:
-    counts = _counts(element)
+    bounded = _bounded_type(element)
 
     def read(items: Any) -> tuple[Any, ...]:
         values = tuple(items)
-        if counts and values:
-            _require_believable(counts, max(values))
+        if bounded and values:
+            _require_in_bounds(bounded, max(values))
         return values
 
     return _Kind(read, lambda builder, values: builder._set_by_field(field, list(values)))
 
 
 class _Columns:
-    """A tuple of dataclasses with plain fields, as one list for each field."""
+    """The layout of a tuple of dataclasses with plain fields, as one list per field."""
 
     def __init__(self, schema: Any, record: type[Any]) -> None:
         hints = typing.get_type_hints(record)
@@ -414,7 +416,7 @@ class _Columns:
         self._names = names
         self._fields = [schema.fields[f"{_camel(name)}s"] for name in names]
         self._bounded = [
-            (at, kind) for at, name in enumerate(names) if (kind := _counts(hints[name]))
+            (at, kind) for at, name in enumerate(names) if (kind := _bounded_type(hints[name]))
         ]
         enums = [_plain_type(hints[name]) for name in names]
         self._enums = [
@@ -428,7 +430,7 @@ class _Columns:
             return ()
         columns = [list(reader._get_by_field(field)) for field in self._fields]
         for at, kind in self._bounded:
-            _require_believable(kind, max(columns[at], default=0))
+            _require_in_bounds(kind, max(columns[at], default=0))
         for at, make in self._enums:
             columns[at] = list(map(make, columns[at]))
         if len(set(map(len, columns))) > 1:

@@ -1,7 +1,7 @@
-"""Frames to bytes and back: ``schemas/raft.capnp : Envelope``.
+"""Encodes and decodes frames as the ``Envelope`` of ``schemas/raft.capnp``.
 
-Every frame is one standard stream-framed Cap'n Proto message of one segment, so a captured
-connection is read by ``capnp decode schemas/raft.capnp Envelope``.
+Every frame is a standard stream-framed Cap'n Proto message with one segment, so
+``capnp decode schemas/raft.capnp Envelope`` can read a captured connection.
 """
 
 from __future__ import annotations
@@ -36,16 +36,16 @@ __all__ = [
 ]
 
 MAX_FRAME = 1024 * 1024
-"""Bytes of the largest frame that a server accepts; at most half of it are entries."""
+"""The size of the largest frame that a server accepts. Entries take at most half of it."""
 
 MAX_COLUMN = 256 * 1024
-"""The most bytes of requests, or of results, in one frame; a longer one travels alone."""
+"""The maximum size of the requests, or results, in one frame. A larger one is sent alone."""
 
 _CELL = 24
-"""Bytes that a frame needs for each of them besides: an id, a pointer, the padding."""
+"""The overhead of each request or result in a frame: an id, a pointer and padding."""
 
 MAX_OBSERVATION = 64 * 1024 * 1024
-"""Bytes of the largest frame an observer accepts: a ServerState holds the log."""
+"""The size of the largest frame that an observer accepts. A ServerState contains the log."""
 
 _FRAMES = FrameCodec(UnionCodec(load_schema("raft").Envelope, Frame), forms.FRAMES)
 
@@ -54,7 +54,7 @@ decode = _FRAMES.decode
 
 
 def in_frames(datas: Sequence[bytes]) -> Iterator[slice]:
-    """Split a column into parts that fit into one frame each."""
+    """Yield slices of ``datas`` that each fit into one frame."""
     begin = size = 0
     for at, data in enumerate(datas):
         size += len(data) + _CELL
@@ -118,11 +118,10 @@ _MATCH = encode(_EXAMPLE).index(_PROGRESS.pack(_EXAMPLE.match_index, _EXAMPLE.re
 
 
 class FrameSplitter:
-    """Cuts a stream of bytes into frames.
+    """Splits a byte stream into frames.
 
-    The first 8 bytes of a frame say whether it has several segments, or more than ``limit`` bytes:
-    then DecodeError is raised, and the stream cannot be read any further. ``limit`` may change
-    between frames.
+    If a frame's 8-byte header declares several segments, or more than ``limit`` bytes, DecodeError
+    is raised and the rest of the stream is unreadable. ``limit`` may change between frames.
     """
 
     def __init__(self, limit: int = MAX_FRAME) -> None:
@@ -133,7 +132,7 @@ class FrameSplitter:
         """Add bytes, and return every frame that is complete now. Raises DecodeError."""
         size = len(chunk)
         if not self._buffer and size >= HEADER_SIZE and frame_size(chunk, self.limit) == size:
-            return [chunk]  # as nearly always
+            return [chunk]  # the common case
         self.push(chunk)
         frames = []
         while (frame := self.next_frame()) is not None:
@@ -145,7 +144,7 @@ class FrameSplitter:
         self._buffer += chunk
 
     def take(self, size: int) -> bytes | None:
-        """Return the next ``size`` bytes as they are, None if there are not so many yet."""
+        """Return the next ``size`` raw bytes, or None if fewer are buffered."""
         if len(self._buffer) < size:
             return None
         data = bytes(memoryview(self._buffer)[:size])

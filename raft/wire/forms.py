@@ -1,4 +1,4 @@
-"""The forms of what every heartbeat, write and read needs (``raft.wire.templates``)."""
+"""The template forms (``raft.wire.templates``) of the frames of heartbeats, writes and reads."""
 
 from __future__ import annotations
 

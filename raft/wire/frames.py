@@ -1,18 +1,18 @@
-"""All frames on a connection besides the messages between peers.
+"""All frames of the protocol except the Raft messages between peers.
 
-A connection begins with a handshake. Both ends prove that they know the cluster's secret, without
-sending it::
+A connection begins with a handshake, in which both ends prove that they know the cluster's secret
+without sending it::
 
-    caller → server   Preamble   version, cluster, who calls, whom it wants, a fresh nonce
-    server → caller   Welcome    its own nonce, its proof over both        (or Refused)
-    caller → server   Proof      the caller's proof over both              (or Refused comes back)
+    caller → server   Preamble   version, cluster, the caller, the wanted server, a fresh nonce
+    server → caller   Welcome    the server's nonce, its proof over both nonces     (or Refused)
+    caller → server   Proof      the caller's proof over both nonces     (Refused if it is wrong)
 
-With TLS both ends are proved by their certificates: then nonce and proof are empty, and the
-handshake ends with the Welcome. A caller may send its first frames directly after its Proof.
+With TLS, certificates authenticate both ends: nonce and proof are empty, and the handshake ends
+with the Welcome. A caller may send its first frames directly after its Proof.
 
 After the handshake, a *peer* connection carries only the caller's messages; the other server
-answers on a connection of its own. A *client* connection carries requests and replies. An
-*observer* connection carries observations to the caller, and controls to the server.
+replies on a connection of its own. A *client* connection carries requests and replies. An
+*observer* connection carries observations to the caller, and control frames to the server.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from raft.core.value import value
 PROTOCOL_VERSION = 1
 
 REVISION = 1
-"""Rises with every addition to version 1 of the protocol that older servers do not know."""
+"""Increases with every addition to protocol version 1 that older servers do not support."""
 BATCHES = 1
 """The first revision with entries that hold several commands."""
 
@@ -37,7 +37,7 @@ BATCHES = 1
 
 
 class Caller(enum.IntEnum):
-    """Who opened the connection."""
+    """The kind of program that opened the connection."""
 
     PEER = 0
     CLIENT = 1
@@ -52,11 +52,11 @@ class RefusalReason(enum.IntEnum):
     CLUSTER = 1
     """The caller belongs to another cluster."""
     WRONG_SERVER = 2
-    """The caller wants another server than the one it reached."""
+    """The caller wants a different server from the one that it reached."""
     UNKNOWN_PEER = 3
-    """The caller says that it is a peer, but has no valid server id, or that of this server."""
+    """The caller claims to be a peer, but its server id is invalid or is this server's own."""
     PROOF = 4
-    """The caller could not prove that it knows the cluster's secret, or who it is."""
+    """The caller failed to prove its identity, or that it knows the cluster's secret."""
     BUSY = 5
     """Too many connections are open."""
     EXPECTED_PREAMBLE = 6
@@ -65,7 +65,7 @@ class RefusalReason(enum.IntEnum):
 
 @value
 class Preamble:
-    """The first frame of a connection: who calls, and which server it wants."""
+    """The first frame of a connection. It identifies the caller and the server that it wants."""
 
     version: int
     cluster: str
@@ -76,18 +76,18 @@ class Preamble:
     """The server that the caller wants."""
     nonce: bytes
     address: str = ""
-    """Where a calling peer listens itself; empty if it does not say."""
+    """The address at which a calling peer listens; empty if it announces none."""
     client_secret: bool = False
-    """The proofs are made with the secret of clients, which only opens client connections."""
+    """Whether the proofs use the client secret, which opens only client connections."""
     disk: int = 0
     """The number of the calling peer's disk (``raft.storage.known_disks``), or 0."""
     known: int = 0
-    """The number by which the calling peer knows the disk of ``dst``, or 0."""
+    """The disk number that the calling peer has on record for ``dst``, or 0."""
 
 
 @value
 class Welcome:
-    """The server's half of the handshake; ``revision`` is the newest that it knows."""
+    """The server's half of the handshake. ``revision`` is the latest that the server supports."""
 
     nonce: bytes
     proof: bytes
@@ -109,7 +109,7 @@ class Refused:
     detail: str
 
 
-# --- What clients ask ------------------------------------------------------------------------
+# --- Client requests -------------------------------------------------------------------------
 
 
 @value
@@ -120,14 +120,14 @@ class Propose:
 
 
 class Consistency(enum.IntEnum):
-    """How new the state must be that answers a query."""
+    """How fresh the state must be from which a query is answered."""
 
     LINEARIZABLE = 0
-    """It includes every write that was acknowledged before the query (§8)."""
+    """The state includes every write that was acknowledged before the query (§8)."""
     LEASE = 1
-    """The same, as long as the servers' clocks run at nearly the same speed (thesis §6.4.1)."""
+    """Linearizable as long as the servers' clocks run at nearly the same rate (thesis §6.4.1)."""
     STALE = 2
-    """Whatever the server that is asked has applied, which may be very old."""
+    """The state that the queried server has applied, which may be arbitrarily old."""
 
 
 @value
@@ -152,9 +152,9 @@ class MembersQuery:
 class ChangeMembers:
     """Change the members of the cluster: all changes together, or none.
 
-    With ``compare``: only if the configuration is still the one at ``expected_index``. Without
-    ``force``: only if the servers that the change needs answer the leader. The reply is Members,
-    when the change is committed.
+    With ``compare``, the configuration must still be the one at ``expected_index``. Without
+    ``force``, the servers that the change needs must be responding to the leader. The reply is
+    Members, sent once the change is committed.
     """
 
     changes: tuple[Change, ...]
@@ -165,7 +165,7 @@ class ChangeMembers:
 
 @value
 class TransferLeadership:
-    """Hand leadership to ``to``, or (None) to the voter that has most of the log."""
+    """Transfer leadership to ``to``, or if None to the most up-to-date voter."""
 
     to: ServerId | None
 
@@ -207,7 +207,7 @@ def _require_as_many(ids: tuple[int, ...], datas: tuple[bytes, ...]) -> None:
 
 @value
 class Proposals:
-    """Many commands in one frame, each like a Propose with the id at the same place."""
+    """Many commands in one frame. ``commands[i]`` acts as a Propose with the id ``ids[i]``."""
 
     ids: tuple[int, ...]
     commands: tuple[bytes, ...]
@@ -219,7 +219,7 @@ class Proposals:
 
 @value
 class Queries:
-    """Many queries in one frame, each like a linearizable Read with the id at the same place."""
+    """Many queries in one frame. ``queries[i]`` acts as a linearizable Read with id ``ids[i]``."""
 
     ids: tuple[int, ...]
     queries: tuple[bytes, ...]
@@ -231,7 +231,7 @@ class Queries:
 
 FromClient = ClientRequest | Proposals | Queries
 
-# --- What clients are answered ---------------------------------------------------------------
+# --- Replies to clients ----------------------------------------------------------------------
 
 
 @value
@@ -243,14 +243,14 @@ class Result:
 
 @value
 class AnswerTooLong:
-    """The answer has ``size`` bytes, too many to send. A command was carried out."""
+    """The answer has ``size`` bytes, too many to send. If it was a command, it took effect."""
 
     size: int
 
 
 @value
 class NotLeader:
-    """Nothing was done. As far as this server knows, ``leader`` leads, at ``address``."""
+    """The request had no effect. This server believes that ``leader`` leads, at ``address``."""
 
     leader: ServerId | None
     address: str = ""
@@ -265,19 +265,19 @@ class OutcomeUnknown:
 
 @value
 class Rejected:
-    """Nothing was done, and a repetition would not help; ``detail`` says what is wrong."""
+    """The request had no effect, and retrying will not help. ``detail`` explains why."""
 
     detail: str
 
 
 @value
 class Status:
-    """One server's state in numbers.
+    """A summary of one server's state.
 
-    ``snapshot_index`` is 0 without a snapshot. The members are those of the newest
-    configuration in its log, which need not be committed. A server that is ``recovering`` lost
-    entries, and does not vote until it has got them back (``raft.core.recovering``). One that has
-    ``forgotten`` what it promised does not count in majorities, either (``raft.core.forgotten``).
+    ``snapshot_index`` is 0 without a snapshot. The members are those of the latest configuration in
+    the server's log, which need not be committed. A ``recovering`` server lost entries, and does
+    not vote until it has them back (``raft.core.recovering``). A ``forgotten`` server lost its
+    disk, and does not count toward a majority either (``raft.core.forgotten``).
     """
 
     server: ServerId
@@ -310,7 +310,8 @@ class Address:
 class FollowerProgress:
     """nextIndex and matchIndex of one follower (Figure 2, leaders' volatile state).
 
-    A follower that has ``forgotten`` its promises gets the log, but does not count in majorities.
+    ``forgotten`` marks a follower that lost its disk. It receives entries, but does not count
+    toward a majority.
     """
 
     follower: ServerId
@@ -321,11 +322,11 @@ class FollowerProgress:
 
 @value
 class Members:
-    """The members of the cluster, by the configuration at ``index`` of the log (0: the founders).
+    """The cluster's members, from the configuration at log index ``index`` (0: the initial one).
 
     Until it is ``committed``, another leader may put another configuration at the same index.
-    ``outgoing`` are the old voters while the configuration is joint (§6). ``progress`` is what
-    ``leader`` knows of the others, whose logs should come up to ``last_index``.
+    ``outgoing`` are the old voters while the configuration is joint (§6). ``progress`` is the
+    leader's view of the other members' logs, and ``last_index`` is the end of its own.
     """
 
     index: Index
@@ -341,14 +342,14 @@ class Members:
 
 @value
 class Transferred:
-    """Leadership was handed over; ``leader`` leads now."""
+    """The leadership transfer succeeded; ``leader`` is the new leader."""
 
     leader: ServerId
 
 
 @value
 class SnapshotTaken:
-    """A snapshot stands for the entries up to ``index`` (0: nothing is applied yet)."""
+    """The server's snapshot covers the entries up to ``index`` (0: nothing is applied yet)."""
 
     index: Index
 
@@ -369,7 +370,7 @@ Reply = (
 
 @value
 class ClientReply:
-    """The answer to the ClientRequest with the same ``id``.
+    """The reply to the ClientRequest with the same ``id``.
 
     ``configuration`` is the index of the newest configuration that the server knows.
     """
@@ -381,9 +382,9 @@ class ClientReply:
 
 @value
 class Results:
-    """The state machine's answers to what came in Proposals and Queries, by their ids.
+    """The state machine's answers to requests from Proposals and Queries frames, by id.
 
-    A request that has no such answer gets a ClientReply of its own.
+    A request with any other outcome gets a ClientReply of its own.
     """
 
     ids: tuple[int, ...]
@@ -402,13 +403,12 @@ FromServer = ClientReply | Results
 
 @value
 class ServerState:
-    """All of a server's state: the first observation, and again after some were lost.
+    """A server's full state. It is the first observation, and is resent after ObservationsLost.
 
-    ``entries`` starts at index ``first_index``; of a long log it is the end. ``votes`` are the
-    voters that granted a candidate their vote. ``timer_deadline`` is in virtual seconds (0 with
-    no timer armed). ``snapshot_term`` is the term of the last entry before ``first_index``, 0 if
-    there is none. ``forgotten`` is as in PromisesForgotten, ``disk_busy_until`` as in
-    DiskBusy.
+    ``entries`` starts at index ``first_index``; for a long log it holds only the tail. ``votes``
+    are the voters that granted a candidate their vote. ``timer_deadline`` is in virtual seconds (0
+    if no timer is set). ``snapshot_term`` is the term of the entry before ``first_index``, 0 if
+    there is none. ``forgotten`` is as in PromisesForgotten, ``disk_busy_until`` as in DiskBusy.
     """
 
     server: ServerId
@@ -435,7 +435,7 @@ class ServerState:
 
 @value
 class DiskBusy:
-    """A slow disk works until this moment (virtual seconds); 0: it is done."""
+    """A slow disk is busy until the virtual time ``until``; 0 means that it is idle again."""
 
     until: float
 
@@ -452,7 +452,7 @@ ObservedEvent = CoreEvent | ServerState | DiskBusy | ObservationsLost
 
 @value
 class Observation:
-    """Something that happened in the server, with its virtual and monotonic time in seconds."""
+    """An event in the server, with its virtual and monotonic time in seconds."""
 
     virtual_time: float
     monotonic_time: float
@@ -464,7 +464,7 @@ class Observation:
 
 @value
 class SetClock:
-    """Virtual time becomes ``virtual + rate · (monotonic clock − monotonic)`` (design §6)."""
+    """Set the server's virtual time to ``virtual + rate · (monotonic clock − monotonic)``."""
 
     virtual: float
     monotonic: float
@@ -478,7 +478,7 @@ class FireTimer:
 
 @value
 class EndSync:
-    """The slow disk is done now with what it works on: one step of frozen time."""
+    """Complete the slow disk's current sync now: one step of frozen time."""
 
 
 @value
@@ -488,10 +488,10 @@ class Campaign:
 
 @value
 class SetDisk:
-    """Let the disk fail like this from here on (``raft.storage.faulty``); ``delay`` is virtual.
+    """Set the faults that the server's disk injects from now on (``raft.storage.faulty``).
 
-    A sync takes ``delay`` seconds more; a ``full`` disk takes nothing new; ``fail_sync`` is the
-    fate of the next sync, ``tear`` that of the next write, and of the server.
+    Each sync takes ``delay`` more virtual seconds. A ``full`` disk accepts no new data. With
+    ``fail_sync`` the next sync fails. With ``tear`` the power fails during the next write.
     """
 
     delay: float
@@ -510,21 +510,21 @@ Control = SetClock | FireTimer | EndSync | Campaign | SetDisk | CutPower
 
 @value
 class Turn:
-    """To a held server: handle all that came before this frame; the time is ``now`` (seconds)."""
+    """To a server in lockstep: advance to ``now`` (seconds) and handle all preceding frames."""
 
     now: float
 
 
 @value
 class Resting:
-    """From a held server: nothing is left to do until ``next`` (seconds; 0: no timer is set)."""
+    """From a server in lockstep: it is idle until ``next`` (seconds; 0 if no timer is set)."""
 
     next: float
 
 
 @value
 class Opened:
-    """A request for a connection to a port; sent back as the answer that it is open."""
+    """Requests a connection to ``port``. The other end echoes it once the connection is open."""
 
     connection: int
     port: int
@@ -532,7 +532,7 @@ class Opened:
 
 @value
 class Carried:
-    """After this frame follow ``bytes`` bytes of a connection."""
+    """The next ``bytes`` bytes of the stream, after this frame, are data of ``connection``."""
 
     connection: int
     bytes: int
@@ -546,7 +546,7 @@ class Closed:
 
 
 Holding = Turn | Resting | Opened | Carried | Closed
-"""Frames between a laboratory and a server that it holds."""
+"""The frames between a lab and a server that runs in lockstep with it."""
 
 Frame = (
     Preamble

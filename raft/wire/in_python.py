@@ -1,12 +1,12 @@
-"""Cap'n Proto in Python alone, for where pycapnp cannot be: in a web page.
+"""A pure-Python Cap'n Proto implementation for platforms without pycapnp, such as a browser.
 
-It does what ``raft.wire.codec`` asks of pycapnp, under the same names, and gives the same bytes.
-The schemas come as plain data, which ``raft.wire.schema`` has made with pycapnp beforehand.
+It implements the part of pycapnp's API that ``raft.wire.codec`` uses, and produces the same bytes.
+It reads the schemas as plain data, which ``raft.wire.schema`` generates with pycapnp in advance.
 
-All of a message lies in one segment, as in every frame here::
+Like every frame of this protocol, a message has a single segment::
 
-    struct   = words of numbers │ pointers
-    pointer  = kind (2 bits) │ distance from behind it to its target, in words (30) │ size (32)
+    struct   = data words │ pointers
+    pointer  = kind (2 bits) │ offset in words from the pointer's end to its target (30) │ size (32)
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from typing import Any
 
 WORD = 8
 NO_TAG = 0xFFFF
-"""What a field has as its number in a union if it is in none."""
+"""The discriminant value of a field that is not in a union."""
 
 _POINTER = struct.Struct("<Q")
 _TAG = struct.Struct("<H")
@@ -35,28 +35,28 @@ _FORMS = {
 }
 _STRUCT, _LIST, _FAR = 0, 1, 2
 _BITS, _BYTES, _POINTERS, _STRUCTS = 1, 2, 6, 7
-"""How the elements of a list lie, as its pointer says; a number of 2ⁿ bytes is 2 + n."""
+"""Element size codes of list pointers. A number of 2ⁿ bytes has the code 2 + n."""
 _NUMBER_SIZES = (0, 0, 1, 2, 4, 8, 0)
-"""Bytes of numbers in an element of each of the other lists."""
+"""The data bytes per element, indexed by element size code."""
 
 
 class MalformedError(ValueError):
-    """The bytes are not what the schema says."""
+    """The bytes do not conform to the schema."""
 
 
 class Plain:
-    """Attributes, and which of them a union has."""
+    """Stands in for pycapnp's schema nodes: arbitrary attributes and a union's active member."""
 
     def __init__(self, which: str = "", **parts: Any) -> None:
         self._which = which
         self.__dict__.update(parts)
 
     def __getattr__(self, name: str) -> Any:
-        """Say that there is no such part; for type checkers, any part is there."""
+        """Raise AttributeError. Defined so that type checkers accept any attribute."""
         raise AttributeError(name)
 
     def which(self) -> str:
-        """Return the name of the member that a union has."""
+        """Return the name of the union's active member."""
         return self._which
 
 
@@ -64,24 +64,24 @@ class Plain:
 
 
 class Schema:
-    """How one struct, or a group in one, lies in its words."""
+    """The layout of one struct or group."""
 
     def __init__(self, schemas: dict[str, Schema], key: str, layout: dict[str, Any]) -> None:
         self.words: int = layout["words"]
         self.pointers: int = layout["pointers"]
         self.tag: int | None = layout["tag"]
-        """The byte at which a union says what it is."""
+        """The byte offset of the union's discriminant, or None without a union."""
         union = Plain(
             discriminantOffset=(self.tag or 0) // 2, discriminantCount=self.tag is not None
         )
-        # A key is a str, while pycapnp has numbers: the layouts of both can stand side by side.
+        # The id is a str while pycapnp's are ints, so the codec can cache layouts for both.
         self.node = Plain(id=key, displayName=layout["name"], struct=union)
         self.fields = {field[0]: Field(schemas, self, *field) for field in layout["fields"]}
         self.names = {field.tag: name for name, field in self.fields.items()}
 
 
 class Field:
-    """One field of a struct: where it lies, and how to read and write it."""
+    """One field of a struct: its offset, and functions to read and write it."""
 
     def __init__(
         self,
@@ -110,7 +110,7 @@ class Field:
 
     @property
     def schema(self) -> Any:
-        """The struct or group that the field is; of a list, that of its elements."""
+        """The schema of this struct or group field. For a list, see its ``elementType``."""
         assert self._more is not None
         schema = self._schemas[self._more]
         return Plain(elementType=schema) if self.proto.slot.type.which() == "list" else schema
@@ -127,20 +127,20 @@ class _Message:
         self.left = limit
 
     def target(self, at: int, pointer: int, kind: int, size: int, cost: int = 0) -> int:
-        """Return where a pointer leads: to ``size`` bytes, all within the frame."""
+        """Return the offset of a pointer's target, whose ``size`` bytes must be in the frame."""
         if pointer & 3 != kind:
             raise MalformedError("a pointer is not of the kind that the schema says")
         distance = pointer >> 2 & 0x3FFFFFFF
         begin = at + WORD + WORD * (distance - (1 << 30) if distance >> 29 else distance)
         if not WORD <= begin <= len(self.data):
-            begin = len(self.data)  # What has no size may be anywhere.
+            begin = len(self.data)  # An empty target may have any offset.
         if begin + size > len(self.data):
             raise MalformedError("Message contains out-of-bounds pointer")
         self.visit(max(cost, -(-size // WORD)))
         return begin
 
     def visit(self, words: int) -> None:
-        """Count what was read: some takes time, and no room."""
+        """Charge ``words`` to the traversal limit. Even empty elements take time to read."""
         self.left -= words
         if self.left < 0:
             raise MalformedError("Exceeded message traversal limit")
@@ -150,33 +150,33 @@ class _Message:
         return self._follow(pointer, at) if pointer & 3 == _FAR else pointer
 
     def _follow(self, far: int, at: int) -> int:
-        """Return the pointer for which another stands: as if it were in that one's place.
+        """Resolve a far pointer to the equivalent near pointer at offset ``at``.
 
-        In a frame of one segment nobody needs these, but they are allowed::
+        A frame with one segment does not need far pointers, but may contain them::
 
             far  = kind │ is double │ word of the segment (29 bits) │ segment (32)
-            there: a pointer; if double, another of this kind, and a pointer without a distance
+            landing pad: a pointer; if double, a far pointer and then a pointer without an offset
         """
-        place, is_double = WORD + WORD * (far >> 3 & 0x1FFFFFFF), far >> 2 & 1
-        if far >> 32 or place + WORD * (1 + is_double) > len(self.data):
+        position, is_double = WORD + WORD * (far >> 3 & 0x1FFFFFFF), far >> 2 & 1
+        if far >> 32 or position + WORD * (1 + is_double) > len(self.data):
             raise MalformedError("Message contains out-of-bounds far pointer")
         self.visit(1 + is_double)
-        pointer: int = _POINTER.unpack_from(self.data, place)[0]
+        pointer: int = _POINTER.unpack_from(self.data, position)[0]
         if is_double:
             if pointer & 3 != _FAR or pointer >> 32:
                 raise MalformedError("Message contains far pointer to unknown segment")
             begin = WORD + WORD * (pointer >> 3 & 0x1FFFFFFF)
-            pointer = _POINTER.unpack_from(self.data, place + WORD)[0]
+            pointer = _POINTER.unpack_from(self.data, position + WORD)[0]
         else:
-            begin = place + WORD + WORD * ((pointer >> 2 & 0x3FFFFFFF ^ 1 << 29) - (1 << 29))
+            begin = position + WORD + WORD * ((pointer >> 2 & 0x3FFFFFFF ^ 1 << 29) - (1 << 29))
         if pointer & 3 > _LIST:
             raise MalformedError("a pointer is not of the kind that the schema says")
         distance = (begin - at) // WORD - 1
         near = pointer & ~0xFFFFFFFC | (distance & 0x3FFFFFFF) << 2
-        return near or 0xFFFFFFFC  # An empty struct, which is not the same as none.
+        return near or 0xFFFFFFFC  # An empty struct must not become a null pointer.
 
     def read_bytes(self, at: int) -> bytes:
-        """Return the bytes to which the pointer at this place leads."""
+        """Return the bytes that the pointer at offset ``at`` points to."""
         pointer = self.pointer(at)
         if pointer == 0:
             return b""
@@ -187,7 +187,7 @@ class _Message:
         return self.data[begin : begin + size]
 
     def read_text(self, at: int) -> str:
-        """Return the text to which the pointer at this place leads."""
+        """Return the text that the pointer at offset ``at`` points to."""
         data = self.read_bytes(at)
         if data[-1:] != b"\0" and self.pointer(at):
             raise MalformedError("Message contains text that is not NUL-terminated")
@@ -203,7 +203,7 @@ class Reader:
         self.schema = schema
         self.message = message
         self.numbers = at
-        """Where its numbers begin."""
+        """The offset of the struct's data section."""
         self.pointers = at + WORD * words
         self.end = self.pointers + WORD * count
 
@@ -211,7 +211,7 @@ class Reader:
         return self
 
     def __exit__(self, *_: object) -> None:
-        """Do nothing: there is nothing to give back."""
+        """Do nothing: a reader holds no resources."""
 
     def _which_str(self) -> str:
         tag = self.schema.tag
@@ -230,14 +230,14 @@ class Reader:
 
 
 def _reader_of(field: Field, kind: str, more: str | None) -> Callable[[Reader], Any]:
-    """Return what reads a field."""
+    """Return the function that reads a field."""
     if kind in _FORMS:
         return _number_reader(struct.Struct(f"<{_FORMS[kind]}"), field.offset)
     if kind == "bool":
-        place, bit = divmod(field.offset, 8)
+        position, bit = divmod(field.offset, 8)
 
         def read_bool(reader: Reader) -> bool:
-            at = reader.numbers + place
+            at = reader.numbers + position
             return at < reader.pointers and bool(reader.message.data[at] >> bit & 1)
 
         return read_bool
@@ -264,11 +264,11 @@ def _reader_of(field: Field, kind: str, more: str | None) -> Callable[[Reader], 
 
 
 def _number_reader(form: struct.Struct, offset: int) -> Callable[[Reader], Any]:
-    place, size = offset * form.size, form.size
+    position, size = offset * form.size, form.size
     unpack, (zero,) = form.unpack_from, form.unpack(bytes(size))
 
     def read(reader: Reader) -> Any:
-        at = reader.numbers + place
+        at = reader.numbers + position
         return unpack(reader.message.data, at)[0] if at + size <= reader.pointers else zero
 
     return read
@@ -293,7 +293,7 @@ def _read_list(message: _Message, at: int, element: str | None, field: Field) ->
     pointer = message.pointer(at)
     if pointer == 0:
         return ()
-    how, count = pointer >> 32 & 7, pointer >> 35
+    size_code, count = pointer >> 32 & 7, pointer >> 35
     if element in _FORMS:
         form = _FORMS[element]
         size = struct.calcsize(f"<{form}")
@@ -302,19 +302,19 @@ def _read_list(message: _Message, at: int, element: str | None, field: Field) ->
         wanted, size = _POINTERS, WORD * count
     else:
         wanted, size = _STRUCTS, WORD * count + WORD
-    if how != wanted:
+    if size_code != wanted:
         return _read_other_list(message, at, pointer, element, field)
     begin = message.target(at, pointer, _LIST, size)
     if wanted == _STRUCTS:
         return _read_structs(message, begin, count, field.schema.elementType)
     if wanted == _POINTERS:
         read = message.read_bytes if element == "data" else message.read_text
-        return [read(place) for place in range(begin, begin + size, WORD)]
+        return [read(position) for position in range(begin, begin + size, WORD)]
     return struct.unpack_from(f"<{count}{form}", message.data, begin)
 
 
 def _read_structs(message: _Message, at: int, room: int, schema: Schema) -> list[Reader]:
-    """Return the structs of a list, whose first word says how many there are, and how large."""
+    """Return the structs of a list, whose first word holds their count and size."""
     tag: int = _POINTER.unpack_from(message.data, at)[0]
     length, words, count = tag >> 2 & 0x1FFFFFFF, tag >> 32 & 0xFFFF, tag >> 48
     if length * (words + count) > room or tag & 3 != _STRUCT:
@@ -328,20 +328,20 @@ def _read_structs(message: _Message, at: int, room: int, schema: Schema) -> list
 def _read_other_list(
     message: _Message, at: int, pointer: int, element: str | None, field: Field
 ) -> Sequence[Any]:
-    """Read a list whose elements are larger than the schema says, or structs that begin with them.
+    """Read a list whose elements are wider than the schema's, or are structs that begin with them.
 
-    So another version of the schema may have it.
+    Another version of the schema may encode the list this way.
     """
-    how, count = pointer >> 32 & 7, pointer >> 35
+    size_code, count = pointer >> 32 & 7, pointer >> 35
     is_number, is_bytes = element in _FORMS, element in ("data", "text")
     schema = field.owner if is_number or is_bytes else field.schema.elementType
-    if how == _STRUCTS:
+    if size_code == _STRUCTS:
         begin = message.target(at, pointer, _LIST, WORD * count + WORD)
         tag: int = _POINTER.unpack_from(message.data, begin)[0]
         size, pointers = WORD * (tag >> 32 & 0xFFFF), tag >> 48
         structs = _read_structs(message, begin, count, schema)
     else:
-        size, pointers = _NUMBER_SIZES[how], int(how == _POINTERS)
+        size, pointers = _NUMBER_SIZES[size_code], int(size_code == _POINTERS)
         step = size + WORD * pointers
         begin = message.target(at, pointer, _LIST, step * count)
         message.visit(0 if step else count)
@@ -350,7 +350,7 @@ def _read_other_list(
             one.pointers += size
             one.end += size
     wanted = struct.calcsize(f"<{_FORMS[element or '']}") if is_number else 0
-    if how == _BITS or size < wanted or pointers < is_bytes:
+    if size_code == _BITS or size < wanted or pointers < is_bytes:
         raise MalformedError("a list is not of the kind that the schema says")
     if is_number:
         unpack = struct.Struct(f"<{_FORMS[element or '']}").unpack_from
@@ -365,7 +365,7 @@ def _read_other_list(
 
 
 class Builder:
-    """A struct in a frame that grows. Each part is appended when it is set."""
+    """A struct in a frame under construction. Each part is appended when it is set."""
 
     __slots__ = ("frame", "numbers", "pointers", "schema")
 
@@ -380,7 +380,7 @@ class Builder:
         field.write(self, value)
 
     def _choose(self, field: Field) -> None:
-        """Let a union say that it is this field."""
+        """Make ``field`` the active member of its union, if it is in one."""
         if field.tag != NO_TAG:
             assert field.owner.tag is not None
             _TAG.pack_into(self.frame, self.numbers + field.owner.tag, field.tag)
@@ -413,11 +413,11 @@ class Builder:
 
 
 def _writer_of(field: Field, kind: str, more: str | None) -> Callable[[Builder, Any], None]:
-    """Return what writes a field, whose bytes are all zero until then."""
+    """Return the function that writes a field. It assumes that the field's bytes are zero."""
     if kind in _FORMS:
         form = struct.Struct(f"<{_FORMS[kind]}")
-        place = field.offset * form.size
-        return lambda builder, value: _pack(form, builder.frame, builder.numbers + place, value)
+        position = field.offset * form.size
+        return lambda builder, value: _pack(form, builder.frame, builder.numbers + position, value)
     if kind == "bool":
         byte, bit = divmod(field.offset, 8)
 
@@ -428,19 +428,19 @@ def _writer_of(field: Field, kind: str, more: str | None) -> Callable[[Builder, 
     if kind not in ("text", "data", "list"):
         return lambda builder, value: None
     write = _list_writer(more) if kind == "list" else _WRITERS[kind]
-    place = WORD * field.offset
-    return lambda builder, value: write(builder.frame, builder.pointers + place, value)
+    position = WORD * field.offset
+    return lambda builder, value: write(builder.frame, builder.pointers + position, value)
 
 
 def _list_writer(element: str | None) -> Callable[[bytearray, int, Any], None]:
     if element in _FORMS:
         form = _FORMS[element]
-        how = 1 + struct.calcsize(f"<{form}").bit_length()
+        size_code = 1 + struct.calcsize(f"<{form}").bit_length()
 
         def write_numbers(frame: bytearray, at: int, values: Sequence[Any]) -> None:
             numbers = bytearray(struct.calcsize(f"<{len(values)}{form}"))
             _pack(struct.Struct(f"<{len(values)}{form}"), numbers, 0, *values)
-            _point(frame, at, _append(frame, numbers), how, len(values))
+            _point(frame, at, _append(frame, numbers), size_code, len(values))
 
         return write_numbers
     write = _WRITERS.get(element or "", _write_bytes)
@@ -448,8 +448,8 @@ def _list_writer(element: str | None) -> Callable[[bytearray, int, Any], None]:
     def write_each(frame: bytearray, at: int, values: Sequence[Any]) -> None:
         begin = _append(frame, bytes(WORD * len(values)))
         _point(frame, at, begin, _POINTERS, len(values))
-        for place, value in enumerate(values):
-            write(frame, begin + WORD * place, value)
+        for position, value in enumerate(values):
+            write(frame, begin + WORD * position, value)
 
     return write_each
 
@@ -476,24 +476,24 @@ _WRITERS: dict[str, Callable[[bytearray, int, Any], None]] = {
 
 
 def _append(frame: bytearray, data: bytes | bytearray) -> int:
-    """Add bytes, and zeros up to a whole word; return where they begin."""
+    """Append ``data``, padded to a whole word. Return its offset."""
     at = len(frame)
     frame += data
     frame += bytes(-len(data) % WORD)
     return at
 
 
-def _point(frame: bytearray, at: int, target: int, how: int, count: int) -> None:
+def _point(frame: bytearray, at: int, target: int, size_code: int, count: int) -> None:
     """Write a pointer to a list."""
     distance = (target - at) // WORD - 1
-    _POINTER.pack_into(frame, at, _LIST | distance << 2 | how << 32 | count << 35)
+    _POINTER.pack_into(frame, at, _LIST | distance << 2 | size_code << 32 | count << 35)
 
 
 def _new_struct(schema: Schema, frame: bytearray, at: int) -> Builder:
-    """Add a struct to which the pointer at this place leads."""
+    """Append a struct, and write a pointer to it at offset ``at``."""
     size = schema.words + schema.pointers
     begin = _append(frame, bytes(WORD * size))
-    distance = (begin - at) // WORD - 1 if size else -1  # An empty one is where its pointer is.
+    distance = (begin - at) // WORD - 1 if size else -1  # An empty struct has the offset -1.
     pointer = _STRUCT | (distance & 0x3FFFFFFF) << 2 | schema.words << 32 | schema.pointers << 48
     _POINTER.pack_into(frame, at, pointer)
     return Builder(schema, frame, begin)
@@ -515,11 +515,11 @@ class Root:
     def from_bytes(self, data: bytes, limit: int, nesting_limit: int = 0) -> Reader:
         """Return the root of a frame, of which at most ``limit`` words are visited.
 
-        No schema here contains itself, so nothing can be nested too deep.
+        No schema here is recursive, so ``nesting_limit`` is not needed.
         """
         if len(data) < 2 * WORD:
             raise MalformedError("Message did not contain a root pointer")
-        # pycapnp counts two words for the pointer to the root, and both refuse the same frames.
+        # pycapnp charges two words for the root pointer; do the same to refuse the same frames.
         return _read_struct(_Message(bytes(data), limit - 2), WORD, self.schema)
 
 

@@ -1,8 +1,8 @@
-"""What each word of a frame says, for people who want to see the bytes of a message.
+"""Annotates each word of a frame, for displaying the bytes of a message.
 
-Cap'n Proto puts every field at a place that the schema fixes, in words of 8 bytes: first the
-numbers of a struct, then a pointer for each of its structs, lists and texts. So a frame is read
-here as anybody could who has the schema.
+Cap'n Proto stores every field at an offset that the schema fixes, in 8-byte words: first a struct's
+data section, then a pointer for each of its structs, lists and texts. This module follows that
+layout using only the schema.
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ from raft.wire.schema import load_schema
 WORD = 8
 
 _NUMBERS = {"uint64": "Q", "uint32": "I", "uint16": "H", "int64": "q", "float64": "d"}
-_ALWAYS = 0xFFFF
-"""What a field has as its number in a union if it is in none."""
+_NO_TAG = 0xFFFF
+"""The discriminant value of a field that is not in a union."""
 
 
 @dataclass(frozen=True, slots=True)
 class Word:
-    """Eight bytes of a frame, and what they say."""
+    """Eight bytes of a frame, and their meaning."""
 
     data: bytes
     meaning: str
@@ -38,35 +38,35 @@ class _Layout:
     def __init__(self, frame: bytes) -> None:
         self._frame = frame
         self._meanings: list[list[str]] = [[] for _ in range(len(frame) // WORD)]
-        self._say(0, f"the frame: {_count(len(self._meanings) - 1, 'word')} follow")
+        self._annotate(0, f"the frame: {_count(len(self._meanings) - 1, 'word')} follow")
         self._struct(1, "Envelope", load_schema("raft").Envelope.schema)
 
     def words(self) -> Iterator[Word]:
         for at, meanings in enumerate(self._meanings):
             yield Word(self._frame[at * WORD : (at + 1) * WORD], ", ".join(meanings))
 
-    def _say(self, at: int, meaning: str) -> None:
+    def _annotate(self, at: int, meaning: str) -> None:
         self._meanings[at].append(meaning)
 
     def _read(self, form: str, place: int) -> Any:
         return struct.unpack_from(f"<{form}", self._frame, place)
 
     def _struct(self, at: int, name: str, schema: Any) -> None:
-        """Explain the pointer in word ``at``, and the struct to which it leads."""
+        """Explain the pointer in word ``at`` and the struct that it points to."""
         offset, numbers, pointers = self._read("iHH", at * WORD)
-        self._say(at, f"→ {name}: {_count(numbers, 'word')}, {_count(pointers, 'pointer')}")
+        self._annotate(at, f"→ {name}: {_count(numbers, 'word')}, {_count(pointers, 'pointer')}")
         self._fields(schema, at + 1 + (offset >> 2), numbers, pointers)
 
     def _fields(self, schema: Any, begin: int, numbers: int, pointers: int) -> None:
         """Explain a struct, or a group in one, that begins at word ``begin``."""
-        chosen, place = _ALWAYS, begin * WORD + 2 * schema.node.struct.discriminantOffset
+        chosen, place = _NO_TAG, begin * WORD + 2 * schema.node.struct.discriminantOffset
         if schema.node.struct.discriminantCount and numbers:
             (chosen,) = self._read("H", place)
         for field in schema.fields.values():
             number = field.proto.discriminantValue
-            if number == chosen != _ALWAYS:
-                self._say(place // WORD, f"it is {field.proto.name} ({number})")
-            if number not in (chosen, _ALWAYS):
+            if number == chosen != _NO_TAG:
+                self._annotate(place // WORD, f"it is {field.proto.name} ({number})")
+            if number not in (chosen, _NO_TAG):
                 continue
             if field.proto.which() == "group":
                 self._fields(field.schema, begin, numbers, pointers)
@@ -80,11 +80,13 @@ class _Layout:
         if kind in _NUMBERS or kind == "bool":
             place = slot.offset // 8 if kind == "bool" else slot.offset * _size(kind)
             if place < numbers * WORD:
-                self._say(begin + place // WORD, f"{name} {self._number(kind, begin, slot.offset)}")
+                self._annotate(
+                    begin + place // WORD, f"{name} {self._number(kind, begin, slot.offset)}"
+                )
         elif kind != "void" and slot.offset < pointers:
             at = begin + numbers + slot.offset
             if self._read("Q", at * WORD) == (0,):
-                self._say(at, f"{name}: none")
+                self._annotate(at, f"{name}: none")
             elif kind == "struct":
                 self._struct(at, name, field.schema)
             else:
@@ -98,18 +100,20 @@ class _Layout:
         return f"{number}"
 
     def _list(self, at: int, name: str, kind: Any) -> None:
-        """Explain the pointer in word ``at``, and the list, the text or the bytes behind it."""
+        """Explain the pointer in word ``at`` and the list, text or data that it points to."""
         offset, size = self._read("iI", at * WORD)
         begin, count = at + 1 + (offset >> 2), size >> 3
         if kind.which() != "list":
-            self._say(at, f"→ {name}: {_count(count, 'byte')}")
+            self._annotate(at, f"→ {name}: {_count(count, 'byte')}")
             return self._bytes(begin, count)
-        self._say(at, f"→ {name}: a list of {count}")
+        self._annotate(at, f"→ {name}: a list of {count}")
         element = kind.list.elementType
         for place in range(count):
             if element.which() in _NUMBERS:
                 word = begin + place * _size(element.which()) // WORD
-                self._say(word, f"{name}[{place}] {self._number(element.which(), begin, place)}")
+                self._annotate(
+                    word, f"{name}[{place}] {self._number(element.which(), begin, place)}"
+                )
             elif element.which() in ("data", "text"):
                 self._list(begin + place, f"{name}[{place}]", element)
         return None
@@ -118,7 +122,7 @@ class _Layout:
         for at in range(begin, begin + -(-count // WORD)):
             data = self._frame[at * WORD : (at + 1) * WORD]
             text = "".join(chr(byte) if 32 < byte < 127 else "·" for byte in data)
-            self._say(at, text)
+            self._annotate(at, text)
 
 
 def _size(kind: str) -> int:

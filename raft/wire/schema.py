@@ -1,7 +1,7 @@
-"""The schemas of ``schemas/``, and who reads and writes by them.
+"""Loads the schemas in ``schemas/`` with the available Cap'n Proto implementation.
 
-That is pycapnp, or where it cannot be, as in a web page, ``raft.wire.in_python``. Nothing else
-touches either.
+That is pycapnp, or ``raft.wire.in_python`` where pycapnp is unavailable, as in a browser. No other
+module imports either.
 """
 
 from __future__ import annotations
@@ -23,20 +23,20 @@ except ImportError:
     capnp = None
 
 KjException: type[Exception] = capnp.KjException if capnp else in_python.MalformedError
-"""What malformed bytes raise, among other errors."""
+"""One of the exceptions that decoding malformed bytes raises."""
 
 LAYOUTS = "layouts.json"
-"""The file beside the schemas that says the same to ``raft.wire.in_python``."""
+"""The file next to the schemas that describes their layout for ``raft.wire.in_python``."""
 
 
 @functools.cache
 def _parser() -> Any:
-    """One parser for all schemas: structs of different parsers do not mix."""
+    """Return the parser shared by all schemas. Structs of different parsers are incompatible."""
     return capnp.SchemaParser()
 
 
 def _folder() -> Path:
-    """Return where the schemas are: in the installed package, else in the source tree."""
+    """Return the schema directory: in the installed package, or else in the source tree."""
     package = Path(__file__).parent.parent
     installed = package / "schemas"
     return installed if installed.is_dir() else package.parent / "schemas"
@@ -48,7 +48,7 @@ def load_schema(name: str) -> Any:
     if capnp is None:
         return _in_python()[name]
     folder = _folder()
-    with _somewhere():
+    with _usable_working_directory():
         return _parser().load(str(folder / f"{name}.capnp"), imports=[str(folder)])
 
 
@@ -62,18 +62,18 @@ def _in_python() -> dict[str, in_python.Plain]:
 
 
 @contextlib.contextmanager
-def _somewhere() -> Iterator[None]:
-    """Change to a directory that exists and that this user may enter, for a while.
+def _usable_working_directory() -> Iterator[None]:
+    """Temporarily unset PWD, and change to ``/`` if the working directory is unusable.
 
-    Although all paths are absolute, the parser asks for the current directory. If that was deleted,
-    or is closed to this user, the parser ends the process; if PWD is wrong, it prints a warning.
+    The parser reads the working directory even though all paths are absolute. It aborts the process
+    if that directory is deleted or inaccessible, and prints a warning if PWD is wrong.
     """
-    told, here = os.environ.pop("PWD", None), None
+    pwd, here = os.environ.pop("PWD", None), None
     try:
         os.getcwd()
         os.stat(".")
     except OSError:
-        with contextlib.suppress(OSError):  # There is no way back to a closed one.
+        with contextlib.suppress(OSError):  # An inaccessible directory cannot be re-entered.
             here = os.open(".", os.O_RDONLY)
         os.chdir("/")
     try:
@@ -82,15 +82,15 @@ def _somewhere() -> Iterator[None]:
         if here is not None:
             os.fchdir(here)
             os.close(here)
-        if told is not None:
-            os.environ["PWD"] = told
+        if pwd is not None:
+            os.environ["PWD"] = pwd
 
 
-# --- The same as plain data ------------------------------------------------------------------
+# --- The schemas as plain data ---------------------------------------------------------------
 
 
 def layouts() -> dict[str, Any]:
-    """Return how all structs lie in their words, for ``raft.wire.in_python``. Needs pycapnp."""
+    """Return the layout of all structs, for ``raft.wire.in_python``. Requires pycapnp."""
     structs: dict[str, Any] = {}
     files = {}
     for path in sorted(_folder().glob("*.capnp")):
@@ -101,7 +101,7 @@ def layouts() -> dict[str, Any]:
 
 
 def _describe(schema: Any, structs: dict[str, Any]) -> str:
-    """Add a struct with all that it contains; return its key."""
+    """Add a struct and the structs that it contains to ``structs``. Return its key."""
     node, key = schema.node, str(schema.node.id)
     if key not in structs:
         union = 2 * node.struct.discriminantOffset if node.struct.discriminantCount else None
@@ -113,7 +113,7 @@ def _describe(schema: Any, structs: dict[str, Any]) -> str:
 
 
 def _describe_field(field: Any, structs: dict[str, Any]) -> list[Any]:
-    """Return its name, its number in a union, its type, its offset, and of what it is made."""
+    """Return a field's name, union discriminant, type, offset, and struct or element type."""
     proto = field.proto
     if proto.which() == "group":
         return [proto.name, proto.discriminantValue, "group", 0, _describe(field.schema, structs)]

@@ -1,13 +1,18 @@
-"""Fast encoding and decoding of frames that differ only in a few byte strings.
+"""A fast path for frames that differ only in a few byte strings.
 
 Most frames that a key-value machine sees are puts, gets and values, and every server decodes each
 of them. All frames of one kind have the same first words, then a pointer to each of their byte
-strings, then these strings::
+strings, then the strings::
 
-    segment table │ words │ pointer … pointer │ string, zeros up to a word │ … │ string, zeros
+    segment table │ words │ pointer … pointer │ string, padded to a word │ … │ string, padded
 
-Cap'n Proto allows other orders, too. A frame that does not match the template exactly must be
-decoded by ``raft.wire.codec``; for one that does, the codec would give the same result.
+Cap'n Proto allows other orders too. The caller must decode a frame that does not match exactly with
+``raft.wire.codec``. For a frame that matches, the codec would give the same result.
+
+This engine is separate from ``raft.wire.templates`` because the two exploit different regularities.
+Here only the strings vary, so the bytes before them depend on the string sizes alone and serve as a
+cache key: one lookup validates a frame and one ``struct`` call returns its strings. In the other
+engine's frames numbers vary too, so it must unpack and check each frame, and build a value from it.
 """
 
 from __future__ import annotations
@@ -18,18 +23,18 @@ from collections.abc import Callable
 
 _WORD = 8
 _BYTES = 2
-"""The size of a list's elements, as list pointers write it."""
-_KNOWN = 1024
-"""The most combinations of sizes that are remembered; few are in use at a time."""
+"""The element size code of a list of bytes, in a list pointer."""
+_CACHE_SIZE = 1024
+"""The maximum number of cached combinations of string sizes."""
 
 
 class FrameTemplate:
     """All frames that differ from an example only in their byte strings."""
 
     def __init__(self, example: bytes, *strings: bytes) -> None:
-        """Learn from a frame that ends with these byte strings, none of them empty.
+        """Derive the template from a frame that ends with these non-empty byte strings.
 
-        Raises ValueError if it is not made as this module says.
+        Raises ValueError if the frame has another layout.
         """
         size = sum(map(_padded, map(len, strings)))
         begin = len(example) - size - _WORD * len(strings)
@@ -38,14 +43,14 @@ class FrameTemplate:
         self._pointers = struct.Struct(f"<{len(strings)}Q")
         self._end = begin + self._pointers.size
         # Few different sizes are in use at a time, so this nearly always hits the cache.
-        self._filler = functools.lru_cache(_KNOWN)(self._make_filler)
-        self._places: dict[bytes, struct.Struct] = {}
-        """The length of a frame and the places of its strings, by the bytes before them."""
+        self._filler = functools.lru_cache(_CACHE_SIZE)(self._make_filler)
+        self._layouts: dict[bytes, struct.Struct] = {}
+        """The layout of a whole frame, keyed by the bytes before its strings."""
         if self.fill(*strings) != example:
             raise ValueError("the example is no frame of strings behind their pointers")
 
     def _make_head(self, *sizes: int) -> bytes:
-        """Return all that stands before the strings."""
+        """Return the bytes that precede strings of these sizes."""
         pointers = []
         ahead = len(sizes) - 1
         for size in sizes:
@@ -61,30 +66,30 @@ class FrameTemplate:
         return self._filler(*map(len, strings))(*strings)
 
     def _make_filler(self, *sizes: int) -> Callable[..., bytes]:
-        """Return what makes a frame of strings of these sizes; ``struct`` pads them with zeros."""
+        """Return a function that packs strings of these sizes, zero-padded, into a frame."""
         layout = struct.Struct(f"{self._end}s" + "".join(f"{_padded(size)}s" for size in sizes))
         return functools.partial(layout.pack, self._make_head(*sizes))
 
     def strings(self, frame: bytes) -> tuple[bytes, ...] | None:
         """Return the byte strings of a frame, None if it does not match this template."""
-        known = self._places.get(frame[: self._end]) or self._learn(frame)
+        known = self._layouts.get(frame[: self._end]) or self._learn(frame)
         if known is None or known.size != len(frame):
             return None
         return known.unpack(frame)
 
     def _learn(self, frame: bytes) -> struct.Struct | None:
-        """Return how long a frame with this head is, and where its strings are."""
+        """Cache and return the layout for this frame's head, or None if it does not match."""
         head = frame[: self._end]
         if len(head) < self._end:
             return None
         sizes = [pointer >> 35 for pointer in self._pointers.unpack_from(head, self._begin)]
         if head != self._make_head(*sizes):
             return None
-        places = struct.Struct(f"{self._end}x" + "".join(f"{n}s{-n % _WORD}x" for n in sizes))
-        if len(self._places) >= _KNOWN:
-            self._places.clear()
-        self._places[head] = places
-        return places
+        layout = struct.Struct(f"{self._end}x" + "".join(f"{n}s{-n % _WORD}x" for n in sizes))
+        if len(self._layouts) >= _CACHE_SIZE:
+            self._layouts.clear()
+        self._layouts[head] = layout
+        return layout
 
 
 def _padded(size: int) -> int:

@@ -1,17 +1,20 @@
-"""Fast encoding and decoding of the frames that come all the time.
+"""A fast path for encoding and decoding the most frequent frames.
 
-All frames of one *form* have the same bytes, except for a few numbers, and perhaps one byte string
+All frames of one *form* have the same bytes, except for a few numbers and at most one byte string
 at the end::
 
-    bytes, and numbers among them │ pointer to the string │ string, zeros up to a word
+    constant bytes and numbers │ pointer to the string │ string, padded to a word
 
-pycapnp builds these bytes again for every frame, and needs several calls to read each number. A
-template needs one call of ``struct`` for the whole frame, which is five to ten times as fast.
+pycapnp rebuilds these bytes for every frame, and needs several calls to read each number. A
+template needs one ``struct`` call for the whole frame, which is five to ten times as fast.
 
-A form is a value with gaps, such as ``ClientRequest(NUMBER, Propose(DATA))``. Its template lets the
-codec write one example, and looks where the gaps went; so it knows nothing of schemas. Then it
-compiles a function to write and one to read, as ``dataclasses`` does for a class. Whatever does not
-fit exactly is left to the codec. For all that does, the codec would give the same result.
+A form is a value with gaps, such as ``ClientRequest(NUMBER, Propose(DATA))``. A template has the
+codec encode one example and locates the gaps in the result, so it needs no knowledge of schemas. It
+then compiles a write function and a read function, as ``dataclasses`` does for a class. A value or
+frame that does not match exactly falls back to the codec. For one that matches, the codec would
+give the same result.
+
+``raft.wire.string_templates`` handles frames with several byte strings and no varying numbers.
 """
 
 from __future__ import annotations
@@ -29,16 +32,16 @@ T = TypeVar("T")
 
 
 class _Gap(NamedTuple):
-    """A place in a form where a number varies."""
+    """A placeholder for a number in a form."""
 
     code: str
-    """How ``struct`` calls its type."""
+    """The ``struct`` format character."""
     example: float
     """A value that no narrower field could hold, and that is easy to find in a frame."""
     written: str = "{}"
-    """What is written for it, as source."""
+    """The source of the expression to write; ``{}`` stands for the number."""
     check: str = ""
-    """Under which condition it needs no closer look by the codec, as source."""
+    """The source of the condition under which the number needs no validation by the codec."""
 
 
 NUMBER: Final[Any] = _Gap("Q", 0x7A7B7C7D00, check=f"{{}} <= {CERTAIN}")
@@ -48,11 +51,11 @@ SIZE: Final[Any] = _Gap("I", 0x6A6B6C00)
 TIME: Final[Any] = _Gap("d", math.pi, "{} or 0.0", "isfinite({})")
 """Any Float64. The codec writes -0.0 as 0.0."""
 DATA: Final = b"any data"
-"""Any bytes but none. They must be the last thing in the frame."""
+"""Any non-empty bytes. They must be the last part of the frame."""
 
 _WORD: Final = 8
 _KIND: Final = 16
-"""The byte of a frame that tells its type."""
+"""The offset of the byte that identifies a frame's type."""
 
 _SOURCE: Final = """
 def write(value):
@@ -71,18 +74,18 @@ class Template(Generic[T]):
     """Writes and reads the frames of one form."""
 
     write: Callable[[T], bytes | None]
-    """Returns None for a value of another form. Raises struct.error for a number that cannot be."""
+    """Returns None for a value of another form. Raises struct.error for a number out of range."""
     read: Callable[[bytes], T | None]
     """Returns None for a frame of another form."""
 
     def __init__(self, form: T, codec: UnionCodec[T]) -> None:
-        """Learn from the codec. Raises ValueError if its frames are not as this module says."""
+        """Compile the template. Raises ValueError if the form's frames have another layout."""
         self._scope: dict[str, Any] = {"isfinite": math.isfinite}
         self._fits: list[str] = []
-        """The conditions under which a value has this form. They give names to its parts."""
+        """The conditions under which a value has this form. They also bind names to its parts."""
         self._gaps: dict[str, _Gap] = {}
         self._has_data = False
-        example, value = self._take_apart(form, "value")
+        example, value = self._destructure(form, "value")
         frame = codec.encode(example)
         self.kind = frame[_KIND]
         exec(self._source(frame, value), self._scope)  # noqa: S102 - made of the form alone
@@ -90,8 +93,8 @@ class Template(Generic[T]):
         if self.write(example) != frame or self.read(frame) != example:
             raise ValueError(f"{example} is not a frame of numbers with a byte string behind")
 
-    def _take_apart(self, form: Any, path: str) -> tuple[Any, str]:
-        """Note what a value must have at ``path``. Return an example, and source that makes one."""
+    def _destructure(self, form: Any, path: str) -> tuple[Any, str]:
+        """Add the conditions for the part at ``path``. Return an example and source to build it."""
         name = f"part{len(self._fits)}"
         if isinstance(form, _Gap):
             self._gaps[name] = gap = form._replace(example=form.example + len(self._gaps))
@@ -103,32 +106,32 @@ class Template(Generic[T]):
             return DATA, "frame[head : head + size]"
         if isinstance(form, tuple):
             self._fits.append(f"len({name} := {path}) == {len(form)}")
-            parts = [self._take_apart(item, f"{name}[{at}]") for at, item in enumerate(form)]
+            parts = [self._destructure(item, f"{name}[{at}]") for at, item in enumerate(form)]
             return tuple(example for example, _ in parts), _listed(parts)
         if is_dataclass(form):
             kind: Any = type(form)
             self._scope[f"{name}_type"] = kind
             self._fits.append(f"type({name} := {path}) is {name}_type")
             names = (field.name for field in fields(form))
-            parts = [self._take_apart(getattr(form, one), f"{name}.{one}") for one in names]
+            parts = [self._destructure(getattr(form, one), f"{name}.{one}") for one in names]
             return kind(*(example for example, _ in parts)), f"{name}_type{_listed(parts)}"
         self._scope[name] = form
         self._fits.append(f"{path} == {name}")
         return form, name
 
     def _source(self, frame: bytes, value: str) -> str:
-        """Return both functions, for the frame of the example and the source of its value."""
+        """Return the source of ``write`` and ``read``. ``value`` is the source of the result."""
         head = len(frame) - len(DATA) * self._has_data
-        places = {
+        offsets = {
             frame.index(struct.pack(f"<{gap.code}", gap.example)): (name, gap)
             for name, gap in self._gaps.items()
         }
-        if self._has_data:  # its size stands in the segment table, and in its pointer
+        if self._has_data:  # its size is encoded in the segment table and in its pointer
             words = f"{head // _WORD - 1} + (size + 7) // 8"
-            places[4] = "words", _Gap("I", 0, words, "len(frame) == 8 + 8 * words")
+            offsets[4] = "words", _Gap("I", 0, words, "len(frame) == 8 + 8 * words")
             is_right = f"pointer & 7 == 2 and (size := pointer >> 3) and words == {words}"
-            places[head - 4] = "pointer", _Gap("I", 0, "2 | size << 3", is_right)
-        parts = dict(_with_constants(frame[:head], places))
+            offsets[head - 4] = "pointer", _Gap("I", 0, "2 | size << 3", is_right)
+        parts = dict(_with_constants(frame[:head], offsets))
         layout = struct.Struct("<" + "".join(gap.code for gap in parts.values()))
         self._scope.update(pack=layout.pack, unpack=layout.unpack_from, head=head)
         return _SOURCE.format(
@@ -147,16 +150,18 @@ def _listed(parts: Iterable[tuple[Any, str]]) -> str:
     return "(" + "".join(f"{source}, " for _, source in parts) + ")"
 
 
-def _with_constants(head: bytes, places: dict[int, tuple[str, _Gap]]) -> Iterable[tuple[str, _Gap]]:
-    """Yield the gaps in the order of their places, and between them the bytes that never change."""
+def _with_constants(
+    head: bytes, offsets: dict[int, tuple[str, _Gap]]
+) -> Iterable[tuple[str, _Gap]]:
+    """Yield the gaps in order of their offsets, and the constant bytes between them."""
     at = 0
-    for place in (*sorted(places), len(head)):
-        if place > at:
-            constant = "b'" + "".join(f"\\x{byte:02x}" for byte in head[at:place]) + "'"
-            yield f"bytes{at}", _Gap(f"{place - at}s", 0, constant, f"{{}} == {constant}")
-        if place in places:
-            yield places[place]
-            at = place + struct.calcsize(f"<{places[place][1].code}")
+    for offset in (*sorted(offsets), len(head)):
+        if offset > at:
+            constant = "b'" + "".join(f"\\x{byte:02x}" for byte in head[at:offset]) + "'"
+            yield f"bytes{at}", _Gap(f"{offset - at}s", 0, constant, f"{{}} == {constant}")
+        if offset in offsets:
+            yield offsets[offset]
+            at = offset + struct.calcsize(f"<{offsets[offset][1].code}")
 
 
 class FrameCodec(Generic[T]):
@@ -183,7 +188,7 @@ class FrameCodec(Generic[T]):
             try:
                 if (frame := write(value)) is not None:
                     return frame
-            except struct.error:  # The codec says which number cannot be.
+            except struct.error:  # The codec reports which number is out of range.
                 break
         return self._codec.encode(value)
 
