@@ -96,7 +96,7 @@ class Config:
             return None
         return (
             f"heartbeats every {interval:g} ms are too rare for election timeouts from "
-            f"{shortest:g} ms: when one or two are lost or late a leader is unseated; at least "
+            f"{shortest:g} ms: when one or two are lost or late the leader is deposed; at least "
             f"three in that time (every {shortest / 3:.3g} ms, or timeouts from {3 * interval:g} "
             "ms) keep elections rare"
         )

@@ -353,7 +353,7 @@ class Core:
         """Handle a message from a member of the cluster, or a former or future one."""
         state = self._state
         if message.dst != state.me or message.src == state.me:
-            state.ignore(message, "it is not from another server to this one")
+            state.ignore(message, "it has the wrong sender or receiver")
             return
         if state.recovering and isinstance(message, RequestPreVote | RequestVote):
             why = forgotten if state.recovery else recovering
@@ -570,7 +570,7 @@ def _why_stale(reply: Message) -> str:
         case RequestVoteReply(src=voter, outcome=LeaderAlive() as outcome):
             return f"S{voter} refuses, since {vote_refusal(outcome, voter)}"
         case _:
-            return f"it is of term {reply.term}, which is over"
+            return f"its term {reply.term} is stale"
 
 
 keep_old_names(__name__)

@@ -236,7 +236,7 @@ class SnapshotReceiver:
         )
         self._reset()
         if len(snapshot.data) != request.size or snapshot.checksum != request.checksum:
-            self._state.ignore(request, "the snapshot arrived damaged; it is asked for again")
+            self._state.ignore(request, "the snapshot is corrupt; it is requested again")
             self._reply(request, 0, installed=False)
             return
         # Steps 5 to 8 are in ``State.install``.

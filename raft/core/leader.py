@@ -123,7 +123,7 @@ class Leadership:
         """Advance a follower's matchIndex and nextIndex, or lower nextIndex after a mismatch."""
         if isinstance(reply.outcome, StaleTerm):
             # The reply is to a request from an older term; the follower has since entered this one.
-            self._state.ignore(reply, "it refuses a term that it shares")
+            self._state.ignore(reply, "it rejects a request from an earlier term")
             return
         outcome = reply.outcome
         index = outcome.match_index if isinstance(outcome, Appended) else outcome.prev_log_index
@@ -143,7 +143,7 @@ class Leadership:
                     self._round += 1
                     progress.back_since = self._round
                 else:
-                    self._state.ignore(reply, "a later answer has overtaken this refusal")
+                    self._state.ignore(reply, "a later reply supersedes this rejection")
         self._emit_progress_if_changed(reply.src, progress, before)
 
     def on_snapshot_reply(self, reply: InstallSnapshotReply, now: float) -> None:
@@ -156,9 +156,9 @@ class Leadership:
         if reply.installed:
             self._acknowledge(reply.src, progress, reply.last_index)
         elif transfer is None or transfer.snapshot.index != reply.last_index:
-            self._state.ignore(reply, "that snapshot is not on its way any more")
+            self._state.ignore(reply, "that snapshot is no longer being sent")
         elif not transfer.go_on_from(reply.next_offset, reply.round):
-            self._state.ignore(reply, "it may be an earlier answer; a heartbeat will tell")
+            self._state.ignore(reply, "it may be stale; a heartbeat will check")
         self._emit_progress_if_changed(reply.src, progress, before)
 
     def _record_reply(
@@ -173,10 +173,10 @@ class Leadership:
             )
         progress = self.progress.get(reply.src)
         if progress is None:
-            self._state.ignore(reply, f"S{reply.src} is not a member any more")
+            self._state.ignore(reply, f"S{reply.src} is no longer a member")
             return None
         if reply.round < progress.recovering_since:
-            self._state.ignore(reply, f"S{reply.src} has lost its disk since")
+            self._state.ignore(reply, f"S{reply.src} has since lost its disk")
             return None
         progress.heard_at = now
         if reply.recovery != progress.recovery:
@@ -510,9 +510,7 @@ class Leadership:
         if successor is None or not self._fitness(successor, now)[0]:
             return None
         self.transfer(successor, now)
-        return Declined(
-            Refusal.TRANSFERRING, f"it leads, and hands over to S{successor} before it leaves"
-        )
+        return Declined(Refusal.TRANSFERRING, f"it first transfers leadership to S{successor}")
 
     def _leave_joint(self, now: float) -> None:
         """Append C_new once C_old,new is committed, whichever leader began the change (§6).

@@ -66,7 +66,7 @@ class LogSlice:
         for offset, entry in enumerate(self.entries):
             if entry.term < term:
                 index = self.prev_index + 1 + offset
-                return f"terms fall from {term} to {entry.term} at index {index}"
+                return f"terms decrease from {term} to {entry.term} at index {index}"
             term = entry.term
             if entry.kind is _CONFIGURATION:
                 try:

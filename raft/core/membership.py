@@ -223,7 +223,7 @@ class Configuration:
         """Return an error message if the configuration is too large for the log, else None."""
         if (size := len(self.encode())) <= MAX_CONFIGURATION_BYTES:
             return None
-        return f"the configuration has {size} bytes; at most {MAX_CONFIGURATION_BYTES} are taken"
+        return f"the configuration has {size} bytes; at most {MAX_CONFIGURATION_BYTES} are allowed"
 
     @classmethod
     def decode(cls, data: bytes) -> Configuration:

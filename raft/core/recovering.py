@@ -33,7 +33,7 @@ from __future__ import annotations
 from raft.core.log import HardState
 from raft.core.messages import Term
 
-UNFIT_TO_VOTE = "this server lost entries of its log and has not got them back yet"
+UNFIT_TO_VOTE = "this server lost log entries and has not recovered them yet"
 
 
 def begin(certain: HardState) -> HardState:

@@ -44,7 +44,7 @@ def refuse_if_silent(
         return Declined(Refusal.SILENT, f"the change needs servers that do not answer: {details}")
     if missing := _missing(state, step, silent | unready):
         names = ", ".join(f"S{server}" for server in missing)
-        return Declined(Refusal.NO_COMMIT_YET, f"no answer that counts has come from {names} yet")
+        return Declined(Refusal.NO_COMMIT_YET, f"{names} cannot count toward a majority yet")
     return None
 
 
@@ -57,5 +57,5 @@ def _missing(state: State, step: Configuration, absent: set[ServerId]) -> list[S
 
 def _since(server: ServerId, known: Progress | None, now: float) -> str:
     if known is None:
-        return f"S{server} (never called: add it as a learner first)"
+        return f"S{server} (never contacted: add it as a learner first)"
     return f"S{server} (for {now - known.heard_at:.1f} s)"

@@ -420,7 +420,7 @@ class Saves:
             return False
         self._done.add(number)
         # A later save may complete before an earlier one, so only a gapless prefix counts.
-        while self._in_flight and (oldest := next(iter(self._under_way))) in self._done:
+        while self._in_flight and (oldest := next(iter(self._in_flight))) in self._done:
             self._done.remove(oldest)
             self.stable_hard_state, last_index = self._in_flight.pop(oldest)
             self.stable_index = max(self.stable_index, last_index)

@@ -81,7 +81,7 @@ class CheckedMachine:
 
     def restore(self, snapshot: bytes) -> None:
         """Restore the machine from a snapshot."""
-        with _failures(f"when it was to restore a snapshot of {len(snapshot)} bytes"):
+        with _failures(f"when it restored a snapshot of {len(snapshot)} bytes"):
             self._machine.restore(snapshot)
 
 

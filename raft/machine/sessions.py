@@ -214,7 +214,7 @@ def encode_performs(
 def decode_request(command: bytes) -> SessionRequest:
     """Decode a session request. Raises DecodeError."""
     if len(command) < _HEAD_SIZE or not command.startswith(MARK):
-        raise DecodeError("not a session's request")
+        raise DecodeError("not a session request")
     kind, session, sequence, first_unanswered = _unpack(command)
     if kind == _PERFORM:
         return Perform(session, sequence, first_unanswered, command[_HEAD_SIZE:])
@@ -244,7 +244,7 @@ def decode_answer(data: bytes) -> SessionAnswer:
         return SessionOpened(_NUMBER.unpack_from(data, 1)[0])
     if len(data) == 1 and data[0] in _PLAIN_ANSWERS_BY_KIND:
         return _PLAIN_ANSWERS_BY_KIND[data[0]]
-    raise DecodeError(f"{len(data)} bytes are not the answer to a session's request")
+    raise DecodeError(f"{len(data)} bytes are not the answer to a session request")
 
 
 class Numbering:
@@ -351,7 +351,7 @@ class Sessions:
             try:
                 decode_request(command)
             except DecodeError as error:
-                return f"not a session's request: {error}"
+                return f"not a session request: {error}"
             return None
         number, sequence, first_unanswered = _unpack_perform(command)
         if not 0 < first_unanswered <= sequence:

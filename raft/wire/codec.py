@@ -251,7 +251,7 @@ class _Union:
         try:
             tag = reader._which_str()
         except (KjException, LookupError):
-            raise DecodeError(f"{self._name} is of a kind that is not known here") from None
+            raise DecodeError(f"{self._name} is of an unknown kind") from None
         if tag not in self._by_tag:
             raise DecodeError(f"{self._name} is of a kind that is no longer used")
         field, layout, constant = self._by_tag[tag]
@@ -317,7 +317,7 @@ def _kind(hint: Any, field: Any) -> _Kind:
         return _struct_kind(_Union(_struct_of(field, hint), hint), field)
     if dataclasses.is_dataclass(hint):
         return _struct_kind(_record(_struct_of(field, hint), typing.cast(Any, hint)), field)
-    raise SchemaMismatchError(f"no way to put {hint} into {field.proto.name}")
+    raise SchemaMismatchError(f"cannot store {hint} in {field.proto.name}")
 
 
 def _bounded_type(hint: Any) -> Any:

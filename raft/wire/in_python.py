@@ -129,7 +129,7 @@ class _Message:
     def target(self, at: int, pointer: int, kind: int, size: int, cost: int = 0) -> int:
         """Return the offset of a pointer's target, whose ``size`` bytes must be in the frame."""
         if pointer & 3 != kind:
-            raise MalformedError("a pointer is not of the kind that the schema says")
+            raise MalformedError("a pointer's kind does not match the schema")
         distance = pointer >> 2 & 0x3FFFFFFF
         begin = at + WORD + WORD * (distance - (1 << 30) if distance >> 29 else distance)
         if not WORD <= begin <= len(self.data):
@@ -170,7 +170,7 @@ class _Message:
         else:
             begin = position + WORD + WORD * ((pointer >> 2 & 0x3FFFFFFF ^ 1 << 29) - (1 << 29))
         if pointer & 3 > _LIST:
-            raise MalformedError("a pointer is not of the kind that the schema says")
+            raise MalformedError("a pointer's kind does not match the schema")
         distance = (begin - at) // WORD - 1
         near = pointer & ~0xFFFFFFFC | (distance & 0x3FFFFFFF) << 2
         return near or 0xFFFFFFFC  # An empty struct must not become a null pointer.
@@ -183,7 +183,7 @@ class _Message:
         size = pointer >> 35
         begin = self.target(at, pointer, _LIST, size)
         if pointer >> 32 & 7 != _BYTES:
-            raise MalformedError("a list is not one of bytes")
+            raise MalformedError("expected a list of bytes")
         return self.data[begin : begin + size]
 
     def read_text(self, at: int) -> str:
@@ -351,7 +351,7 @@ def _read_other_list(
             one.end += size
     wanted = struct.calcsize(f"<{_FORMS[element or '']}") if is_number else 0
     if size_code == _BITS or size < wanted or pointers < is_bytes:
-        raise MalformedError("a list is not of the kind that the schema says")
+        raise MalformedError("a list's element type does not match the schema")
     if is_number:
         unpack = struct.Struct(f"<{_FORMS[element or '']}").unpack_from
         return [unpack(message.data, one.numbers)[0] for one in structs]

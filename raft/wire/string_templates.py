@@ -47,7 +47,7 @@ class FrameTemplate:
         self._layouts: dict[bytes, struct.Struct] = {}
         """The layout of a whole frame, keyed by the bytes before its strings."""
         if self.fill(*strings) != example:
-            raise ValueError("the example is no frame of strings behind their pointers")
+            raise ValueError("the example does not end with pointers and their strings")
 
     def _make_head(self, *sizes: int) -> bytes:
         """Return the bytes that precede strings of these sizes."""

@@ -91,7 +91,7 @@ class Template(Generic[T]):
         exec(self._source(frame, value), self._scope)  # noqa: S102 - made of the form alone
         self.write, self.read = self._scope["write"], self._scope["read"]
         if self.write(example) != frame or self.read(frame) != example:
-            raise ValueError(f"{example} is not a frame of numbers with a byte string behind")
+            raise ValueError(f"{example} is not a frame of numbers and one final byte string")
 
     def _destructure(self, form: Any, path: str) -> tuple[Any, str]:
         """Add the conditions for the part at ``path``. Return an example and source to build it."""

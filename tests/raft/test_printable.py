@@ -1,4 +1,4 @@
-"""Nothing that a terminal obeys, hides or cannot know passes the sanitiser."""
+"""The sanitiser escapes every character that a terminal would interpret, hide or not know."""
 
 from __future__ import annotations
 
@@ -26,14 +26,14 @@ def is_safe(text: str) -> bool:
 @given(ANY_TEXT | NASTY | st.binary(), st.none() | st.integers(0, 30))
 @example("\x1b]52;c;cGF5bG9hZA==\x1b\\", None)
 @example(b"\x9b31m", 3)
-def test_nothing_obeyed_survives(value: str | bytes, limit: int | None) -> None:
+def test_no_control_character_survives(value: str | bytes, limit: int | None) -> None:
     shown = printable(value, limit)
     assert is_safe(shown)
     shown.encode("utf-8")
 
 
 @given(NASTY | ANY_TEXT | st.binary(), st.none() | st.integers(0, 30))
-def test_twice_is_once(value: str | bytes, limit: int | None) -> None:
+def test_printable_is_idempotent(value: str | bytes, limit: int | None) -> None:
     once = printable(value, limit)
     assert printable(once, limit) == once
 

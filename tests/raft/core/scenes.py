@@ -1,4 +1,4 @@
-"""Scenes and gestures that the tests of the core share."""
+"""Cluster setups and helpers shared by the tests of the core."""
 
 from __future__ import annotations
 
@@ -78,13 +78,13 @@ def pick(network: Network, kind: type[Kind], src: int, dst: int) -> Kind:
 
 
 def arrive(network: Network, *messages: Message) -> None:
-    """Let messages arrive now, whoever sent them."""
+    """Let messages arrive now, regardless of their senders."""
     for message in messages:
         network.deliver(network.put(message))
 
 
 def change(network: Network, server: int, *changes: Change) -> int:
-    """Change the members, whoever answers; return the index of the first step's entry."""
+    """Force a membership change; return the index of the first step's entry."""
     for new in changes:
         network.join(new.server)
     index = network.change(server, changes, force=True)

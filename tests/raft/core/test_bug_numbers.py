@@ -38,7 +38,7 @@ BUGS = {
     21: "the members change before the first commit of the term",
     22: "a joint configuration is left before it is committed",
     23: "nobody leaves a joint configuration after a change of leaders",
-    24: "two changes are under way, or a transfer does not know of one",
+    24: "two changes are in progress, or a transfer does not know of one",
     25: "a learner refuses to vote though it is a voter by now",
     26: "a voter on its way out does not count its own vote",
     27: "a configuration counts from its commitment, not from its append",

@@ -1,4 +1,4 @@
-"""What the core asks of whoever drives it, and what it promises them beside Raft."""
+"""The contract between the core and its caller, apart from the rules of Raft."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def test_a_leader_does_not_campaign():
     assert (core.role, core.term) == (Role.LEADER, 1)
 
 
-def test_a_wait_that_begins_anew_is_as_long_as_the_one_before():
+def test_wait_anew_keeps_the_timeout():
     core = server()
     timeout = core.timer_interval
     core.wait_anew(100.0)

@@ -78,7 +78,7 @@ def pass_time(network: Network, seconds: float) -> None:
 
 
 @fails_with("pre-vote-raises-term", "pre-vote-despite-leader")
-def test_a_server_that_was_cut_off_comes_back_without_unseating_the_leader(rules: Rules) -> None:
+def test_a_partitioned_server_rejoins_without_deposing_the_leader(rules: Rules) -> None:
     network = led(rules, pre_vote=True)
     network.isolate(3)
     pass_time(network, 1.0)
@@ -124,7 +124,7 @@ def test_a_pre_vote_is_refused_for_the_reasons_of_a_vote() -> None:
     assert network.core(1).voted_for is None
 
 
-def test_what_is_decided_about_a_pre_vote_is_told_to_whoever_watches() -> None:
+def test_pre_vote_decisions_are_emitted_as_events() -> None:
     network = led(pre_vote=True)
     network.take_trace()
     arrive(network, RequestPreVote(3, 2, 2, 9, 9))
@@ -149,7 +149,7 @@ def test_bug_29_a_leader_that_lost_its_leadership_is_refused_its_own_pre_vote() 
     assert pick(network, RequestPreVoteReply, 2, 3).outcome == LeaderAlive(1)
 
 
-def test_bug_29_pre_votes_that_come_after_the_election_count_once_more() -> None:
+def test_bug_29_pre_votes_that_arrive_after_the_election_count_again() -> None:
     network = Network(3, pre_vote=True)
     network.fire(1)
     late = RequestPreVoteReply(3, 1, 0, 1, Granted())
@@ -245,17 +245,17 @@ def test_bug_28_a_server_that_was_cut_off_unseats_the_leader_of_the_others(rules
 @pytest.mark.parametrize(
     ("voter", "outcome", "reason"),
     [
-        (2, LeaderAlive(1), "S2 refuses, since it hears from the leader S1"),
-        (1, LeaderAlive(1), "S1 refuses, since it leads"),
+        (2, LeaderAlive(1), "S2 refuses, since it still hears from leader S1"),
+        (1, LeaderAlive(1), "S1 refuses, since it is the leader"),
         (
             2,
             LeaderAlive(None),
             "S2 refuses, since it may have heard from a leader before it restarted",
         ),
-        (2, Granted(), "it is of term 1, which is over"),
+        (2, Granted(), "its term 1 is stale"),
     ],
 )
-def test_a_candidate_tells_why_a_voter_that_stayed_in_its_term_is_of_no_use(
+def test_a_candidate_reports_why_it_ignores_a_reply_with_a_stale_term(
     voter: int, outcome: VoteOutcome, reason: str
 ) -> None:
     """A refusal by who hears a leader is of an older term; it did not come too late."""
@@ -268,14 +268,14 @@ def test_a_candidate_tells_why_a_voter_that_stayed_in_its_term_is_of_no_use(
     assert network.core(3).votes == {3}
 
 
-def test_who_has_heard_no_leader_for_an_election_timeout_votes() -> None:
+def test_a_server_votes_after_an_election_timeout_without_a_leader() -> None:
     network = led(check_quorum=True)
     network.now += SHORTEST
     arrive(network, RequestVote(3, 2, 2, 9, 9))
     assert pick(network, RequestVoteReply, 2, 3).outcome == Granted()
 
 
-def test_who_restarted_may_have_heard_a_leader_and_does_not_vote_at_once() -> None:
+def test_a_restarted_server_does_not_vote_at_once() -> None:
     """That leader may count on this server's patience: its lease would be worth nothing."""
     network = led(check_quorum=True)
     network.crash(2)
@@ -293,7 +293,7 @@ def test_at_its_very_first_start_a_server_votes_at_once() -> None:
     assert pick(network, RequestVoteReply, 2, 3).outcome == Granted()
 
 
-def test_a_later_term_that_it_hears_of_does_not_make_a_server_impatient() -> None:
+def test_a_higher_term_does_not_make_a_server_vote_sooner() -> None:
     """Thesis §6.4.1: the leader of the term before may still count on it."""
     network = led(check_quorum=True)
     arrive(network, RequestVoteReply(3, 2, 5, StaleTerm()))
@@ -399,7 +399,7 @@ def test_bug_30_a_lost_request_to_take_over_is_repeated() -> None:
     assert network.leader == 3
 
 
-def test_bug_30_nobody_is_the_target_who_is_no_voter_and_none_becomes_that() -> None:
+def test_bug_30_the_target_must_be_and_remain_a_voter() -> None:
     """S3 is an old voter of a joint configuration, and a learner of the one that follows."""
     network = led(size=4)
     change(network, 1, Demote(3), Remove(4))
@@ -426,7 +426,7 @@ def test_a_joint_configuration_is_not_left_while_leadership_is_handed_over() -> 
     network.settle()
     assert network.leader == 3
     heartbeat(network, 3)
-    assert not network.core(3).configuration.is_joint, "whoever takes over ends it"
+    assert not network.core(3).configuration.is_joint, "the new leader ends it"
 
 
 def test_a_joint_configuration_is_left_when_the_transfer_is_given_up() -> None:
@@ -442,7 +442,7 @@ def test_a_joint_configuration_is_left_when_the_transfer_is_given_up() -> None:
     assert not network.core(1).configuration.is_joint
 
 
-def test_a_joint_configuration_is_left_by_nobody_who_has_committed_nothing_yet() -> None:
+def test_a_leader_leaves_a_joint_configuration_only_after_its_first_commit() -> None:
     """To leave it is a change as any other (§6); the transfer that was given up waited for it."""
     network = led()
     change(network, 1, AddVoter(4), AddVoter(5))
@@ -466,7 +466,7 @@ def test_a_joint_configuration_is_left_by_nobody_who_has_committed_nothing_yet()
 @pytest.mark.parametrize(
     ("to", "why"), [(1, "S1 leads already"), (4, "S4 is not a voter"), (9, "S9 is not a voter")]
 )
-def test_a_transfer_that_cannot_be(to: int, why: str) -> None:
+def test_an_impossible_transfer_is_declined(to: int, why: str) -> None:
     network = led()
     change(network, 1, AddLearner(4))
     network.settle()
@@ -504,7 +504,7 @@ def test_only_a_leader_hands_over() -> None:
     assert refused.reason is Refusal.NOT_LEADER
 
 
-def test_bug_30_a_request_to_take_over_from_one_who_does_not_lead() -> None:
+def test_bug_30_timeout_now_from_a_non_leader() -> None:
     network = led()
     arrive(network, TimeoutNow(2, 3, 1))
     assert network.core(3).role is Role.FOLLOWER
@@ -539,14 +539,14 @@ def test_bug_30_a_heartbeat_does_not_stop_the_target() -> None:
 # --- How an election is counted ------------------------------------------------------------------
 
 
-def test_a_person_can_time_a_server_out() -> None:
+def test_the_user_can_start_an_election() -> None:
     network = led()
     assert network.campaign(2)
     assert network.core(2).role is Role.CANDIDATE
     assert not network.campaign(1), "it leads already"
 
 
-def test_waiting_anew_begins_when_the_time_is_known() -> None:
+def test_wait_anew_restarts_the_timer_at_the_given_time() -> None:
     config = Config(1, (1, 2, 3), check_quorum=True)
     core = Core(config, HardState(3), (), Random(1), 0.0)
     core.wait_anew(100.0)
@@ -605,7 +605,7 @@ def told(network: Network, server: int, kind: type) -> list[object]:
     return [h.what for h in network.take_trace() if h.server == server and isinstance(h.what, kind)]
 
 
-def test_a_candidate_tells_of_every_answer() -> None:
+def test_a_candidate_reports_every_reply() -> None:
     network = cluster(Rules(), [1], [1, 1], [])
     network.fire(1)
     network.settle()
@@ -616,7 +616,7 @@ def test_a_candidate_tells_of_every_answer() -> None:
     ]
 
 
-def test_a_pre_candidate_tells_of_every_answer_to_its_question() -> None:
+def test_a_pre_candidate_reports_every_reply_for_its_term() -> None:
     network = cluster(Rules(), [1], [1, 1], [1, 1, 1], pre_vote=True)
     network.fire(1)
     network.settle()
@@ -631,7 +631,7 @@ def test_a_pre_candidate_tells_of_every_answer_to_its_question() -> None:
     ]
 
 
-def test_a_timer_tells_when_it_fires() -> None:
+def test_a_timer_reports_its_deadline() -> None:
     network = led()
     network.take_trace()
     network.fire(1)

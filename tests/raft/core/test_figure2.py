@@ -161,7 +161,7 @@ def test_voted_for_is_the_candidate_that_received_the_vote_in_the_current_term_o
     assert network.core(1).voted_for == 3
 
 
-def test_persistent_state_survives_a_crash_and_volatile_state_begins_anew():
+def test_persistent_state_survives_a_crash_and_volatile_state_is_reinitialized():
     network = server(term=3, voted_for=2, log=[1, 3])
     hear(network, append(3, 2, 3, [3], commit=3))
     assert network.core(1).last_applied == 3
@@ -389,7 +389,7 @@ def test_followers_stay_followers_while_they_receive_append_entries_from_the_cur
     assert (network.core(1).role, network.core(1).term) == (Role.FOLLOWER, 1)
 
 
-def test_followers_wait_anew_after_granting_their_vote():
+def test_followers_reset_their_timer_after_granting_their_vote():
     network = server(term=1)
     network.advance(SHORTEST / 2)
     hear(network, RequestVote(2, 1, 1, 0, 0))
@@ -405,7 +405,7 @@ def test_followers_wait_anew_after_granting_their_vote():
     ],
     ids=["vote-refused", "stale-vote", "stale-append"],
 )
-def test_followers_do_not_wait_anew_for_anything_else(message):
+def test_followers_do_not_reset_their_timer_for_anything_else(message):
     network = server(term=2, voted_for=2)
     deadline = network.core(1).deadline
     network.advance(SHORTEST / 2)
@@ -630,7 +630,7 @@ def test_a_request_that_no_leader_could_send_is_ignored():
     assert hear(network, *impossible) == []
     ignored = [h.what for h in network.take_trace() if isinstance(h.what, MessageIgnored)]
     assert [event.reason for event in ignored] == [
-        "terms fall from 2 to 1 at index 2",
+        "terms decrease from 2 to 1 at index 2",
         "an entry of term 4 is newer than its leader's term 3",
         "entry 0 cannot have term 2",
     ]

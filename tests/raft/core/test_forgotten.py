@@ -32,7 +32,7 @@ def lose_disk(network: Network, server: int, *, unnoticed: bool = False) -> None
 
 @pytest.mark.parametrize("unnoticed", [False, True])
 @pytest.mark.parametrize("compacted", [False, True])
-def test_a_voter_gets_the_log_anew_and_counts_again(unnoticed: bool, compacted: bool) -> None:
+def test_a_voter_receives_the_log_and_counts_again(unnoticed: bool, compacted: bool) -> None:
     """Told by the others, or by its leader, which takes it to have what it acknowledged."""
     network = led()
     if compacted:
@@ -106,7 +106,7 @@ def test_a_candidate_that_hears_of_it_gives_up() -> None:
     assert core.has_forgotten
 
 
-def test_what_it_acknowledged_before_tells_the_leader_nothing_any_more() -> None:
+def test_the_leader_ignores_its_earlier_acknowledgements() -> None:
     network = led()
     network.isolate(2)
     network.propose(1, b"x=2")
@@ -124,7 +124,7 @@ def test_what_it_acknowledged_before_tells_the_leader_nothing_any_more() -> None
     assert network.core(1).commit_index == commit_index
 
 
-def test_its_word_does_not_confirm_a_read() -> None:
+def test_its_reply_does_not_confirm_a_read() -> None:
     """It may have voted for another leader, and have forgotten it."""
     network = led()
     network.isolate(2)
@@ -154,7 +154,7 @@ def test_leadership_is_not_handed_to_it() -> None:
 
 
 def test_an_older_recovery_does_not_end_a_newer_one() -> None:
-    """A heartbeat that was on its way while the disk was lost once more."""
+    """A heartbeat that was in flight while the disk was lost again."""
     network = led()
     lose_disk(network, 3)
     heartbeat(network, 1)
@@ -172,7 +172,7 @@ def test_an_older_recovery_does_not_end_a_newer_one() -> None:
     assert not network.core(3).has_forgotten
 
 
-def test_a_learner_gets_the_log_anew_and_may_become_a_voter() -> None:
+def test_a_learner_receives_the_log_again_and_may_become_a_voter() -> None:
     network = led(2)
     change(network, 1, AddLearner(ServerId(3)))
     network.settle()

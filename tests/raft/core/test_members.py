@@ -96,7 +96,7 @@ def test_a_new_server_needs_nothing_but_its_number() -> None:
     assert network.core(4).last_applied == network.core(1).commit_index
 
 
-def test_a_server_that_belongs_nowhere_waits_to_be_called() -> None:
+def test_a_server_without_a_configuration_waits_to_be_contacted() -> None:
     network = led()
     network.join(4)
     network.advance(5.0)
@@ -235,7 +235,7 @@ def test_a_new_leader_waits_for_the_answers_that_a_change_needs() -> None:
     assert isinstance(network.change(2, [Remove(1)]), int)
 
 
-def test_a_server_that_was_never_called_is_no_help_to_a_majority() -> None:
+def test_a_server_that_was_never_contacted_does_not_count_toward_a_majority() -> None:
     network = Network(1)
     network.fire(1)
     assert refusal(network.change(1, [AddVoter(2)])) is Refusal.SILENT
@@ -257,14 +257,14 @@ def test_a_server_that_was_never_called_is_no_help_to_a_majority() -> None:
         ([Remove(1), Remove(2), Remove(3)], "at least one voter"),
     ],
 )
-def test_a_change_that_cannot_be(changes: list[object], why: str) -> None:
+def test_an_impossible_change_is_declined(changes: list[object], why: str) -> None:
     answer = led().change(1, changes)  # type: ignore[arg-type]
     assert refusal(answer) is Refusal.IMPOSSIBLE
     assert isinstance(answer, Declined)
     assert why in answer.detail
 
 
-def test_a_member_that_moved_is_written_down_where_it_is_and_stays_what_it_was() -> None:
+def test_a_move_changes_only_the_address_of_a_member() -> None:
     network = led()
     change(network, 1, AddLearner(4, "here:1"))
     network.settle()
@@ -277,7 +277,7 @@ def test_a_member_that_moved_is_written_down_where_it_is_and_stays_what_it_was()
     assert refusal(stranger) is Refusal.IMPOSSIBLE
 
 
-def test_who_does_not_lead_changes_nothing() -> None:
+def test_only_a_leader_changes_the_membership() -> None:
     assert refusal(led().change(2, [AddVoter(4)])) is Refusal.NOT_LEADER
 
 
@@ -297,7 +297,7 @@ def test_a_learner_receives_the_log_and_counts_in_no_majority() -> None:
     assert network.core(4).role is Role.FOLLOWER, "learners start no election"
 
 
-def test_a_learner_that_hears_nobody_names_no_leader() -> None:
+def test_an_isolated_learner_reports_no_leader() -> None:
     """Who asks it for one, or for a read, would be sent to one that is gone."""
     network = led()
     change(network, 1, AddLearner(4))
@@ -332,7 +332,7 @@ def test_bug_25_a_learner_does_not_vote_when_it_is_asked() -> None:
     elect(network, 2, 3, 4)
 
 
-def test_bug_25_a_learners_vote_counts_for_nothing_who_knows_it_as_one() -> None:
+def test_bug_25_a_candidate_does_not_count_the_vote_of_a_known_learner() -> None:
     network = led()
     change(network, 1, AddLearner(4))
     network.settle()
@@ -349,7 +349,7 @@ def test_bug_25_a_learners_vote_counts_for_nothing_who_knows_it_as_one() -> None
 def test_the_number_of_a_removed_server_is_not_used_again(
     back: type[AddVoter] | type[AddLearner],
 ) -> None:
-    """Others may remember its votes; a new server of that number could vote once more."""
+    """Others may remember its votes; a new server with that id could vote again."""
     network = led(4)
     change(network, 1, Remove(4), Remove(3))
     network.settle()
@@ -384,7 +384,7 @@ def test_a_removal_that_is_rolled_back_used_no_number() -> None:
     assert network.core(1).configuration == Configuration((1, 2, 3))
 
 
-def test_a_configuration_that_tells_of_no_removed_servers_has_none() -> None:
+def test_a_configuration_without_the_removed_field_has_no_removed_servers() -> None:
     """So it was written before numbers were remembered."""
     written = b'{"voters":[1,2],"learners":[],"outgoing":[],"addresses":{}}'
     assert Configuration.decode(written) == Configuration((1, 2))
@@ -492,7 +492,7 @@ def test_bug_26_a_voter_on_its_way_out_does_not_count_its_own_vote() -> None:
     assert network.core(2).configuration == Configuration((2,), (1,))
 
 
-def test_who_is_no_voter_any_more_asks_for_votes_but_has_none() -> None:
+def test_a_removed_voter_requests_votes_but_does_not_count_its_own() -> None:
     """Thesis §4.2.2, figure 4.6: only the removed server has the entry that removes it."""
     network = led(2)
     network.isolate(1)
@@ -519,7 +519,7 @@ def test_who_is_no_voter_any_more_asks_for_votes_but_has_none() -> None:
 
 @pytest.mark.parametrize("leaving", [Remove(1), Demote(1)])
 def test_a_leader_hands_over_before_it_leaves(leaving: Remove | Demote) -> None:
-    """Thesis §4.2.2: whoever takes over makes the change, and nobody waits for a timeout."""
+    """Thesis §4.2.2: the new leader makes the change, without an election timeout."""
     network = led(3)
     assert refusal(network.change(1, [leaving])) is Refusal.TRANSFERRING
     network.settle()
@@ -640,7 +640,7 @@ def test_a_configuration_entry_can_be_read_by_people() -> None:
     ],
 )
 def test_an_entry_that_is_not_a_configuration_costs_its_leader_the_answer(data: bytes) -> None:
-    """The server goes on as it was, and so can elect another leader."""
+    """The server is unaffected, and so can elect another leader."""
     network = cluster(Rules(), [], [], [])
     entry = Entry(1, EntryKind.CONFIGURATION, data)
     network.take_trace()
@@ -682,7 +682,7 @@ def test_five_servers_are_replaced_one_by_one() -> None:
 
 
 def test_the_vote_of_a_voter_alone_counts_when_it_is_on_disk() -> None:
-    """Else it could lead, tell a learner of it, crash, and lead the same term once more."""
+    """Else it could lead, replicate to a learner, crash, and lead the same term again."""
     network = Network(1)
     network.fire(1)
     change(network, 1, AddLearner(2))
@@ -697,7 +697,7 @@ def test_the_vote_of_a_voter_alone_counts_when_it_is_on_disk() -> None:
     assert network.core(1).role is Role.LEADER
 
 
-def test_a_stranger_that_hears_nothing_is_told_who_leads() -> None:
+def test_a_server_outside_the_configuration_learns_the_leader() -> None:
     network = led(3, check_quorum=True)
     arrive(network, RequestVote(7, 2, 9, 0, 0))
     assert pick(network, RequestVoteReply, 2, 7).outcome == LeaderAlive(1)

@@ -55,7 +55,7 @@ BREAKS_A_PROMISE = {
     "changed-in-one-step": ("6-joint-consensus", "Election Safety: S4 and S2 both lead term 2"),
     "pre-vote-raises-term": ("thesis-9.6-pre-vote", "a pre-vote changes nothing"),
 }
-"""Mutants that break what Raft promises: the transcript in which they do, and the promise."""
+"""Mutants that violate an invariant: the transcript in which they do, and the invariant."""
 
 GOES_ANOTHER_WAY = {
     "timer-reset-by-any-request": ("5.2-refused-request", "S2 follower    1"),
@@ -79,7 +79,7 @@ GOES_ANOTHER_WAY = {
     "conflict-one-by-one": ("5.3-conflict", "refused after 8: its log ends at 7"),
     "hint-not-used": ("figure-7", "S1 → S3  AppendEntries  term 8, after 9/6"),
 }
-"""Mutants with which things take another course than in this transcript: what happens instead."""
+"""Mutants that change a transcript: the transcript, and what happens instead."""
 
 
 def methods(rules: type[Rules]) -> set[str]:
@@ -107,7 +107,7 @@ def test_every_mutant_is_caught_in_a_transcript() -> None:
 
 
 @pytest.mark.parametrize("name", BREAKS_A_PROMISE)
-def test_the_mutant_breaks_a_promise(name: str) -> None:
+def test_the_mutant_violates_an_invariant(name: str) -> None:
     transcript, promise = BREAKS_A_PROMISE[name]
     path = TRANSCRIPTS / f"{transcript}.txt"
     check(path, Rules())
@@ -116,7 +116,7 @@ def test_the_mutant_breaks_a_promise(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", GOES_ANOTHER_WAY)
-def test_the_mutant_makes_things_go_another_way(name: str) -> None:
+def test_the_mutant_changes_the_transcript(name: str) -> None:
     transcript, instead = GOES_ANOTHER_WAY[name]
     path = TRANSCRIPTS / f"{transcript}.txt"
     check(path, Rules())

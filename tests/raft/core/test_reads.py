@@ -339,7 +339,7 @@ def mixed(*impatient: int, **options: Any) -> Network:
     ],
     ids=["no patience", "less patience"],
 )
-def test_a_lease_counts_on_no_more_patience_than_those_have_who_give_it(
+def test_a_lease_is_limited_by_the_patience_of_its_voters(
     options: dict[str, Any],
 ) -> None:
     """S2 and S3 have other settings, as in a rolling restart, and S3 is cut off from S1."""
@@ -358,7 +358,7 @@ def test_a_lease_counts_on_no_more_patience_than_those_have_who_give_it(
     assert network.lease_read(1) is None
 
 
-def test_a_lease_lasts_as_long_as_the_shortest_patience_of_those_who_give_it() -> None:
+def test_a_lease_lasts_as_long_as_the_shortest_patience_of_its_voters() -> None:
     network = mixed(2, 3, election_timeout_min=0.100)
     heard = network.now
     network.now = heard + 0.100 * 0.9 - 0.001
@@ -376,7 +376,7 @@ def test_a_server_without_patience_that_is_not_needed_takes_no_lease_away() -> N
     assert network.lease_read(1) is not None
 
 
-def test_a_server_that_does_not_tell_its_patience_has_none() -> None:
+def test_a_server_that_reports_no_patience_has_none() -> None:
     """It is of an older version."""
     network = led(check_quorum=True)
     network.now += SHORTEST
@@ -390,7 +390,7 @@ def test_a_server_that_does_not_tell_its_patience_has_none() -> None:
     assert network.lease_read(1) is None
 
 
-def test_a_lease_does_not_outlive_those_who_gave_it() -> None:
+def test_a_lease_does_not_outlive_the_configuration_that_granted_it() -> None:
     """They have promised nothing for the new members, who elect whom they like."""
     network = led(check_quorum=True)
     for new in (4, 5):
@@ -405,7 +405,7 @@ def test_a_lease_does_not_outlive_those_who_gave_it() -> None:
     assert network.lease_read(1) is None
 
 
-def test_a_leader_that_hears_nobody_keeps_no_list_of_its_rounds() -> None:
+def test_an_isolated_leader_does_not_accumulate_rounds() -> None:
     network = led()
     network.isolate(1)
     for _ in range(100):

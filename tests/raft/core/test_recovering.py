@@ -39,7 +39,7 @@ def damaged(**options: Any) -> Network:
 def test_it_begins_in_a_term_of_its_own_without_a_vote() -> None:
     state = begin(HardState(Term(7), ServerId(3)))
     assert state == HardState(Term(8), None, Term(8))
-    assert begin(state) == HardState(Term(9), None, Term(9)), "damaged once more"
+    assert begin(state) == HardState(Term(9), None, Term(9)), "damaged again"
 
 
 @pytest.mark.parametrize("pre_vote", [False, True])

@@ -72,7 +72,7 @@ def installed(network: Network) -> list[SnapshotInstalled]:
 # --- Compaction ----------------------------------------------------------------------------------
 
 
-def test_a_snapshot_stands_for_what_is_applied_and_the_log_goes_on_behind_it() -> None:
+def test_a_snapshot_covers_the_applied_entries_and_the_log_continues_after_it() -> None:
     network = led()
     network.propose(1, b"y")
     network.compact(1)
@@ -148,7 +148,7 @@ def test_a_follower_that_lags_too_far_gets_the_snapshot_and_then_the_log() -> No
 
 
 @pytest.mark.parametrize("size", [1, 4, 7, 15, 16])
-def test_a_snapshot_comes_in_pieces_one_at_a_time(size: int) -> None:
+def test_a_snapshot_is_sent_one_chunk_at_a_time(size: int) -> None:
     network = left_behind(snapshot_chunk_bytes=size)
     network.fire(1)
     pieces = []
@@ -495,7 +495,7 @@ def test_bug_20_the_receiver_restarts_while_it_receives() -> None:
     assert network.core(3).last_applied == 5
 
 
-def test_bug_20_another_leader_goes_on_with_the_same_snapshot() -> None:
+def test_bug_20_another_leader_resumes_the_same_snapshot() -> None:
     network = left_behind(snapshot_chunk_bytes=4)
     network.compact(2)
     receiving(network, 2)
@@ -535,7 +535,7 @@ def test_a_damaged_snapshot_is_asked_for_again() -> None:
     arrive(network, replace(piece, data=b"####"))
     assert pieces_to(network, 3) == [8, 12]
     network.fire(1)
-    assert pieces_to(network, 3) == [12, 0, 4, 8, 12], "first it is asked where to go on"
+    assert pieces_to(network, 3) == [12, 0, 4, 8, 12], "an empty chunk first asks for the offset"
     assert network.core(3).last_applied == 5
 
 
@@ -546,7 +546,7 @@ def test_a_snapshot_without_a_configuration_is_not_installed(configuration: byte
     assert network.core(3).snapshot is None
 
 
-def test_a_repeated_answer_does_not_double_the_pieces() -> None:
+def test_a_duplicate_reply_does_not_duplicate_chunks() -> None:
     """As in the first version of TFTP, each answer to one piece would send another, for ever."""
     network = left_behind(snapshot_chunk_bytes=1)
     network.fire(1)

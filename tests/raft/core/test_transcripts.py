@@ -1,4 +1,4 @@
-"""The transcripts: each goes as it is written, and a wrong one says what is wrong and where."""
+"""Each transcript matches its run, and a mismatch is reported with its location."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ Then it does nothing.
 
 
 @pytest.mark.parametrize("path", TRANSCRIPTS, ids=lambda path: path.stem)
-def test_it_goes_as_it_is_written(path: Path) -> None:
+def test_the_run_matches_the_transcript(path: Path) -> None:
     check(path)
 
 

@@ -1,4 +1,4 @@
-"""Several commands in one entry: nobody but the log notices that they came together."""
+"""Several commands in one entry: only the log shows that they were batched."""
 
 from __future__ import annotations
 
@@ -86,7 +86,7 @@ def test_a_batch_does_what_its_commands_do_alone(entries: list[list[int]]) -> No
             assert alone.apply(index, command) == answer
 
 
-def test_indexes_go_on_behind_a_snapshot() -> None:
+def test_indexes_continue_after_a_snapshot() -> None:
     machine = EntryMachine(Sessions(Numbered()))
     carry_out(machine, 1, b"a", b"b", b"c")
     restored = EntryMachine(Sessions(Numbered()))

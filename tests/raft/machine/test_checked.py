@@ -30,7 +30,7 @@ CALLS: dict[str, tuple[Callable[[CheckedMachine], object], str]] = {
     "apply": (lambda m: m.apply(17, b"abc"), "on entry 17, a command of 3 bytes"),
     "query": (lambda m: m.query(b"abcd"), "on a query of 4 bytes"),
     "snapshot": (lambda m: m.snapshot(), "when its snapshot was taken"),
-    "restore": (lambda m: m.restore(b"a"), "when it was to restore a snapshot of 1 bytes"),
+    "restore": (lambda m: m.restore(b"a"), "when it restored a snapshot of 1 bytes"),
 }
 
 
@@ -45,7 +45,7 @@ def test_whatever_a_machine_raises_is_named_and_kept_as_the_cause(method: str) -
 
 
 def test_only_a_committed_command_has_an_index_and_advice() -> None:
-    with pytest.raises(StateMachineError, match="repair the state machine, on all") as failure:
+    with pytest.raises(StateMachineError, match="fix the state machine on all") as failure:
         CheckedMachine(Machine(ValueError())).apply(17, b"abc")
     assert (failure.value.index, failure.value.size) == (17, 3)
     with pytest.raises(StateMachineError) as failure:
@@ -61,7 +61,7 @@ def test_an_answer_that_is_not_bytes_is_a_failure(method: str) -> None:
     assert call(CheckedMachine(Machine(b""))) == b""
 
 
-def test_a_refusal_that_is_not_words_is_a_failure() -> None:
+def test_a_refusal_that_is_not_a_str_is_a_failure() -> None:
     with pytest.raises(StateMachineError, match="check must return a str or None, not bool"):
         CheckedMachine(Machine(False)).check(b"")
     assert CheckedMachine(Machine("no")).check(b"") == "no"
@@ -77,7 +77,7 @@ def test_a_state_that_fits_into_no_snapshot_is_a_failure_that_says_so() -> None:
 def test_a_command_over_the_limit_never_reaches_the_machine() -> None:
     guarded = CheckedMachine(Machine(ValueError("asked")))
     assert guarded.check(bytes(MAX_COMMAND_BYTES + 1)) == (
-        "the command has 131073 bytes; at most 131072 are taken"
+        "the command has 131073 bytes; at most 131072 are allowed"
     )
     with pytest.raises(StateMachineError):
         guarded.check(bytes(MAX_COMMAND_BYTES))

@@ -225,7 +225,7 @@ def test_a_malformed_snapshot_is_refused_and_the_state_kept() -> None:
     assert get(machine, b"x") == Value(True, b"1")
 
 
-def test_keys_and_values_have_a_longest() -> None:
+def test_keys_and_values_have_a_maximum_size() -> None:
     longest = Put(b"k" * MAX_KEY_BYTES, b"v" * MAX_VALUE_BYTES)
     assert KeyValue().check(encode_command(longest)) is None
     with pytest.raises(TooLongError, match="the key has 1025 bytes; at most 1024 are allowed"):

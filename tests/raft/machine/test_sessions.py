@@ -1,4 +1,4 @@
-"""Exactly-once commands: what is sent again is not done again, whatever came between."""
+"""Exactly-once commands: a retry is not executed again, whatever happened in between."""
 
 from __future__ import annotations
 
@@ -101,7 +101,7 @@ def test_bug_44_a_retry_is_answered_and_not_applied_again() -> None:
     assert log.counter.count == 11
 
 
-def test_bug_44_sessions_are_told_apart() -> None:
+def test_bug_44_sessions_are_distinguished() -> None:
     log = Log()
     one, other = log.open(), log.open()
     assert one != other
@@ -219,7 +219,7 @@ def test_a_closed_session_is_gone() -> None:
     assert log.perform(session, 2) == UnknownSession()
 
 
-def test_the_session_expires_that_was_used_longest_ago() -> None:
+def test_the_least_recently_used_session_expires() -> None:
     log = Log(Sessions(Counter(), max_sessions=3))
     a, b, c = log.open(), log.open(), log.open()
     assert log.do(KeepSession(a)) == SessionKept()
@@ -270,7 +270,7 @@ def test_a_closed_or_expired_session_takes_nothing() -> None:
     assert log.do(KeepSession(kept)) == SessionKept()
 
 
-def test_expiry_goes_on_after_a_snapshot_as_without_one() -> None:
+def test_a_snapshot_does_not_change_the_order_of_expiry() -> None:
     """The order of use, and the bytes, are in it: servers that restored agree with the others."""
 
     def make() -> Log:
@@ -406,14 +406,14 @@ def test_no_bytes_stop_the_sessions(rest: bytes) -> None:
     try:
         decode_request(command)
     except DecodeError:
-        assert (log.machine.check(command) or "").startswith("not a session's request: ")
+        assert (log.machine.check(command) or "").startswith("not a session request: ")
         assert decode_answer(log.raw(command)) == MalformedRequest()
         assert log.machine.snapshot() == before
 
 
 def test_a_plain_command_is_no_request() -> None:
     assert not is_session_request(encode_command(Put(b"session\n", b"")))
-    with pytest.raises(DecodeError, match="not a session's request"):
+    with pytest.raises(DecodeError, match="not a session request"):
         decode_request(b"session")
 
 
@@ -429,7 +429,7 @@ def test_a_malformed_snapshot_is_refused_and_the_state_kept() -> None:
 # --- The client's half -------------------------------------------------------------------------
 
 
-def test_a_client_numbers_its_commands_and_tells_what_it_has() -> None:
+def test_a_client_numbers_its_commands_and_acknowledges_answers() -> None:
     numbering = Numbering(17)
     one, two, three = (numbering.number(b"%d" % n) for n in (1, 2, 3))
     assert (one, two) == (Perform(17, 1, 1, b"1"), Perform(17, 2, 1, b"2"))

@@ -1,4 +1,4 @@
-"""Frames to test with: one list that everybody shares, and properties' strategies.
+"""Frames to test with: a shared list of samples, and Hypothesis strategies.
 
 The bytes of every sample are kept in ``tests/raft/wire/golden``, one file a frame type. When the
 schema has *grown*, add samples and write the files again::

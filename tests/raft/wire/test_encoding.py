@@ -184,7 +184,7 @@ class TestTheStockTool:
             assert decode(self.capnp("encode", line)) == sample
 
     def grown(self, folder, old, new):
-        """A copy of the schemas in which somebody added something."""
+        """A copy of the schemas with an added member."""
         for schema in SCHEMAS.glob("*.capnp"):
             (folder / schema.name).write_text(schema.read_text().replace(old, new))
         return folder / "raft.capnp"
@@ -205,7 +205,7 @@ class TestTheStockTool:
         free = len(load_schema("raft").Envelope.schema.fields)
         schema = self.grown(tmp_path, member, f"{member} newer @{free} :Text;")
         data = self.capnp("encode", b'(newer = "?")', schema=schema)
-        with pytest.raises(DecodeError, match="Envelope is of a kind that is not known"):
+        with pytest.raises(DecodeError, match="Envelope is of an unknown kind"):
             decode(data)
 
 
@@ -213,7 +213,7 @@ class TestWhatIsNoFrame:
     def test_an_unknown_union_tag(self):
         data = bytearray(encode(FireTimer()))
         data[16:18] = (999).to_bytes(2, "little")
-        with pytest.raises(DecodeError, match="Envelope is of a kind that is not known"):
+        with pytest.raises(DecodeError, match="Envelope is of an unknown kind"):
             decode(bytes(data))
 
     def test_a_kind_that_is_no_longer_used(self):

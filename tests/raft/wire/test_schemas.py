@@ -29,7 +29,7 @@ def annotations(name: str) -> dict[int, str]:
 
 
 @pytest.mark.parametrize("name", NAMES)
-def test_a_schema_tells_every_generator_what_to_call_its_code(name):
+def test_a_schema_has_the_annotations_of_every_generator(name):
     wanted = {CXX_NAMESPACE, GO_PACKAGE, GO_IMPORT, JAVA_PACKAGE, JAVA_CLASS}
     assert annotations(name).keys() == wanted
 
@@ -101,7 +101,7 @@ def test_the_page_has_the_numbers_of_the_code(sentence):
         (b"1", kv.Increment(b"k", 2**63 - 1)),
     ],
 )
-def test_the_words_that_count_when_sessions_expire_are_in_the_schema(held, command):
+def test_the_texts_that_affect_session_expiry_are_in_the_schema(held, command):
     answer = kv.carry_out({b"k": held}, command)
     assert isinstance(answer, kv.Failed)
     assert f'"{answer.detail}"' in (SCHEMAS / "kv.capnp").read_text()

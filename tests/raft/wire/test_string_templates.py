@@ -1,4 +1,4 @@
-"""Moulds write what the codec writes, and read nothing that it would read otherwise."""
+"""String templates write what the codec writes, and read nothing that it would read otherwise."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def test_other_commands_are_left_to_the_codec(command: kv.Command) -> None:
 
 
 @given(SHORT, SHORT, st.data())
-def test_spoiled_frames_are_read_as_the_codec_reads_them(
+def test_corrupted_frames_are_read_as_the_codec_reads_them(
     key: bytes, value: bytes, data: st.DataObject
 ) -> None:
     frame = bytearray(kv._puts.fill(key, value))
@@ -52,6 +52,6 @@ def test_spoiled_frames_are_read_as_the_codec_reads_them(
             return
 
 
-def test_an_example_of_another_make_is_refused() -> None:
-    with pytest.raises(ValueError, match="no frame of strings"):
+def test_an_example_with_another_layout_is_refused() -> None:
+    with pytest.raises(ValueError, match="does not end with pointers"):
         FrameTemplate(kv.encode_command(kv.Increment(b"key", 2)), b"key", b"value")

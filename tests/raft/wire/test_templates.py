@@ -48,27 +48,27 @@ FORMS = [
 ]
 
 
-def filled(form, chance: random.Random):
+def filled(form, rng: random.Random):
     """Return a value of this form."""
     if form is NUMBER or form is SIZE:
         most = CERTAIN if form is NUMBER else 2**32 - 1
-        return chance.choice((0, 1, most, chance.randrange(most)))
+        return rng.choice((0, 1, most, rng.randrange(most)))
     if form is TIME:
-        return chance.choice((0.0, -0.0, 5e-324, -1e308, 3, chance.random()))
+        return rng.choice((0.0, -0.0, 5e-324, -1e308, 3, rng.random()))
     if form is DATA:
-        return chance.randbytes(chance.randint(1, 40))
+        return rng.randbytes(rng.randint(1, 40))
     if isinstance(form, tuple):
-        return tuple(filled(item, chance) for item in form)
+        return tuple(filled(item, rng) for item in form)
     if is_dataclass(form):
-        return type(form)(*(filled(getattr(form, one.name), chance) for one in fields(form)))
+        return type(form)(*(filled(getattr(form, one.name), rng) for one in fields(form)))
     return form
 
 
 @pytest.mark.parametrize(("form", "codec"), FORMS)
 def test_a_template_does_what_the_codec_does(form, codec) -> None:
-    template, chance = Template(form, codec), random.Random(1)
+    template, rng = Template(form, codec), random.Random(1)
     for _ in range(100):
-        value = filled(form, chance)
+        value = filled(form, rng)
         assert template.write(value) == codec.encode(value)
         assert template.read(codec.encode(value)) == value
 
@@ -108,7 +108,7 @@ def spoiled(frame: bytes) -> Iterator[bytes]:
 
 
 @pytest.mark.parametrize(("form", "codec"), FORMS)
-def test_spoiled_frames_are_read_as_the_codec_reads_them(form, codec) -> None:
+def test_corrupted_frames_are_read_as_the_codec_reads_them(form, codec) -> None:
     template = Template(form, codec)
     for frame in spoiled(codec.encode(filled(form, random.Random(2)))):
         value = template.read(frame)
