@@ -73,7 +73,7 @@ BUGS = {
 }
 
 ELSEWHERE = {
-    47: "transport/test_hostile_frames.py::"
+    47: "raft/transport/test_hostile_frames.py::"
     "test_a_hundred_thousand_hostile_frames_against_a_live_server",
 }
 

@@ -46,9 +46,7 @@ def test_any_two_majorities_share_a_server_and_no_smaller_number_would_do(size: 
 
 
 @given(st.sets(st.integers(1, 9), min_size=1), st.lists(st.integers(1, 9)))
-def test_a_quorum_counts_only_members_and_each_once(
-    members: set[int], agreeing: list[int]
-) -> None:
+def test_a_quorum_counts_only_members_and_each_once(members: set[int], agreeing: list[int]) -> None:
     count = len([member for member in members if member in agreeing])
     assert is_quorum(members, agreeing, majority(len(members))) == (count > len(members) / 2)
 
