@@ -81,7 +81,7 @@ def test_what_is_applied_lies_between_what_was_applied_and_what_is_committed():
     core.step(AppendEntries(2, 1, 1, 3, 1, (), 2), 0.0)
     core.applied(2)
     for index in (1, 3):
-        with pytest.raises(InvariantViolation, match=f"applied {index} is outside"):
+        with pytest.raises(InvariantViolation, match=f"applied {index} is not between"):
             core.applied(index)
 
 
