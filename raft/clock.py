@@ -1,10 +1,10 @@
-"""Virtual time: an affine function of the machine's monotonic clock (design §6).
+"""Virtual time, as an affine function of the host's monotonic clock.
 
-All processes of a machine share its monotonic clock, so servers that hold the same three
-numbers agree on virtual time without exchanging a message.
+All processes on a host share its monotonic clock, so servers that use the same three parameters
+agree on virtual time without exchanging messages.
 
-The machine itself may be simulated (``raft.deterministic.loop``). Then the event loop provides its
-clock, its random numbers and its disks, and the functions here ask the running loop.
+The host itself may be simulated (``raft.deterministic.loop``). The running event loop then provides
+the clock, the random numbers and the timing of disk writes, and the functions here use that loop.
 """
 
 from __future__ import annotations
@@ -16,14 +16,19 @@ import time
 from collections.abc import Callable
 from typing import Protocol
 
+from raft.core.compat import keep_old_names
+from raft.deprecated.members import old_members
+
+keep_old_names(__name__)
+
 CLOCK_RESOLUTION = 0.5e-9
-"""Seconds: timers that are due this close to each other are due together."""
+"""Timers that are due within this many seconds of each other fire together."""
 MIN_DELAY = 2e-9
-"""The shortest wait in real seconds: a shorter one could be lost in rounding, again and again."""
+"""The shortest wait in real seconds. A shorter one could round to zero and repeat forever."""
 
 
 class SimulatedHost(Protocol):
-    """What an event loop provides that simulates a whole machine."""
+    """The interface of an event loop that simulates a host."""
 
     rng: random.Random
     """The source of all random numbers."""
@@ -31,58 +36,59 @@ class SimulatedHost(Protocol):
     """The id of the simulated process."""
 
     def time(self) -> float:
-        """Return the machine's monotonic clock, in seconds."""
+        """Return the host's monotonic clock, in seconds."""
 
     def run_in_background(self, work: Callable[[], object], done: Callable[[], None]) -> float:
-        """Do ``work``, as a thread would, and then call ``done`` in the loop.
+        """Simulate a thread: run ``work``, and call ``done`` on the loop when it has ended.
 
-        Returns when that will be, by the clock of which ``takes`` was told; 0: at once.
+        Returns the end time by the clock passed to ``extend_background``, or 0 if it ends now.
         """
 
     def extend_background(
         self, clock: VirtualClock, seconds: float, then: Callable[[], None]
     ) -> None:
-        """Let the work that runs aside take ``seconds`` longer, by this clock.
+        """Make the running background work take ``seconds`` longer, by ``clock``.
 
-        ``then`` is called when it is over; never, if the machine stops before.
+        ``then`` is called when the work ends, unless the host stops first.
         """
 
     def reschedule_background(self, *, over: bool = False) -> None:
-        """Compute again when the work that runs aside ends; ``over``: it ends now."""
+        """Recompute when background work ends. With ``over``, end it now."""
 
 
 def simulated_host() -> SimulatedHost | None:
-    """Return the machine that this code runs on if it is a simulated one."""
+    """Return the simulated host that this code runs on, or None on a real host."""
     found: SimulatedHost | None = getattr(asyncio._get_running_loop(), "machine", None)
     return found
 
 
 def host_clock() -> Callable[[], float]:
-    """Return a function that returns the machine's monotonic clock, in seconds. Faster to call."""
-    machine = simulated_host()
-    return time.monotonic if machine is None else machine.time
+    """Return the function behind ``host_time``, for callers that read the clock often."""
+    host = simulated_host()
+    return time.monotonic if host is None else host.time
 
 
 def host_time() -> float:
-    """Return the machine's monotonic clock, in seconds."""
+    """Return the host's monotonic clock, in seconds."""
     return host_clock()()
 
 
 def process_id() -> int:
-    """Return the id of the process that this code is a part of."""
-    machine = simulated_host()
-    return os.getpid() if machine is None else machine.process_id
+    """Return the id of the current process, real or simulated."""
+    host = simulated_host()
+    return os.getpid() if host is None else host.process_id
 
 
-_chance = random.SystemRandom()
+_system_rng = random.SystemRandom()
 
 
 def host_rng() -> random.Random:
-    """Return the source of random numbers for everything that has no seed of its own."""
-    machine = simulated_host()
-    return _chance if machine is None else machine.rng
+    """Return the random number generator for all code that has no seed of its own."""
+    host = simulated_host()
+    return _system_rng if host is None else host.rng
 
 
+@old_members("machine_time", "settle")
 class VirtualClock:
     """``now = virtual + rate · (monotonic clock − monotonic)``, all in seconds.
 
@@ -96,30 +102,30 @@ class VirtualClock:
         self.rate = rate
 
     def now(self) -> float:
-        """Return the virtual time of this moment."""
+        """Return the current virtual time."""
         if self.rate == 0:
             return self.virtual
         return self.virtual + self.rate * (self._monotonic() - self.monotonic)
 
     def host_time(self) -> float:
-        """Return the monotonic clock by which this one runs."""
+        """Return the monotonic clock that drives this clock."""
         return self._monotonic()
 
     def bind_to_host(self) -> None:
-        """Read the clock of the machine that runs this; do not find out each time which that is."""
+        """Use the current host's clock from now on, instead of looking it up on every read."""
         self._monotonic = host_clock()
 
     def set(self, virtual: float, monotonic: float, rate: float) -> None:
-        """Run by these three numbers from here on."""
+        """Set the three parameters of the clock."""
         self.virtual = virtual
         self.monotonic = monotonic
         self.rate = rate
 
     def real_delay(self, deadline: float) -> float | None:
-        """Return the real seconds until ``deadline``: 0 if it is over, None while time is frozen.
+        """Return the real seconds until ``deadline``: 0 if it has passed, None if time is frozen.
 
-        It leads to a whole nanosecond. So what is due together comes together, by whichever sums
-        of floats its time was found, and whenever this is asked.
+        The delay ends on a whole nanosecond. Equal deadlines therefore fire together, regardless of
+        floating-point error and of when this method is called.
         """
         if self.rate == 0:
             return None
@@ -127,7 +133,7 @@ class VirtualClock:
         return left if left > CLOCK_RESOLUTION else 0.0
 
     def has_reached(self, deadline: float) -> bool:
-        """Tell whether ``deadline`` has come, to the nanosecond."""
+        """Return whether ``deadline`` has been reached, to the nanosecond."""
         return (
             self.real_delay(deadline) == 0
             if self.rate

@@ -1,10 +1,11 @@
-"""What earlier releases offered under another name or signature. All of it works, and warns.
+"""How do the names and signatures of earlier releases keep working? Each use warns.
 
 ====================  =============================================================
 ``table``             every deprecated name with its replacement
 ``rows``              the kinds of row, and the hook of ``raft.core.compat`` for each
 ``lookup``            resolves a deprecated name or call, and warns
 ``modules``           imports a module by its old path
+``members``           a faster hook for the renamed attributes of hot classes
 ``adapters``          translates old calls that a renaming cannot express
 ``attended``          ``raft serve --attended``
 ``network``           ``Network.cut`` as a set

@@ -1,7 +1,7 @@
-"""``raft serve --attended``: a held server that needs no lab.
+"""``raft serve --attended``: a server that an observer controls, without lockstep or a lab.
 
 It listens on the real network and announces its address. Its time is frozen until an observer sets
-the clock, and it stops when its standard input ends. Its disk does not fail on command.
+the clock, and it stops when its standard input ends. Its disk has no fault injection.
 """
 
 from __future__ import annotations

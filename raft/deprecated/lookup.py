@@ -94,6 +94,14 @@ def instance_attribute(instance: object, name: str) -> Any:
     return object.__getattribute__(instance, name)
 
 
+def renamed_member(cls: type, name: str) -> str:
+    """Warn about a deprecated member of a class, and return the name of its replacement."""
+    row = find(Attribute, f"{cls.__module__}.{cls.__qualname__}.{name}")
+    assert row is not None, name
+    warn(row)
+    return row.new.rpartition(".")[2]
+
+
 def call(
     name: str, function: Callable[..., Any], args: tuple[Any, ...], kwargs: dict[str, Any]
 ) -> Any:

@@ -43,7 +43,10 @@ class Name(Row):
 
 @dataclass(frozen=True)
 class Attribute(Row):
-    """A renamed attribute or method, as ``module.Class.name``. Hook: ``@old_attributes``."""
+    """A renamed attribute or method, as ``module.Class.name``.
+
+    Hook: ``@old_attributes``, or ``members.old_members`` for a class on a hot path.
+    """
 
     adapter: Callable[[Any], Any] | None = None
     """Computes the old value from the instance, if the replacement has another type."""

@@ -1,16 +1,16 @@
-"""A server that a laboratory holds: it has no time of its own, and no network.
+"""Runs a server in lockstep with a lab, which provides its time and its network.
 
-One connection leads to the laboratory: its standard input, a TCP socket. By it come the connections
-of all who talk to the server, and the time; nothing else moves in the server's world. So it does in
-each run what it did in the one before, however busy the machine is::
+The server's standard input is a TCP socket to the lab. That socket multiplexes all the server's
+connections and carries the time. The server has no other input, so every run is identical,
+regardless of the load on the host::
 
-    laboratory                              server
+    lab                                     server
     Opened, Carried + bytes, …  ──▶
-    Turn: it is 1.234 s         ──▶         works it off, to the last thing that follows
+    Turn: it is 1.234 s         ──▶         runs until it is idle
                                 ◀──         Opened, Carried + bytes, …
                                 ◀──         Resting: wake me at 1.381 s
 
-The server itself is the one that ``raft serve`` always runs: its event loop makes the difference.
+The server code is the same as for any ``raft serve``. Only the event loop differs.
 """
 
 from __future__ import annotations
@@ -24,20 +24,21 @@ import socket
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
+from raft.deprecated.members import old_members
 from raft.deterministic.loop import ConnectionEnd, DeterministicLoop
 from raft.wire.encoding import MAX_FRAME, FrameSplitter, decode, encode
 from raft.wire.frames import Carried, Closed, Frame, Opened, Resting, Turn
 
 READ_SIZE = 64 * 1024
-"""Bytes that are read at once. For much more, each read would ask the system for memory."""
+"""Bytes to read at once. A much larger buffer would cost a memory mapping for each read."""
 
 
 WireItem = Frame | tuple[int, bytes]
-"""What one side says to the other: a frame, or bytes of the connection with this number."""
+"""One item on the socket: a frame, or a connection number and bytes of that connection."""
 
 
 def encode_all(said: Iterable[WireItem]) -> bytes:
-    """Return what was said as it goes over the socket."""
+    """Encode items for the socket. Connection bytes follow a Carried frame with their length."""
     parts: list[bytes] = []
     for what in said:
         if isinstance(what, tuple):
@@ -48,70 +49,71 @@ def encode_all(said: Iterable[WireItem]) -> bytes:
 
 
 class LabGoneError(Exception):
-    """Nobody holds this server any more."""
+    """The lab has closed its socket to this server."""
 
 
+@old_members("break_all", "take")
 class Multiplexer:
-    """The connections that lead out of a machine, to one that is held or holds, over one socket.
+    """One side of the connections that share the socket between a lab and a server.
 
-    What is to be said waits in ``outbox``. ``first`` is the number of the first connection that
-    this side opens, one of two neighbours.
+    The owner sends the items in ``outbox``. This side numbers its connections ``first``,
+    ``first + 2`` and so on: the server uses odd numbers, and the lab even ones.
     """
 
     def __init__(self, machine: DeterministicLoop, first: int) -> None:
         self.outbox: list[WireItem] = []
-        self._machine = machine
+        self._loop = machine
         self._numbers = itertools.count(first, 2)
         self._ends: dict[int, ConnectionEnd] = {}
-        self._wanted: dict[int, asyncio.Future[bool]] = {}
+        self._connecting: dict[int, asyncio.Future[bool]] = {}
 
     async def reach(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
         """Open a connection to a port of the other side. Raises OSError."""
         number = next(self._numbers)
-        self._wanted[number] = there = self._machine.create_future()
+        self._connecting[number] = attempt = self._loop.create_future()
         self._ends[number] = caller
         self.outbox.append(Opened(number, port))
-        if not await there:
-            raise ConnectionRefusedError(errno.ECONNREFUSED, "nobody listens")
-        return _FarEnd(self, number)
+        if not await attempt:
+            raise ConnectionRefusedError(errno.ECONNREFUSED, "connection refused")
+        return _RemoteEnd(self, number)
 
     def receive(self, what: WireItem) -> None:
-        """Take in what the other side said."""
+        """Handle one item from the other side."""
         match what:
             case (number, data):
                 if (end := self._ends.get(number)) is not None:
                     end.arrive(data)
-            case Opened(number) if number in self._wanted:
-                if not _answer(self._wanted.pop(number), is_there=True):
+            case Opened(number) if number in self._connecting:
+                if not _complete(self._connecting.pop(number), accepted=True):
                     self.send(number, None)
             case Opened(number, port):
-                self._machine.create_task(self._accept(number, port))
+                self._loop.create_task(self._accept(number, port))
             case Closed(number):
                 end = self._ends.pop(number, None)
-                if (wanted := self._wanted.pop(number, None)) is not None:
-                    _answer(wanted, is_there=False)
+                if (attempt := self._connecting.pop(number, None)) is not None:
+                    _complete(attempt, accepted=False)
                 elif end is not None:
                     end.arrive(None)
 
     async def _accept(self, number: int, port: int) -> None:
         try:
-            self._ends[number] = await self._machine.reach_here(port, _FarEnd(self, number))
+            self._ends[number] = await self._loop.reach_here(port, _RemoteEnd(self, number))
         except OSError:
             self.outbox.append(Closed(number))
         else:
             self.outbox.append(Opened(number, port))
 
     def disconnect_all(self) -> None:
-        """Tell everybody on this side that the other one is gone."""
+        """Close all connections and refuse all pending ones, because the other side is gone."""
         ends, self._ends = self._ends, {}
         for end in ends.values():
             end.arrive(None)
-        wanted, self._wanted = self._wanted, {}
-        for there in wanted.values():
-            _answer(there, is_there=False)
+        attempts, self._connecting = self._connecting, {}
+        for attempt in attempts.values():
+            _complete(attempt, accepted=False)
 
     def send(self, number: int, data: bytes | None) -> None:
-        """Let something reach the other end of a connection; None closes it."""
+        """Queue bytes for the other end of a connection. None closes the connection."""
         if data is None:
             if self._ends.pop(number, None) is not None:
                 self.outbox.append(Closed(number))
@@ -119,36 +121,35 @@ class Multiplexer:
             self.outbox.append((number, data))
 
 
-def _answer(wanted: asyncio.Future[bool], *, is_there: bool) -> bool:
-    """Answer a request for a connection; False if it was given up meanwhile."""
-    if wanted.done():
+def _complete(attempt: asyncio.Future[bool], *, accepted: bool) -> bool:
+    """Complete a connection attempt. Return False if its caller has cancelled it."""
+    if attempt.done():
         return False
-    wanted.set_result(is_there)
+    attempt.set_result(accepted)
     return True
 
 
-class _FarEnd:
-    """The end of a connection that is on the other side."""
+class _RemoteEnd:
+    """A proxy for the end of a connection on the other side of the socket."""
 
-    def __init__(self, lines: Multiplexer, number: int) -> None:
-        self._lines = lines
+    def __init__(self, multiplexer: Multiplexer, number: int) -> None:
+        self._multiplexer = multiplexer
         self._number = number
         self.unread = 0
 
     def arrive(self, data: bytes | None) -> None:
-        """Send it there."""
-        self._lines.send(self._number, data)
+        self._multiplexer.send(self._number, data)
 
 
 class ItemDecoder:
-    """Cuts what arrives into frames, and the bytes of connections between them."""
+    """Splits the socket's byte stream into items: the inverse of ``encode_all``."""
 
     def __init__(self) -> None:
         self._splitter = FrameSplitter(MAX_FRAME)
         self._carried: Carried | None = None
 
     def feed(self, data: bytes) -> Iterator[WireItem]:
-        """Yield what these bytes complete. Raises DecodeError."""
+        """Yield the items that these bytes complete. Raises DecodeError."""
         self._splitter.push(data)
         while True:
             if self._carried is not None:
@@ -167,36 +168,37 @@ class ItemDecoder:
                 yield frame
 
 
+@old_members("lines", "resting")
 class ServerLoop(DeterministicLoop):
-    """The event loop of a held server: all its connections lead to the laboratory."""
+    """The event loop of a lockstep server. All its connections go through the lab."""
 
     def __init__(self, seed: int, process_id: int) -> None:
         super().__init__(seed, process_id)
         self.multiplexer = Multiplexer(self, first=1)
 
     async def reach(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
-        """Return the other end of a new connection."""
+        """Connect ``caller`` to a port of the lab, and return the other end."""
         return await self.multiplexer.reach(port, caller)
 
     def idle_frame(self) -> Resting:
-        """Say that all is worked off."""
+        """Return the frame that ends a turn, with the time of the next timer."""
         return Resting(self.next_timer() or 0.0)
 
 
 class LockstepLoop(ServerLoop):
-    """That of one in a process of its own; ``holder`` is the socket that leads to the laboratory.
+    """A ServerLoop for a server in its own process. ``holder`` is the socket to the lab.
 
-    Its time begins with the first turn that the laboratory gives it.
+    The constructor blocks until the lab sends the first Turn, which sets the time.
     """
 
     def __init__(self, holder: socket.socket, seed: int = 0) -> None:
         super().__init__(seed, os.getpid())
-        self._holder = holder
-        self._hearing = ItemDecoder()
-        self._heard: list[WireItem] = []
+        self._socket = holder
+        self._decoder = ItemDecoder()
+        self._received: list[WireItem] = []
         self._await_turn()
 
-    def _rest(self, timeout: float | None) -> list[Any]:
+    def _select(self, timeout: float | None) -> list[Any]:
         if timeout != 0:
             self.multiplexer.outbox.append(self.idle_frame())
             self.flush()
@@ -204,38 +206,38 @@ class LockstepLoop(ServerLoop):
         return []
 
     def flush(self) -> None:
-        """Send what was said so far."""
+        """Send the queued items to the lab."""
         data = encode_all(self.multiplexer.outbox)
         self.multiplexer.outbox.clear()
-        self._holder.sendall(data)
+        self._socket.sendall(data)
 
     def _await_turn(self) -> None:
-        """Wait until the laboratory gives this server its next turn, and take in what arrived."""
+        """Handle items from the lab until the next Turn, and advance the time to that turn."""
         while True:
-            for at, what in enumerate(self._heard):
+            for at, what in enumerate(self._received):
                 if isinstance(what, Turn):
                     self.advance_to(what.now)
-                    del self._heard[: at + 1]
+                    del self._received[: at + 1]
                     return
                 self.multiplexer.receive(what)
-            self._heard.clear()
-            if not (data := self._holder.recv(READ_SIZE)):
+            self._received.clear()
+            if not (data := self._socket.recv(READ_SIZE)):
                 raise LabGoneError
-            self._heard += self._hearing.feed(data)
+            self._received += self._decoder.feed(data)
 
     def add_signal_handler(  # type: ignore[override]
         self, sig: int, callback: Callable[..., object], *args: Any
     ) -> None:
-        """Call back in the next turn after a signal: the laboratory gives one behind it."""
+        """Call ``callback`` in the turn after the signal. The lab sends a Turn after each one."""
         signal.signal(sig, lambda *_: self.call_soon(callback, *args))
 
     def remove_signal_handler(self, sig: int) -> bool:
-        """Let a signal do what it does by itself."""
+        """Restore the signal's default action."""
         signal.signal(sig, signal.SIG_DFL)
         return True
 
     def close(self) -> None:
-        """Say the last words."""
+        """Send the remaining items, and close the loop."""
         if not self.is_closed():
             self.flush()
         super().close()

@@ -1,9 +1,8 @@
-"""A machine in an event loop: its clock, its network and its threads are simulated.
+"""An asyncio event loop that simulates a host: its clock, network, threads and randomness.
 
-Code that is written for ``asyncio`` runs on it as it is: servers, clients, a laboratory. Time
-stands still while there is anything to do, and then moves on to the next timer. So an hour takes
-as long as what happens in it, a busy machine changes nothing, and the same seed gives the same
-run::
+Servers, clients and labs written for ``asyncio`` run on it unchanged. Time is frozen while any
+callback is ready, and then jumps to the next timer. A simulated hour therefore costs only the work
+done in it, the load on the real host has no influence, and the same seed gives the same run::
 
     async def main() -> None:
         async with Member(config, store, machine) as raft:    # at "127.0.0.1:7001"
@@ -11,7 +10,7 @@ run::
 
     simulate(main(), seed=7)
 
-Connections are in memory, and only within the loop, unless its ``reach`` leads elsewhere.
+Connections are in memory. They stay within the loop unless a subclass overrides ``reach``.
 """
 
 from __future__ import annotations
@@ -31,31 +30,32 @@ from typing import Any, Protocol, TypeVar
 from weakref import WeakSet
 
 from raft.clock import CLOCK_RESOLUTION, VirtualClock
+from raft.deprecated.members import old_members
 
 _T = TypeVar("_T")
 
 HOST = "127.0.0.1"
 LAST_TURNS = 3
-"""How often tasks are cancelled that begin others, or go on, while the loop ends."""
+"""Rounds of cancellation in ``shutdown``: a cancelled task may continue or start other tasks."""
 FIRST_PORT = 7001
 
 
 async def until_idle(*, last: bool = False) -> None:
-    """Wait until nothing more happens at this moment of the machine's time.
+    """Wait until the loop has nothing left to run at the current simulated time.
 
-    Who is ``last`` also waits for all that the others do then, and goes on alone.
+    With ``last``, resume only after all other waiters have become idle too, one at a time.
     """
     loop = asyncio.get_running_loop()
-    assert isinstance(loop, DeterministicLoop), "other machines never rest"
+    assert isinstance(loop, DeterministicLoop), "until_idle requires a DeterministicLoop"
     await loop.idle_future(last=last)
 
 
 class DeadlockError(RuntimeError):
-    """Everything waits, and no timer is set: nothing will ever happen again."""
+    """All tasks are blocked and no timer is set, so the loop can never make progress."""
 
 
 def simulate(main: Coroutine[Any, Any, _T], seed: int = 0) -> _T:
-    """Run a coroutine on a simulated machine, to its end, and return what it returns."""
+    """Run a coroutine to completion in simulated time, and return its result."""
     loop = DeterministicLoop(seed)
     try:
         return loop.run_until_complete(main)
@@ -64,19 +64,19 @@ def simulate(main: Coroutine[Any, Any, _T], seed: int = 0) -> _T:
 
 
 @dataclass(eq=False, slots=True)
-class _Aside:
-    """Some work that a thread would do; several may run at the same time."""
+class _Job:
+    """Work that a real host would run in a thread. Several jobs may overlap."""
 
     done: Callable[[], None]
     until: tuple[VirtualClock, float] | None = None
-    """When it is over, by which clock; None: at once."""
-    alarm: asyncio.TimerHandle | None = None
+    """The clock and the time at which the job ends. None means immediately."""
+    timer: asyncio.TimerHandle | None = None
     then: list[Callable[[], None]] = field(default_factory=list)
-    """What it has brought about when it is over."""
+    """Effects of the job, which are applied when it ends, before ``done``."""
 
 
 class _Timer(asyncio.TimerHandle):
-    """Of timers for one moment the oldest is first. Else other timers would have a say in it."""
+    """Breaks ties by creation order. Otherwise the order would depend on the shape of the heap."""
 
     __slots__ = ("number",)
     number: int
@@ -86,33 +86,35 @@ class _Timer(asyncio.TimerHandle):
         return (self._when, self.number) < (other._when, other.number)
 
 
+@old_members("at_rest", "begin_again", "end", "move_to", "rest", "work_off")
+@old_members("chance", "hurry", "run_aside", "takes")
 class DeterministicLoop(asyncio.BaseEventLoop):
-    """The event loop whose machine is simulated."""
+    """An event loop with simulated time and an in-memory network; a ``SimulatedHost``."""
 
     def __init__(self, seed: int = 0, process_id: int = 0) -> None:
         super().__init__()
         self.machine = self
-        """By this ``raft.clock`` knows that the machine is a simulated one."""
+        """Marks the loop as simulated for ``raft.clock.simulated_host``."""
         self.rng = random.Random(seed)  # noqa: S311 - no secrecy
         self._now = 0.0
         self._timers = itertools.count()
         self._tasks: WeakSet[asyncio.Task[Any]] = WeakSet()
-        self._working: _Aside | None = None
-        """The work of ``run_aside`` that is being done now."""
-        self._asides: list[_Aside] = []
-        """Work that is done, but whose time is not over."""
-        self._resting: list[asyncio.Future[None]] = []
-        self._last: list[asyncio.Future[None]] = []
+        self._running_job: _Job | None = None
+        """The job whose ``work`` is running inside ``run_in_background``."""
+        self._jobs: list[_Job] = []
+        """Jobs whose ``work`` has run, but whose simulated duration has not elapsed."""
+        self._idle_waiters: list[asyncio.Future[None]] = []
+        self._last_waiters: list[asyncio.Future[None]] = []
         self.listeners: dict[int, Acceptor] = {}
         """The listeners, by port."""
         self._ports = itertools.count(FIRST_PORT)
         self.process_id = process_id
-        # The base class asks these two when there is nothing to do right now.
-        self._selector = SimpleNamespace(select=self._rest, close=lambda: None)
+        # BaseEventLoop calls ``select`` in each iteration, with the time until the next timer.
+        self._selector = SimpleNamespace(select=self._select, close=lambda: None)
         self._clock_resolution = CLOCK_RESOLUTION
 
     def shutdown(self) -> None:
-        """Cancel all that still runs, and close the loop."""
+        """Cancel all remaining tasks and close the loop."""
         for _ in range(LAST_TURNS):
             for task in list(self._tasks):
                 task.cancel()
@@ -120,9 +122,9 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         self.close()
 
     def reset(self, seed: int | None) -> None:
-        """Be as a new machine with this seed, at time 0. Nothing may listen any more.
+        """Reset the time to 0, reseed ``rng`` and reuse the ports. All listeners must be closed.
 
-        Whoever waits for a timer still waits as long as before.
+        Pending timers keep their remaining delay.
         """
         assert not self.listeners, self.listeners
         timers: list[asyncio.TimerHandle] = self._scheduled  # type: ignore[attr-defined]
@@ -134,7 +136,7 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         self._ports = itertools.count(FIRST_PORT)
 
     def create_task(self, coro: Any, **settings: Any) -> asyncio.Task[Any]:
-        """Begin a task. ``asyncio.all_tasks`` would look at those of all machines."""
+        """Create a task and track it for ``shutdown``. ``asyncio.all_tasks`` scans every loop."""
         task: asyncio.Task[Any] = super().create_task(coro, **settings)
         self._tasks.add(task)
         return task
@@ -142,7 +144,7 @@ class DeterministicLoop(asyncio.BaseEventLoop):
     # --- Time --------------------------------------------------------------------------------
 
     def time(self) -> float:
-        """Return the machine's clock, in seconds. It begins at 0."""
+        """Return the simulated time in seconds. It starts at 0."""
         return self._now
 
     def call_at(  # type: ignore[override]
@@ -152,40 +154,40 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         *args: Any,
         context: Context | None = None,
     ) -> asyncio.TimerHandle:
-        """Call back at a moment, behind all that was set for it before."""
+        """Schedule a callback at ``when``, after all callbacks already scheduled for that time."""
         timer = _Timer(when, callback, args, self, context)
         timer.number, timer._scheduled = next(self._timers), True  # type: ignore[attr-defined]
         heapq.heappush(self._scheduled, timer)  # type: ignore[attr-defined]
         return timer
 
     def idle_future(self, *, last: bool = False) -> asyncio.Future[None]:
-        """Return what is done when there is nothing else to do at this moment."""
-        resting = self.create_future()
-        (self._last if last else self._resting).append(resting)
-        return resting
+        """Return a future that completes when the loop is next idle. See ``until_idle``."""
+        waiter = self.create_future()
+        (self._last_waiters if last else self._idle_waiters).append(waiter)
+        return waiter
 
     def wake_idle_waiters(self) -> bool:
-        """Let those go on who wait until nothing else is to do; tell whether there are any."""
-        resting, self._resting = self._resting, []
-        if not resting and self._last:
-            resting.append(self._last.pop(0))
-        for each in resting:
-            if not each.done():
-                each.set_result(None)
-        return bool(resting)
+        """Resume all ordinary idle waiters, or else one ``last`` waiter. Return False if none."""
+        waiters, self._idle_waiters = self._idle_waiters, []
+        if not waiters and self._last_waiters:
+            waiters.append(self._last_waiters.pop(0))
+        for waiter in waiters:
+            if not waiter.done():
+                waiter.set_result(None)
+        return bool(waiters)
 
-    # --- Beside another event loop ------------------------------------------------------------
+    # --- Stepping from an outer event loop ---------------------------------------------------
 
     def run_ready(self) -> None:
-        """Do all that there is to do at this moment, from within another event loop.
+        """Run callbacks until none is ready, without advancing time.
 
-        That loop must not be in one of its tasks, but in a callback.
+        An outer event loop may call this from a plain callback, but not from one of its tasks.
         """
         if not self._ready:  # type: ignore[attr-defined]
             return
         other, hooks = asyncio._get_running_loop(), sys.get_asyncgen_hooks()
         asyncio._set_running_loop(self)
-        sys.set_asyncgen_hooks(None, None)  # the other loop has no part in ours
+        sys.set_asyncgen_hooks(None, None)  # the outer loop must not finalize our generators
         try:
             while self._ready:  # type: ignore[attr-defined]
                 self._run_once()  # type: ignore[attr-defined]
@@ -194,7 +196,7 @@ class DeterministicLoop(asyncio.BaseEventLoop):
             sys.set_asyncgen_hooks(*hooks)
 
     def next_timer(self) -> float | None:
-        """Return when the next timer is due, None if none is set."""
+        """Return when the next timer is due, or None if no timer is set."""
         timers: list[asyncio.TimerHandle] = self._scheduled  # type: ignore[attr-defined]
         while timers and timers[0].cancelled():
             heapq.heappop(timers)
@@ -202,16 +204,16 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         return timers[0].when() if timers else None
 
     def advance_to(self, moment: float) -> None:
-        """Move time on; what is due by then is done when the rest is worked off."""
+        """Advance time to ``moment``. Timers that are due by then fire in the next iteration."""
         self._now = max(self._now, moment)
-        self.call_soon(lambda: None)  # so that there is something to do: timers come with it
+        self.call_soon(lambda: None)  # makes ``run_ready`` run an iteration, which collects timers
 
-    def _rest(self, timeout: float | None) -> list[Any]:
-        """Move time on to the next timer: there is nothing else to do."""
+    def _select(self, timeout: float | None) -> list[Any]:
+        """Replace the selector's wait: wake the idle waiters, or else jump to the next timer."""
         if timeout == 0 or self.wake_idle_waiters():
             return []
         if timeout is None:
-            raise DeadlockError("everything waits for something else, and no timer is set")
+            raise DeadlockError("all tasks are blocked, and no timer is set")
         if timeout:
             timers: list[asyncio.TimerHandle] = self._scheduled  # type: ignore[attr-defined]
             self._now = max(self._now, timers[0].when())
@@ -228,7 +230,7 @@ class DeterministicLoop(asyncio.BaseEventLoop):
     def run_in_executor(  # type: ignore[override]
         self, executor: object, func: Callable[..., _T], *args: Any
     ) -> asyncio.Future[_T]:
-        """Do at once what a thread would do, and say so in the next turn."""
+        """Run ``func`` in the next loop iteration instead of in a thread."""
         future: asyncio.Future[_T] = self.create_future()
 
         def work() -> None:
@@ -243,48 +245,49 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         return future
 
     def run_in_background(self, work: Callable[[], object], done: Callable[[], None]) -> float:
-        """Do what a thread would do, and call ``done`` once the time is over that it ``took``.
+        """Run ``work`` now, and call ``done`` once its simulated duration has elapsed.
 
-        Returns when that is, by the clock by which it takes time; 0: at once.
+        ``work`` sets its duration with ``extend_background``. Returns the end time by the clock
+        passed to that method, or 0 if the work takes no time.
         """
-        self._working = aside = _Aside(done)
+        self._running_job = job = _Job(done)
         work()
-        self._working = None
-        self._asides.append(aside)
-        self._end_later(aside)
-        return 0.0 if aside.until is None else aside.until[1]
+        self._running_job = None
+        self._jobs.append(job)
+        self._schedule_end(job)
+        return 0.0 if job.until is None else job.until[1]
 
     def extend_background(
         self, clock: VirtualClock, seconds: float, then: Callable[[], None]
     ) -> None:
-        """Let what runs aside take so long by a clock, beside what it took already."""
-        if (aside := self._working) is None:
+        """Add ``seconds`` to the running job, and call ``then`` at its end (now, without a job)."""
+        if (job := self._running_job) is None:
             then()
             return
-        begun = clock.now() if aside.until is None else aside.until[1]
-        aside.until = clock, begun + seconds
-        aside.then.append(then)
+        begun = clock.now() if job.until is None else job.until[1]
+        job.until = clock, begun + seconds
+        job.then.append(then)
 
     def reschedule_background(self, *, over: bool = False) -> None:
-        """Look again how long what runs aside takes: its clock runs otherwise, or it is over."""
-        for aside in self._asides:
+        """Recompute when jobs end, after their clock has changed. With ``over``, end them now."""
+        for job in self._jobs:
             if over:
-                aside.until = None
-            self._end_later(aside)
+                job.until = None
+            self._schedule_end(job)
 
-    def _end_later(self, aside: _Aside) -> None:
-        """Set the timer for the end of some work, again if need be."""
-        if aside.alarm is not None:
-            aside.alarm.cancel()
-        left = 0.0 if aside.until is None else aside.until[0].real_delay(aside.until[1])
-        if left is not None:  # else its clock stands still
-            aside.alarm = self.call_later(left, self._end, aside)
+    def _schedule_end(self, job: _Job) -> None:
+        """Set or reset the timer that ends a job."""
+        if job.timer is not None:
+            job.timer.cancel()
+        left = 0.0 if job.until is None else job.until[0].real_delay(job.until[1])
+        if left is not None:  # None: the clock is frozen
+            job.timer = self.call_later(left, self._end_job, job)
 
-    def _end(self, aside: _Aside) -> None:
-        self._asides.remove(aside)
-        for then in aside.then:
+    def _end_job(self, job: _Job) -> None:
+        self._jobs.remove(job)
+        for then in job.then:
             then()
-        aside.done()
+        job.done()
 
     # --- The network -------------------------------------------------------------------------
 
@@ -297,7 +300,7 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         start_serving: bool = True,
         **_: Any,
     ) -> Listener:
-        """Listen at a port of the machine; 0 becomes a free one. Raises OSError."""
+        """Listen at a simulated port; 0 picks a free one. Raises OSError."""
         if port in self.listeners:
             raise OSError(errno.EADDRINUSE, "the address is in use")
         listener = Listener(self.listeners, factory, port or self.new_port())
@@ -312,7 +315,7 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         port: int | None = None,
         **_: Any,
     ) -> tuple[Transport, asyncio.BaseProtocol]:
-        """Connect to a port of the machine. Raises OSError when nobody listens."""
+        """Connect to a simulated port. Raises ConnectionRefusedError if it has no listener."""
         await asyncio.sleep(0)
         here = Transport(self, self.new_port(), port or 0, copy_context())
         here.peer = await self.reach(port or 0, here)
@@ -323,41 +326,41 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         return here, here.protocol
 
     async def reach(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
-        """Return the other end of a new connection. Raises OSError when nobody listens."""
+        """Connect ``caller`` to a port and return the other end. Subclasses may route elsewhere."""
         return await self.reach_here(port, caller)
 
     async def reach_here(self, port: int, caller: ConnectionEnd) -> ConnectionEnd:
-        """Like ``reach``, but only on this machine; other machines may call this."""
+        """Connect ``caller`` to a listener on this loop. Raises ConnectionRefusedError."""
         listener = self.listeners.get(port)
         if listener is None:
-            raise ConnectionRefusedError(errno.ECONNREFUSED, "nobody listens")
+            raise ConnectionRefusedError(errno.ECONNREFUSED, "connection refused")
         return await listener.meet(self, caller)
 
     def new_port(self) -> int:
-        """Return a port that nobody had before."""
+        """Return a port number that has not been used."""
         return next(self._ports)
 
 
 class ConnectionEnd(Protocol):
-    """One end of a connection, as the other end knows it."""
+    """One end of a connection, as seen from the other end."""
 
     def arrive(self, data: bytes | None) -> None:
-        """Take in what the other end sent; None: it has closed."""
+        """Receive bytes from the other end. None means that the other end has closed."""
 
     @property
     def unread(self) -> int:
-        """How many bytes it has left unread, if it does not read."""
+        """The bytes buffered at this end while it has paused reading; otherwise 0."""
 
 
 class Acceptor(Protocol):
     """Accepts connections to one port."""
 
     async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
-        """Return this side's end of a new connection. Raises OSError."""
+        """Accept a connection from ``caller`` and return this side's end. Raises OSError."""
 
 
 class Listener:
-    """What asyncio calls a Server."""
+    """The in-memory counterpart of ``asyncio.Server``."""
 
     def __init__(
         self,
@@ -368,29 +371,29 @@ class Listener:
         self.factory = factory
         self.port = port
         self.context = copy_context()
-        """Of the process that listens: it takes in what arrives."""
+        """The context of the code that listens. Accepted connections run their callbacks in it."""
         self.sockets = (SimpleNamespace(getsockname=lambda: (HOST, port)),)
         self._all = all_listeners
 
     async def start_serving(self) -> None:
-        """Take in connections from now on."""
+        """Start accepting connections."""
         self._all[self.port] = self
 
     async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
-        """Return this side's end of a new connection."""
+        """Accept a connection from ``caller`` and return this side's end."""
         there = Transport(machine, self.port, 0, self.context)
         there.peer = caller
         there.begin(self.factory)
         return there
 
     def close(self) -> None:
-        """Take in no more connections."""
+        """Stop accepting connections."""
         if self._all.get(self.port) is self:
             del self._all[self.port]
 
 
 class Transport(asyncio.Transport):
-    """One end of a connection: what is written here is read at the other end."""
+    """One end of an in-memory connection."""
 
     peer: ConnectionEnd
     protocol: asyncio.BaseProtocol | None = None
@@ -402,14 +405,14 @@ class Transport(asyncio.Transport):
         self._loop = loop
         self._context = context
         self._inbox: deque[bytes | None] = deque()
-        """What was not read yet; None is the end."""
+        """The unread chunks. None marks the end of the stream."""
         self._reading = True
         self._closing = self._lost = self._scheduled = False
 
     def begin(
         self, factory: Callable[[], asyncio.BaseProtocol], made: asyncio.Future[None] | None = None
     ) -> None:
-        """Make the protocol of this end, in its process."""
+        """Create this end's protocol in its own context, and then complete ``made``."""
 
         def make() -> None:
             self.protocol = factory()
@@ -421,10 +424,10 @@ class Transport(asyncio.Transport):
         self._soon(make)
 
     def _soon(self, callback: Callable[[], object]) -> None:
-        # A context can be entered once at a time: each callback has a copy.
+        # A context cannot be entered recursively, so each callback gets a copy.
         self._loop.call_soon(callback, context=self._context.copy())
 
-    # --- Out ---------------------------------------------------------------------------------
+    # --- Writing -----------------------------------------------------------------------------
 
     def write(self, data: bytes | bytearray | memoryview) -> None:
         """Send bytes to the other end."""
@@ -436,46 +439,43 @@ class Transport(asyncio.Transport):
         self.write(b"".join(list_of_data))
 
     def can_write_eof(self) -> bool:
-        """Say no: an end closes whole."""
+        """Return False: half-closed connections are not supported."""
         return False
 
     def get_write_buffer_size(self) -> int:
-        """Return how many bytes the other end has left unread, if it does not read."""
+        """Return the bytes buffered at the other end while it has paused reading."""
         return self.peer.unread
 
     def is_closing(self) -> bool:
-        """Tell whether this end is closed."""
         return self._closing
 
     def close(self) -> None:
-        """End the connection; what was written still arrives."""
+        """Close the connection. Bytes that were already written still arrive."""
         if not self._closing:
             self._closing = True
             self.peer.arrive(None)
-            self._soon(self._lose)
+            self._soon(self._connection_lost)
 
     def abort(self) -> None:
-        """End the connection at once."""
+        """Close the connection; there is no write buffer to discard."""
         self.close()
 
-    # --- In ----------------------------------------------------------------------------------
+    # --- Reading -----------------------------------------------------------------------------
 
     @property
     def unread(self) -> int:
-        """How many bytes this end has left unread, if it does not read."""
+        """The bytes buffered at this end while it has paused reading; otherwise 0."""
         return 0 if self._reading else sum(len(data or b"") for data in self._inbox)
 
     def pause_reading(self) -> None:
-        """Leave unread what arrives."""
         self._reading = False
 
     def resume_reading(self) -> None:
-        """Read again."""
         self._reading = True
         self._schedule()
 
     def arrive(self, data: bytes | None) -> None:
-        """Take in what the other end sent; None: it has closed."""
+        """Receive bytes from the other end. None means that the other end has closed."""
         if not self._lost:
             self._inbox.append(data)
             self._schedule()
@@ -497,7 +497,7 @@ class Transport(asyncio.Transport):
                 assert isinstance(self.protocol, asyncio.Protocol)
                 self.protocol.data_received(data)
 
-    def _lose(self) -> None:
+    def _connection_lost(self) -> None:
         if self._lost:
             return
         self._lost = True
@@ -508,8 +508,8 @@ class Transport(asyncio.Transport):
 
 def _fill(protocol: asyncio.BufferedProtocol, data: bytes) -> None:
     while data:
-        room = memoryview(protocol.get_buffer(len(data)))
-        size = min(len(room), len(data))
-        room[:size] = data[:size]
+        buffer = memoryview(protocol.get_buffer(len(data)))
+        size = min(len(buffer), len(data))
+        buffer[:size] = data[:size]
         protocol.buffer_updated(size)
         data = data[size:]

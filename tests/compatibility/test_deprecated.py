@@ -18,6 +18,7 @@ import pytest
 
 import raft
 from raft.cli import command_line
+from raft.clock import VirtualClock
 from raft.core import Config, Core, HardState
 from raft.deprecated import lookup, modules
 from raft.deprecated.rows import Attribute, Call, Module, Name
@@ -90,10 +91,31 @@ def test_a_function_with_old_arguments_has_its_hook(row):
 
 @pytest.mark.parametrize("row", rows(Attribute))
 def test_a_class_with_old_attributes_has_its_hook(row):
-    owner = row.old.rpartition(".")[0]
+    owner, _, name = row.old.rpartition(".")
     cls = pkgutil.resolve_name(owner)
     assert f"{cls.__module__}.{cls.__qualname__}" == owner
-    assert hasattr(cls, "__getattr__")
+    assert hasattr(cls, "__getattr__") or isinstance(vars(cls)[name], property)
+
+
+def test_the_deterministic_loop_and_the_clock_have_their_old_members():
+    with deprecated("raft.deterministic.lockstep"):
+        from raft.server.held import ServerLoop
+    loop, ran = ServerLoop(seed=1, process_id=2), []
+    loop.call_later(1.0, ran.append, "timer")
+    with deprecated("DeterministicLoop.run_ready"):
+        loop.move_to(1.0)
+        loop.work_off()
+    assert ran == ["timer"]
+    with deprecated("DeterministicLoop.rng"):
+        loop.chance = rng = Random(3)
+    assert loop.rng is rng
+    with deprecated("VirtualClock.host_time"):
+        assert VirtualClock(monotonic=loop.time).machine_time() == 1.0
+    with deprecated("Multiplexer.disconnect_all"):
+        loop.lines.break_all()
+    with deprecated("DeterministicLoop.shutdown"):
+        loop.end()
+    assert loop.is_closed()
 
 
 def test_one_row_moves_a_package(monkeypatch):
@@ -255,7 +277,7 @@ def test_the_old_simulation_runs_and_recovers():
     assert simulation.network.state(simulation.network.leader).endswith(b"last")
 
 
-def test_a_step_tells_the_two_orders_of_its_fields_apart():
+def test_a_step_distinguishes_the_two_orders_of_its_fields():
     fields = {"scene": ("kill 1",), "goal": "leader == 2", "solution": ("wait 1s",), "task": "Wait"}
     expected = Step("Title", "Text", hints=(Advice("Look"),), leader=1, **fields)
     with deprecated("scene="):

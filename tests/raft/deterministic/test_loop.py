@@ -19,7 +19,7 @@ def test_work_of_several_threads_ends_for_each() -> None:
         ended: list[int] = []
         for number in range(3):
             machine.run_in_background(lambda: None, lambda number=number: ended.append(number))  # type: ignore[misc]
-        assert ended == [], "threads do not end before the loop goes on"
+        assert ended == [], "threads do not end before the next loop iteration"
         await asyncio.sleep(0.001)
         await until_idle()
         assert sorted(ended) == [0, 1, 2]
