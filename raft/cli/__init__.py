@@ -1,4 +1,4 @@
-"""What can be typed: the command ``raft``, a module for each family of its subcommands."""
+"""What does the ``raft`` command accept, and what does each subcommand do?"""
 
 from raft.core.compat import keep_old_names
 

@@ -1,4 +1,4 @@
-"""``raft certs``: make, renew and show the certificates of a cluster."""
+"""``raft certs``: creates, renews and shows the certificates of a cluster."""
 
 from __future__ import annotations
 
@@ -16,57 +16,65 @@ if TYPE_CHECKING:
     from raft.security.authority import Facts
 
 EPILOG = """\
+examples:
   raft certs make demo-certs --cluster demo --server 1..3 --client alice
-  raft certs make demo-certs --server 4                # later, one more
+  raft certs make demo-certs --server 4                # add one later
   raft certs show demo-certs/*.pem
   raft certs renew demo-certs                          # all of them, in place
 
-Each server gets its own file and no other, each client likewise; ca.pem stays where it was
-made, since whoever has it can make certificates. A server reads a renewed file at its next
-connection. Who leaves the cluster keeps a valid certificate until that ends; if that must not
-be, make a new CA in a new directory, and start the servers with certificates of that.
+Give each server and client only its own file. Do not distribute ca.pem: it
+holds the key that signs certificates. A server loads a renewed file at its
+next connection.
+
+There is no revocation: a removed server's certificate stays valid until it
+expires. To invalidate it sooner, create a new CA in a new directory, and
+restart the servers with certificates from that CA.
 """
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,39}", re.ASCII)
-_MOST = 1000
+_MAX_SERVERS = 1000
 
 DONE, FAILED, TOO_LARGE = 0, 1, 2
 """Exit statuses."""
 
 
 def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) -> None:
-    """Describe the command line of ``raft certs``, with a type that other commands have."""
+    """Define the options of ``raft certs``. ``path`` parses file names."""
     parser.epilog = EPILOG
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     actions = parser.add_subparsers(dest="action", required=True, metavar="ACTION")
-    make = actions.add_parser("make", help="make certificates, and the cluster's CA if needed")
-    make.add_argument("directory", type=path, metavar="DIR", help="for its owner's eyes alone")
-    make.add_argument("--cluster", metavar="NAME", help="the cluster's name, for a new CA")
+    make = actions.add_parser("make", help="create certificates, and the cluster's CA if needed")
+    make.add_argument(
+        "directory", type=path, metavar="DIR", help="holds the CA and the new files (mode 0700)"
+    )
+    make.add_argument("--cluster", metavar="NAME", help="the cluster's name; required for a new CA")
     for holder, kind, metavar, what in (
-        ("server", _servers, "ID", "a server (1..3: one each for 1, 2 and 3)"),
-        ("client", _names, "NAME", "somebody who uses the cluster"),
-        ("observer", _names, "NAME", "somebody who watches its servers"),
+        ("server", _servers, "ID", "issue a certificate to this server, or to a range like 1..3"),
+        ("client", _names, "NAME", "issue a certificate that allows requests"),
+        ("observer", _names, "NAME", "issue a certificate that allows observing the servers"),
     ):
         make.add_argument(
             f"--{holder}", type=kind, action="extend", default=[], metavar=metavar, help=what
         )
-    renew = actions.add_parser("renew", help="replace certificates by new ones, with new keys")
-    renew.add_argument("directory", type=path, metavar="DIR", help="where the CA is")
+    renew = actions.add_parser("renew", help="replace certificates and their keys")
+    renew.add_argument("directory", type=path, metavar="DIR", help="the directory with the CA")
     renew.add_argument(
         "files",
         type=path,
         nargs="*",
         metavar="FILE",
-        help="which ones (default: all that make wrote in DIR)",
+        help="the files to renew (default: all that 'make' wrote in DIR)",
     )
     for command in (make, renew):
-        command.add_argument("--days", type=_days, default=365, help="valid for (default 365)")
-    show = actions.add_parser("show", help="print whom certificates name, and until when")
-    show.add_argument("files", type=path, nargs="+", metavar="FILE")
+        command.add_argument(
+            "--days", type=_days, default=365, help="the validity period (default: 365)"
+        )
+    show = actions.add_parser("show", help="print the subject and expiry of certificates")
+    show.add_argument("files", type=path, nargs="+", metavar="FILE", help="a certificate file")
 
 
 def main(options: argparse.Namespace) -> int:
-    """Carry out ``raft certs`` and return the exit status."""
+    """Run ``raft certs`` and return the exit status."""
     from raft.security.authority import CertsError
     from raft.security.secret import FileTooLargeError
 
@@ -97,7 +105,7 @@ def _make(options: argparse.Namespace) -> None:
     made = [*authority.make(options.directory, ca, wanted, options.days)]
     _print(made or [options.directory / authority.AUTHORITY_FILE])
     if not made:
-        print("nobody was named: add --server ID, --client NAME or --observer NAME")
+        print("no certificate was requested: add --server ID, --client NAME or --observer NAME")
 
 
 def _renew(options: argparse.Namespace) -> None:
@@ -143,7 +151,7 @@ def _servers(text: str) -> list[str]:
     if not all(re.fullmatch(r"[0-9]{1,19}", number) for number in numbers):
         raise argparse.ArgumentTypeError(f"{text!r} is not a server id; expected 1 or 1..3")
     lowest, highest = map(int, numbers)
-    if not 0 < lowest <= highest < 2**63 or highest - lowest >= _MOST:
+    if not 0 < lowest <= highest < 2**63 or highest - lowest >= _MAX_SERVERS:
         raise argparse.ArgumentTypeError(f"{text!r} is not a range of servers; expected 1..3")
     return [str(number) for number in range(lowest, highest + 1)]
 

@@ -43,11 +43,11 @@ Kind = TypeVar("Kind", bound=Answer)
 
 
 class CannotError(Exception):
-    """The request makes no sense, or the answer does not fit to it."""
+    """The operation failed for a reason that the client library does not detect."""
 
 
 def use(raft: Raft, options: Namespace) -> None:
-    """Carry out ``options.command`` and print the answer. Raises RaftError, CannotError."""
+    """Execute ``options.command`` and print the answer. Raises RaftError, CannotError."""
     operation = _OPERATIONS[options.command]
 
     async def work() -> None:
@@ -59,7 +59,7 @@ def use(raft: Raft, options: Namespace) -> None:
     except TooLongError as error:
         raise CannotError(str(error)) from None
     except DecodeError as error:
-        raise CannotError(f"the cluster's answer makes no sense: {error}") from None
+        raise CannotError(f"cannot decode the cluster's answer: {error}") from None
 
 
 # --- Keys and values -------------------------------------------------------------------------
@@ -94,35 +94,35 @@ async def _swap(raft: Raft, options: Namespace, expected: Value) -> None:
     data = await raft.propose(command, options.timeout)
     if decode_answer(data) == Done():
         return
-    held, key = _wanted(data, Value), printable(options.key)
-    raise CannotError(f"{key} holds {printable(held.value)}" if held.found else _no_key(key))
+    actual, key = _expect(data, Value), printable(options.key)
+    raise CannotError(f"{key} holds {printable(actual.value)}" if actual.found else _no_key(key))
 
 
 def _no_key(key: str) -> str:
     return f"there is no key {key}"
 
 
-async def _change(raft: Raft, options: Namespace, command: Command, wanted: type[Kind]) -> Kind:
-    return _wanted(await raft.propose(encode_command(command), options.timeout), wanted)
+async def _change(raft: Raft, options: Namespace, command: Command, kind: type[Kind]) -> Kind:
+    return _expect(await raft.propose(encode_command(command), options.timeout), kind)
 
 
-def _wanted(data: bytes, wanted: type[Kind]) -> Kind:
+def _expect(data: bytes, kind: type[Kind]) -> Kind:
     answer = decode_answer(data)
     if isinstance(answer, Failed):
         raise CannotError(answer.detail)
-    if not isinstance(answer, wanted):
-        raise CannotError(f"the cluster answered {answer}")
+    if not isinstance(answer, kind):
+        raise CannotError(f"unexpected answer from the cluster: {answer}")
     return answer
 
 
-async def _ask(raft: Raft, options: Namespace, query: Query, wanted: type[Kind]) -> Kind:
+async def _ask(raft: Raft, options: Namespace, query: Query, kind: type[Kind]) -> Kind:
     consistency = Consistency[options.consistency]
     asked = raft.read(encode_query(query), options.timeout, consistency=consistency)
-    return _wanted(await asked, wanted)
+    return _expect(await asked, kind)
 
 
 async def _scan(raft: Raft, options: Namespace) -> None:
-    """Print page after page. Each page shows one moment, but not all pages the same one."""
+    """Print all pages. Each page is consistent in itself, but later pages may be newer."""
     start, left = b"", options.limit
     while True:
         page = await _ask(raft, options, Scan(options.prefix, start, left), Pairs)
@@ -131,7 +131,7 @@ async def _scan(raft: Raft, options: Namespace) -> None:
         left = max(0, left - len(page.pairs))
         if not page.more or (options.limit and not left):
             return
-        start = page.pairs[-1].key + b"\0"  # the very next key that can be
+        start = page.pairs[-1].key + b"\0"  # the smallest key after the last one
 
 
 async def _get(raft: Raft, options: Namespace) -> None:
@@ -155,29 +155,29 @@ async def _status(raft: Raft, options: Namespace) -> None:
         except UnreachableError as error:
             return error
 
-    # Members that were added since may be missing among the servers that we were told of.
+    # Fetch the configuration, which may have members that the command line does not name.
     with contextlib.suppress(RaftError):
         await raft.members(min(options.timeout, _LEARN_SECONDS))
     servers = sorted(raft.servers)
     answers = await asyncio.gather(*map(ask, servers))
     rows = [_STATUS]
     for server, answer in zip(servers, answers, strict=True):
-        address = raft.servers[server]  # Where it answered: it may have moved.
-        rows.append([str(server), address, *_in_words(address, answer)])
+        address = raft.servers[server]  # read after the request, because the server may have moved
+        rows.append([str(server), address, *_status_cells(address, answer)])
     _print_table(rows)
     for answer in answers:
         if isinstance(answer, Status) and answer.forgotten:
-            _explain_forgetting(answer.server)
+            _explain_disk_loss(answer.server)
     if all(isinstance(answer, UnreachableError) for answer in answers):
         raise CannotError("no server answered")
 
 
-def _explain_forgetting(server: ServerId) -> None:
+def _explain_disk_loss(server: ServerId) -> None:
     print(
-        f"server {server} lost its disk, and so it forgot its votes and what it acknowledged. It "
-        "gets the log anew, but it neither votes nor counts until the others have committed an "
-        f"entry without it. If they cannot, remove it (raft remove {server}), and add a new server "
-        "with a new number."
+        f"server {server} lost its disk, including its votes and the entries it acknowledged. It "
+        "receives the log again, but neither votes nor counts toward a quorum until the other "
+        "servers have committed an entry without it. If they cannot, remove it "
+        f"(raft remove {server}) and add a server with a new id."
     )
 
 
@@ -188,7 +188,7 @@ _STATUS = [
 ]
 
 
-def _in_words(address: str, answer: Status | UnreachableError) -> list[str]:
+def _status_cells(address: str, answer: Status | UnreachableError) -> list[str]:
     if isinstance(answer, UnreachableError):
         reason = answer.reason.removeprefix(f"{address}: ")
         return [reason if isinstance(answer, AccessDeniedError) else f"unreachable: {reason}"]
@@ -213,12 +213,12 @@ async def _transfer(raft: Raft, options: Namespace) -> None:
 
 async def _snapshot(raft: Raft, options: Namespace) -> None:
     if options.id is not None and options.id not in raft.servers:
-        # A member that was added since may be missing among the servers that we were told of.
+        # The server may be a member that the command line does not name.
         await raft.members(options.timeout)
         if options.id not in raft.servers:
             raise CannotError(f"server {options.id} is not a member of the cluster")
     index = await raft.snapshot(options.id, options.timeout)
-    print(f"the snapshot stands for the log up to {index}" if index else "nothing is applied yet")
+    print(f"the snapshot covers the log up to {index}" if index else "nothing is applied yet")
 
 
 # --- Members ---------------------------------------------------------------------------------
@@ -238,17 +238,19 @@ def _print_members(members: Members) -> None:
     rows = [["server", "address", "part", "log"]]
     for server in sorted({*members.voters, *members.outgoing, *members.learners}):
         log = str(members.last_index) if server == members.leader else logs.get(server, "-")
-        rows.append([str(server), addresses.get(server, "-"), _part(server, members), log])
+        rows.append(
+            [str(server), addresses.get(server, "-"), _describe_member(server, members), log]
+        )
     _print_table(rows)
     if not members.committed:
         print("the last change is not committed yet")
     for known in members.progress:
         if known.forgotten:
-            _explain_forgetting(known.follower)
+            _explain_disk_loss(known.follower)
 
 
-def _part(server: ServerId, members: Members) -> str:
-    """Return a server's part in the cluster, or the next one while the configuration is joint."""
+def _describe_member(server: ServerId, members: Members) -> str:
+    """Describe a server's place in the configuration, including a change in progress."""
     voter = server in members.voters
     if members.outgoing and voter != (server in members.outgoing):
         return (
@@ -268,19 +270,21 @@ async def _add(raft: Raft, options: Namespace) -> None:
     known = {member.server: member.address for member in members.addresses}.get(server, address)
     if known != address:
         raise CannotError(
-            f"server {server} is a member already, at {known}: "
-            "a new server needs a number that none ever had"
+            f"server {server} is already a member, at {known}: "
+            "a new server needs an id that has never been used"
         )
     at = {member.address: member.server for member in members.addresses}.get(address, server)
     if at != server:
-        raise CannotError(f"server {at} is at {address} already: a new one listens elsewhere")
+        raise CannotError(
+            f"server {at} is already at {address}: a new server needs its own address"
+        )
     if server in members.voters:
-        print(f"server {server} is a voter already")
+        print(f"server {server} is already a voter")
     else:
         members = await raft.add_learner(server, address, options.timeout)
         print(f"server {server} is a learner", flush=True)
         if not options.learner:
-            print("waiting until it has the log", flush=True)
+            print("waiting for it to catch up", flush=True)
             members = await raft.add(server, address, options.timeout)
             print(f"server {server} is a voter")
     _print_members(members)
@@ -299,7 +303,7 @@ async def _remove(raft: Raft, options: Namespace) -> None:
     if options.id not in {*before.voters, *before.outgoing, *before.learners}:
         raise CannotError(f"server {options.id} is not a member: there is nothing to remove")
     members = await raft.remove(options.id, options.timeout, force=options.force)
-    print(f"server {options.id} is not a member any more; its process may be stopped")
+    print(f"server {options.id} is no longer a member; its process may be stopped")
     _print_members(members)
 
 
@@ -323,7 +327,7 @@ _OPERATIONS = {
 
 
 def _print_table(rows: Sequence[Sequence[str]]) -> None:
-    """Print columns. Each is as wide as its widest cell; the last cell of a row does not count."""
+    """Print aligned columns. The last cell of a row does not affect its column's width."""
     widths = [0] * max(map(len, rows))
     for row in rows:
         for column, cell in enumerate(row[:-1]):

@@ -1,6 +1,6 @@
 """``raft inspect``: prints what a server has stored, without changing or locking anything.
 
-The server may run meanwhile. Files that are being written may look damaged; so they are read again.
+The server may be running. A file that is being written can look damaged, so damage is rechecked.
 """
 
 from __future__ import annotations
@@ -33,28 +33,28 @@ FINE, DAMAGED, NO_DATA = 0, 1, 2
 """Exit statuses."""
 
 SHOWN = 40
-"""The number of entries that are shown by default: half of them the first, half the last ones."""
+"""The number of entries shown by default: half from the start of the log, half from its end."""
 _WIDTH = 60
 _KEYS = 10
 _ATTEMPTS = 5
 
 
 def inspect(directory: Path, first: int | None = None, last: int | None = None) -> int:
-    """Print what is stored, with the entries from ``first`` to ``last``; return the exit status."""
+    """Print a data directory, with entries ``first`` to ``last``. Return the exit status."""
     try:
         reading = read_steadily(directory.absolute())
     except OSError as error:
-        return _refuse(f"{error.filename or directory}: {error.strerror}")
+        return _fail(f"{error.filename or directory}: {error.strerror}")
     except StorageError as error:
-        return _refuse(str(error))
+        return _fail(str(error))
     if reading.is_new:
-        return _refuse(f"{directory}: no server has its log here")
+        return _fail(f"{directory}: not the data directory of a server")
     for line in lines(reading, first, last):
         print(line)
     return DAMAGED if damages(reading) else FINE
 
 
-def _refuse(reason: str) -> int:
+def _fail(reason: str) -> int:
     print(f"raft inspect: {printable(reason)}", file=sys.stderr)
     return NO_DATA
 
@@ -62,7 +62,7 @@ def _refuse(reason: str) -> int:
 def read_steadily(directory: Path) -> Reading:
     """Read a directory in which a server may be writing. Raises OSError, StorageError.
 
-    Files come and go while it is read, which looks like damage; damage stays.
+    Concurrent writes can look like damage. Only damage that two reads agree on is real.
     """
     disk, before, gone = RealDisk(), None, None
     for _ in range(_ATTEMPTS):
@@ -81,7 +81,7 @@ def read_steadily(directory: Path) -> Reading:
 
 
 def damages(reading: Reading) -> list[Damage]:
-    """Return all that is damaged."""
+    """Return all damage found in a directory."""
     found = [reading.damage] if reading.damage else []
     if founders.NAME in reading.names and _founders(reading) is None:
         found.append(Damage(reading.directory / founders.NAME, 0, "the checksum does not match"))
@@ -93,11 +93,11 @@ def _founders(reading: Reading) -> tuple[ServerId, ...] | None:
     return founders.read_founders(RealDisk(), reading.directory)
 
 
-# --- In words ------------------------------------------------------------------------------------
+# --- Formatting ----------------------------------------------------------------------------------
 
 
 def lines(reading: Reading, first: int | None = None, last: int | None = None) -> Iterator[str]:
-    """Yield what is stored, line by line, with the entries from ``first`` to ``last``."""
+    """Yield the lines of the report, with entries ``first`` to ``last``."""
     yield from _identity(reading)
     if members := _founders(reading):
         yield f"the cluster was founded by {' '.join(map(str, members))}"
@@ -113,31 +113,31 @@ def lines(reading: Reading, first: int | None = None, last: int | None = None) -
 
 def _identity(reading: Reading) -> Iterator[str]:
     if reading.owner is None:
-        yield "nothing tells whose directory this is"
+        yield "the directory's server and cluster are unknown"
     else:
         cluster, server = reading.owner
         yield f"server {server} of cluster {printable(cluster)}"
     state = reading.hard_state
     if state is None:
-        yield "term and vote are not certain"
+        yield "term and vote are unknown"
         return
     vote = f"voted for {state.voted_for}" if state.voted_for else "no vote given"
     yield f"term {state.term}, {vote}"
     if state.recovering == FORGOTTEN:
         yield (
-            "it lost its disk, and with it what it promised: it neither votes nor counts until the "
-            "others have committed an entry without it"
+            "the server lost its disk: it neither votes nor counts toward a quorum until the other "
+            "servers have committed an entry without it"
         )
     elif state.recovering:
         yield (
-            "it lost entries, and does not vote until it has a committed one of "
+            "the server lost entries, and does not vote until it has a committed entry of "
             f"term {state.recovering} or later"
         )
 
 
 def _snapshot_lines(snapshot: Snapshot) -> Iterator[str]:
     yield (
-        f"{SNAPSHOT_NAME}{snapshot.index}: stands for the entries up to {snapshot.index}, "
+        f"{SNAPSHOT_NAME}{snapshot.index}: covers the entries up to {snapshot.index}, "
         f"the last of term {snapshot.term}; {len(snapshot.data):,} bytes; "
         f"{_members(snapshot.configuration)}, by entry {snapshot.configuration_index}"
     )
@@ -146,7 +146,7 @@ def _snapshot_lines(snapshot: Snapshot) -> Iterator[str]:
         machine.restore(snapshot.data)
         answer = decode_answer(machine.query(encode_query(Scan(b"", limit=_KEYS))))
     except DecodeError:
-        yield "  the state of a machine that is not the key-value one"
+        yield "  the state machine is not the key-value store; its state is not shown"
         return
     if isinstance(answer, Pairs):
         for pair in answer.pairs:
@@ -175,7 +175,7 @@ def _log_lines(reading: Reading) -> Iterator[str]:
         span = f"term {terms[0]}" if terms[0] == terms[-1] else f"terms {terms[0]} to {terms[-1]}"
         yield f"log: entries {first} to {first + count - 1}, {span}"
     else:
-        yield f"log: no entries{f' behind {first - 1}' if first > 1 else ''}"
+        yield f"log: no entries{f' after {first - 1}' if first > 1 else ''}"
     for segment in reading.segments:
         yield (
             f"  {segment.path.name}: {segment.batches} batches in {segment.end:,} "
@@ -183,8 +183,8 @@ def _log_lines(reading: Reading) -> Iterator[str]:
         )
     if reading.torn:
         yield (
-            f"  and behind them {reading.torn} bytes of a write that is not finished: by a crash, "
-            "or a server is just writing. It was never acknowledged"
+            f"  followed by {reading.torn} bytes of an unfinished write, from a crash or a running "
+            "server. It was never acknowledged"
         )
 
 
@@ -194,7 +194,7 @@ def _entry_lines(reading: Reading, first: int | None, last: int | None) -> Itera
     shown = range(max(begin, first or begin), min(end, end if last is None else last) + 1)
     if not shown:
         if first is not None or last is not None:
-            yield "none of these entries is here"
+            yield "the log has none of these entries"
         return
     yield "  index   term  kind           bytes"
     parts = [shown]
@@ -209,14 +209,14 @@ def _entry_lines(reading: Reading, first: int | None, last: int | None) -> Itera
 
 def _entry_line(index: int, entry: Entry) -> str:
     kind = entry.kind.name.lower()
-    words = ""
+    summary = ""
     if entry.kind is EntryKind.COMMAND:
-        words = printable(describe(entry.data), _WIDTH)
+        summary = printable(describe(entry.data), _WIDTH)
     elif entry.kind is EntryKind.BATCH:
-        words = printable(describe_batch(entry.data, describe), _WIDTH)
+        summary = printable(describe_batch(entry.data, describe), _WIDTH)
     elif entry.kind is EntryKind.CONFIGURATION:
         try:
-            words = _members(Configuration.decode(entry.data))
+            summary = _members(Configuration.decode(entry.data))
         except ConfigurationError as error:
-            words = printable(str(error))
-    return f"{index:7}  {entry.term:5}  {kind:13}  {len(entry.data):5}  {words}".rstrip()
+            summary = printable(str(error))
+    return f"{index:7}  {entry.term:5}  {kind:13}  {len(entry.data):5}  {summary}".rstrip()

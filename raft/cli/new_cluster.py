@@ -1,4 +1,4 @@
-"""``raft new-cluster``: makes a new cluster from the data of one server of a lost one."""
+"""``raft new-cluster``: creates a one-server cluster from a survivor of a lost majority."""
 
 from __future__ import annotations
 
@@ -14,60 +14,60 @@ if TYPE_CHECKING:
     from raft.storage.new_cluster import Remains
 
 EPILOG = """\
-This is for when a majority of the servers is lost for good. If a majority can
-be started again, start it: nothing is lost then.
+Use this command only when a majority of the servers is permanently lost. If a
+majority can be restarted, restart it instead: that loses nothing.
 
-Of the directories that are left take the one whose log ends in the highest
-term, and of several such the one with the most entries (raft inspect DIR).
-Entries that it does not have are lost, even if they were acknowledged.
-Entries that nobody acknowledged may be in it, and take effect.
+Among the surviving data directories, choose the one whose log ends in the
+highest term; on a tie, choose the longest log (raft inspect DIR). Entries that
+it lacks are lost, even if they were acknowledged. Entries that were never
+acknowledged may be in it, and will take effect.
 
   raft new-cluster demo1 --cluster demo-2 --data rescued1 \\
                    --address 127.0.0.1:7001 --accept-loss
   raft serve --cluster demo-2 --id 1 --listen 127.0.0.1:7001 --data rescued1
 
-Then add new servers, with numbers that were never used (raft serve --join,
-raft add). Clients need the new name, and so do certificates (raft certs
-make). The old directory is not changed, and no server of the old cluster can
-come back into the new one.
+Then add servers with ids that have never been used (raft serve --join, raft
+add). Clients need the new cluster name, and certificates must be issued for it
+(raft certs make). The old directory is not changed, and no server of the old
+cluster can connect to the new one.
 """
 
 DONE, FAILED, STORAGE_UNUSABLE = 0, 1, 3
 
 
 def main(options: argparse.Namespace) -> int:
-    """Carry out ``raft new-cluster`` and return the exit status."""
+    """Run ``raft new-cluster`` and return the exit status."""
     from raft.storage.base import StorageError
     from raft.storage.new_cluster import begin_cluster, read_remains
 
     if options.directory.resolve() in options.data.resolve().parents:
-        reason = "this is inside of the old directory; name another one"
-        return _refuse(f"{options.data}: {reason}", STORAGE_UNUSABLE)
+        reason = "--data must not be inside the old directory"
+        return _fail(f"{options.data}: {reason}", STORAGE_UNUSABLE)
     try:
         remains = read_remains(options.directory)
-        for line in _found(options.directory, remains):
+        for line in _describe(options.directory, remains):
             print(printable(line))
         if not options.accept_loss:
-            return _refuse("nothing was done: --accept-loss is missing (see --help)", FAILED)
+            return _fail("nothing was done: --accept-loss is missing (see --help)", FAILED)
         begin_cluster(remains, options.cluster, options.address, options.data)
     except StorageError as error:
-        return _refuse(str(error), STORAGE_UNUSABLE)
+        return _fail(str(error), STORAGE_UNUSABLE)
     made = f"{options.data}: server {remains.server} of cluster {options.cluster}, its only member"
     print(printable(made))
     return DONE
 
 
-def _refuse(reason: str, status: int) -> int:
+def _fail(reason: str, status: int) -> int:
     print(f"raft new-cluster: {printable(reason)}", file=sys.stderr)
     return status
 
 
-def _found(directory: Path, remains: Remains) -> Iterator[str]:
-    """Yield lines that say what was found, and what will be lost."""
+def _describe(directory: Path, remains: Remains) -> Iterator[str]:
+    """Describe the surviving log, and what will be lost."""
     yield f"{directory}: server {remains.server} of cluster {remains.cluster}"
     yield (
-        f"its log ends with entry {remains.last_index}, of term {remains.last_term}: whatever was "
-        "written after that is lost"
+        f"its log ends with entry {remains.last_index}, of term {remains.last_term}: all later "
+        "entries are lost"
     )
     if remains.damage is not None:
         yield f"there were more entries, but they cannot be read: {remains.damage}"
@@ -78,27 +78,31 @@ def add_arguments(
     directory: Callable[[str], Path],
     address: Callable[[str], str],
 ) -> None:
-    """Describe the command line of ``raft new-cluster``, with types that other commands have."""
+    """Define the options of ``raft new-cluster``. ``directory`` and ``address`` parse values."""
     parser.epilog = EPILOG
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     add = parser.add_argument
-    add("directory", type=directory, metavar="DIR", help="what that server has stored")
+    add("directory", type=directory, metavar="DIR", help="the surviving server's data directory")
     add(
         "--cluster",
         type=_name,
         required=True,
         metavar="NAME",
-        help="the new cluster's name, which must be another one",
+        help="the new cluster's name, which must differ from the old one",
     )
-    add("--data", type=directory, required=True, metavar="DIR", help="a new directory for it")
+    add("--data", type=directory, required=True, metavar="DIR", help="the data directory to create")
     add(
         "--address",
         type=address,
         required=True,
         metavar="HOST:PORT",
-        help="where others will reach the server",
+        help="the address at which others will reach the server",
     )
-    add("--accept-loss", action="store_true", help="do it, although entries may be lost")
+    add(
+        "--accept-loss",
+        action="store_true",
+        help="confirm that acknowledged entries may be lost; without it, nothing is written",
+    )
 
 
 def _name(text: str) -> str:

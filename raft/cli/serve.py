@@ -29,7 +29,7 @@ STOPPED, FAILED, STORAGE_UNUSABLE = 0, 1, 3
 """Exit statuses."""
 
 HELD_SEGMENT_BYTES = 16 * 1024
-"""Of a held server's log: so small that a disk that is full shows soon."""
+"""The log segment size with ``--held``: small, so that a full disk takes effect quickly."""
 
 _log = logging.getLogger(__name__)
 
@@ -44,31 +44,32 @@ class _OneLine(logging.Formatter):
 def serve(
     config: ServerConfig, data: Path, broken: Sequence[str] = (), *, attended: bool = False
 ) -> int:
-    """Run a server until it is told to stop (SIGTERM, SIGINT) and return the exit status.
+    """Run a server until SIGTERM or SIGINT, and return the exit status.
 
-    A leader hands its leadership over first; a second signal stops it at once.
-    The first line on standard output says, as JSON, who listens where; everything else is
-    logged to standard error. A held server says nothing on standard output, and stops when the
-    laboratory at the other end of its standard input goes. It has a disk that fails when an
-    observer says so, and may break rules (``raft.testing.mutants.rules``) that are named in
-    ``broken``. ``attended`` selects ``raft.deprecated.attended`` for a held server.
+    A leader first transfers its leadership; a second signal stops it at once. The first line on
+    standard output is JSON with the server's id, pid and address. Logs go to standard error.
+
+    With ``config.held``, the server runs in lockstep with the lab on its standard input, prints
+    nothing, and stops when the lab disconnects. An observer can inject faults into its disk, and it
+    breaks the rules named in ``broken`` (``raft.testing.mutants.rules``). ``attended`` selects
+    ``raft.deprecated.attended`` instead of lockstep.
     """
     handler = logging.StreamHandler()
     handler.setFormatter(_OneLine("%(asctime)s %(levelname)s %(message)s"))
     logging.basicConfig(level=logging.INFO, handlers=[handler])
     lockstep = config.held and not attended
-    disk = FaultyDisk(_end_held) if lockstep else None
+    disk = FaultyDisk(_flush_and_die) if lockstep else None
     rules, store = _rules(broken)
     try:
-        # Check this first: the store would assign the directory to this server for good.
+        # Check this first, because opening the store assigns the directory to this server forever.
         if not lockstep:
             asyncio.run(require_free(config.listen, config.secret))
     except (OSError, ValueError) as error:
         return _cannot_listen(config, error)
     try:
         me = config.core.server
-        room = HELD_SEGMENT_BYTES if config.held else SEGMENT_BYTES
-        wal = store(data, config.cluster, me, disk, members=config.core.members, segment_bytes=room)
+        size = HELD_SEGMENT_BYTES if config.held else SEGMENT_BYTES
+        wal = store(data, config.cluster, me, disk, members=config.core.members, segment_bytes=size)
     except StorageError as error:
         _log.error("%s", error)
         return STORAGE_UNUSABLE
@@ -76,9 +77,9 @@ def serve(
         server = Server(config, wal, KeyValue(), rules, disk)
         check_founders(data, server.core, disk)
         _report_recovery(server, wal)
-        gc.freeze()  # the modules and the log that was read are no garbage: never look at them
+        gc.freeze()  # exclude the modules and the loaded log from garbage collection
         if lockstep:
-            return _run_held(server, config)
+            return _run_in_lockstep(server, config)
         with asyncio.Runner(loop_factory=None if attended else new_event_loop) as runner:
             return runner.run(_run(server, config, attended=attended))
     except StorageError as error:
@@ -86,21 +87,21 @@ def serve(
         return STORAGE_UNUSABLE
     except StateMachineError as error:
         _log.critical(
-            "server %d cannot go on: %s", config.core.server, error, exc_info=error.__cause__
+            "server %d cannot continue: %s", config.core.server, error, exc_info=error.__cause__
         )
         return FAILED
     except Exception as error:
-        # This is a bug. The server must not go on, because it could break a promise.
-        _log.critical("server %d cannot go on", config.core.server, exc_info=True)
-        if config.held:  # A laboratory shows the last line to people, who may have broken a rule.
+        # This is a bug. Continuing could violate Raft's safety properties.
+        _log.critical("server %d cannot continue", config.core.server, exc_info=True)
+        if config.held:  # The lab shows the last line to the user, who may have broken a rule.
             _log.critical("%s", str(error).partition("\n")[0])
         return FAILED
     finally:
         wal.close()
 
 
-def _end_held() -> None:
-    """End this process as SIGKILL does, once the laboratory has what was said before."""
+def _flush_and_die() -> None:
+    """Send the lab all pending output, and then kill this process with SIGKILL."""
     from raft.deterministic.lockstep import LockstepLoop
 
     loop = asyncio.get_running_loop()
@@ -109,16 +110,16 @@ def _end_held() -> None:
     os.kill(os.getpid(), signal.SIGKILL)
 
 
-def _run_held(server: Server, config: ServerConfig) -> int:
+def _run_in_lockstep(server: Server, config: ServerConfig) -> int:
     from raft.deterministic.lockstep import LabGoneError, LockstepLoop
 
     try:
-        holder = socket.socket(fileno=os.dup(0))
+        lab = socket.socket(fileno=os.dup(0))
     except OSError:
-        _log.error("standard input does not lead to a laboratory, which would hold this server")
+        _log.error("--held requires standard input to be a socket that is connected to a lab")
         return FAILED
     try:
-        loop = LockstepLoop(holder, config.seed or 0)
+        loop = LockstepLoop(lab, config.seed or 0)
         asyncio.set_event_loop(loop)
         try:
             return loop.run_until_complete(_run(server, config))
@@ -142,14 +143,14 @@ def _report_recovery(server: Server, wal: Wal) -> None:
     for notice in wal.notices:
         _log.error("%s", notice)
     if wal.dropped_tail:
-        what = "an unfinished write, or of the last one, if it was damaged since"
+        what = "an unfinished write, or of a last write that was damaged later"
         _log.warning("%s: dropped %d bytes of %s", wal.path, wal.dropped_tail, what)
     core = server.core
     if core.recovering and not wal.notices:
-        _log.warning("%s: the log is still being got back from the other servers", wal.path)
+        _log.warning("%s: still recovering the log from the other servers", wal.path)
     count = core.log.last_index - core.log.prev_index
-    behind = f" behind a snapshot up to {core.snapshot.index}" if core.snapshot else ""
-    _log.info("%s: term %d, %d entries%s", wal.path, core.term, count, behind)
+    snapshot = f" after a snapshot up to {core.snapshot.index}" if core.snapshot else ""
+    _log.info("%s: term %d, %d entries%s", wal.path, core.term, count, snapshot)
 
 
 async def _run(server: Server, config: ServerConfig, *, attended: bool = False) -> int:
@@ -162,13 +163,13 @@ async def _run(server: Server, config: ServerConfig, *, attended: bool = False) 
 
         stop_when_input_ends(server)
     elif config.held:
-        # It has no time of its own in which it could be late; the laboratory waits for it.
+        # No real-time limit on stopping: the lab controls time and waits for the server.
         asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, server.leave)
         await server.run()
         return STOPPED
-    # To hand its leadership over may take two election timeouts.
-    patience = max(SECONDS_TO_END, 3 * config.core.election_timeout_max)
-    with ended_by([signal.SIGINT, signal.SIGTERM], server.leave, patience):
+    # The leadership transfer may take two election timeouts.
+    grace = max(SECONDS_TO_END, 3 * config.core.election_timeout_max)
+    with ended_by([signal.SIGINT, signal.SIGTERM], server.leave, grace):
         status = _announce(config, address)
         if status != STOPPED:
             server.stop()
@@ -181,7 +182,7 @@ def _announce(config: ServerConfig, address: str) -> int:
     try:
         print(json.dumps(announcement), flush=True)
     except OSError as error:
-        _log.error("cannot say where this server listens: %s", error.strerror)
+        _log.error("cannot write the server's address to standard output: %s", error.strerror)
         return FAILED
     return STOPPED
 

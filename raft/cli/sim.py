@@ -1,4 +1,4 @@
-"""``raft sim``: runs simulated clusters with faults of all kinds, and checks them."""
+"""``raft sim``: runs simulated clusters under random faults, and checks Raft's invariants."""
 
 from __future__ import annotations
 
@@ -9,61 +9,74 @@ import re
 from raft.testing.sim import MOST_SERVERS, SHORT
 
 EPILOG = """\
-A seed stands for a cluster of 1 to 7 servers, its settings, its clients and all that goes wrong
-with it: the same seed is the same run, event for event. When the faults are over, the cluster
-must recover. All promises of Raft are checked after every event.
+Each seed determines a cluster of 1 to 7 servers, its settings, its clients
+and its faults. The same seed reproduces the same run, event for event. Raft's
+invariants are checked after every event, and the cluster must recover once
+the faults end.
 
-A seed that fails is shrunk to few faults and few operations, and printed as one command that
-repeats it, with the end of its story.
+A failing seed is shrunk to a few faults and operations. The report gives a
+command that reproduces it, and the last events of its trace.
 
-Exit status: 0 nothing is wrong; 1 a promise is broken, or with --mutants one of them is caught
-by nothing; 2 the command is wrong; 3 not all seeds were judged, because a process of --jobs was
-killed; 130 the same, because of Ctrl-C. In the last two cases what was judged is reported, and
-which seeds were not.
+exit status:
+  0    no violation was found
+  1    an invariant was violated, or a mutant survived --mutants
+  2    usage error
+  3    a worker process of --jobs was killed
+  130  interrupted by Ctrl-C
+
+After 3 and 130, the report covers the seeds that were checked and lists the
+others.
 """
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    """Describe the command line of ``raft sim``."""
+    """Define the options of ``raft sim``."""
     parser.epilog = EPILOG
+    parser.formatter_class = argparse.RawDescriptionHelpFormatter
     add = parser.add_argument
-    add("--seeds", type=read_seeds, default=range(1, 101), metavar="A..B", help="default 1..100")
-    add("--servers", type=_size, metavar="N", help="1 to 7; by default each seed chooses")
+    add(
+        "--seeds",
+        type=read_seeds,
+        default=range(1, 101),
+        metavar="A..B",
+        help="the seed or range of seeds to run (default: 1..100)",
+    )
+    add("--servers", type=_size, metavar="N", help="the cluster size, 1 to 7 (default: random)")
     add(
         "--seconds",
         type=_seconds,
         default=SHORT,
         metavar="S",
-        help=f"simulated seconds of faults for each seed (default {SHORT:g})",
+        help=f"simulated seconds of faults for each seed (default: {SHORT:g})",
     )
-    add("--faults", type=_kinds, metavar="KIND,...", help="only these; 'list' lists all kinds")
-    add("--mutant", metavar="NAME", help="break a rule of Raft; 'list' lists all mutants")
-    add("--mutants", action="store_true", help="run all of them: which are caught, and by what")
-    add("--jobs", type=_jobs, default=1, metavar="J", help="processes (default 1)")
-    add("--keep", type=_numbers, metavar="N,...", help="of the faults only these; or 'none'")
-    add("--until", type=_seconds, metavar="S", help="end the faults then")
-    add("--operations", type=_count, metavar="N", help="clients begin no more operations than that")
+    add("--faults", type=_kinds, metavar="KIND,...", help="inject only these; 'list' prints all")
+    add("--mutant", metavar="NAME", help="break one rule of Raft; 'list' prints all mutants")
+    add("--mutants", action="store_true", help="run every mutant, and report what catches it")
+    add("--jobs", type=_jobs, default=1, metavar="J", help="worker processes (default: 1)")
+    add = parser.add_argument_group("reproducing a shrunk failure").add_argument
+    add("--keep", type=_numbers, metavar="N,...", help="inject only these faults, or 'none'")
+    add("--until", type=_seconds, metavar="S", help="end the faults after S simulated seconds")
+    add("--operations", type=_count, metavar="N", help="start at most N client operations")
 
 
 def main(options: argparse.Namespace) -> int:
-    """Run the command and return the exit status."""
-    # Loaded when it runs: ``raft --help`` waits for nothing.
+    """Run ``raft sim`` and return the exit status."""
     from raft.process.signals import interruptible
 
-    interruptible()  # what was judged is reported
+    interruptible()  # so that Ctrl-C still reports the seeds that were checked
     from raft.testing.sim.command import run_command
 
     return run_command(options)
 
 
-# --- What the options say --------------------------------------------------------------------
+# --- Argument values -------------------------------------------------------------------------
 
 
 _SEEDS = re.compile(r"(\d{1,18})(?:\.\.(\d{1,18}))?")
 
 
 def read_seeds(text: str) -> range:
-    """Read 17 or 1..100. Raises ArgumentTypeError."""
+    """Parse ``17`` or ``1..100``. Raises ArgumentTypeError."""
     match = _SEEDS.fullmatch(text)
     seeds = range(int(match[1]), int(match[2] or match[1]) + 1) if match else range(0)
     if not seeds:
@@ -79,7 +92,7 @@ def _is_number(text: str) -> bool:
 
 def _size(text: str) -> int:
     if not _is_number(text) or not 1 <= int(text) <= MOST_SERVERS:
-        raise argparse.ArgumentTypeError(f"{text!r}: 1 to {MOST_SERVERS} servers")
+        raise argparse.ArgumentTypeError(f"{text!r}: expected 1 to {MOST_SERVERS} servers")
     return int(text)
 
 
@@ -101,14 +114,16 @@ def _count(text: str) -> int:
 
 def _jobs(text: str) -> int:
     if not _is_number(text) or int(text) < 1:
-        raise argparse.ArgumentTypeError(f"{text!r}: one process at least")
+        raise argparse.ArgumentTypeError(f"{text!r}: expected at least one process")
     return int(text)
 
 
 def _kinds(text: str) -> tuple[str, ...]:
     kinds = tuple(text.split(","))
     if "" in kinds:
-        raise argparse.ArgumentTypeError(f"{text!r}: a name is missing: crash,power are two")
+        raise argparse.ArgumentTypeError(
+            f"{text!r}: a name is missing; expected a list such as crash,power"
+        )
     return kinds
 
 
@@ -118,4 +133,6 @@ def _numbers(text: str) -> tuple[int, ...]:
     try:
         return tuple(int(number) for number in text.split(","))
     except ValueError:
-        raise argparse.ArgumentTypeError(f"{text!r}: numbers of faults, as 3,14; or none") from None
+        raise argparse.ArgumentTypeError(
+            f"{text!r}: expected numbers of faults, such as 3,14, or none"
+        ) from None

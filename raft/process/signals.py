@@ -1,4 +1,4 @@
-"""Signals that end a program, even if the program hangs."""
+"""Handles termination signals so that a program exits even if it hangs."""
 
 from __future__ import annotations
 
@@ -9,23 +9,23 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 
 SECONDS_TO_END = 4.5
-"""Real seconds that a program may take to end in order. A tenth is enough on an idle machine."""
+"""Real seconds allowed for a graceful shutdown. An idle host needs a tenth of that."""
 
 
 def end_within(seconds: float = SECONDS_TO_END) -> None:
-    """Let the kernel end this process (SIGALRM) if it still runs after ``seconds`` of real time.
+    """Have the kernel kill this process (SIGALRM) if it still runs after ``seconds`` real seconds.
 
-    If nobody reads the terminal or the pipe that the program writes to, the event loop may hang for
-    ever. This works without the loop. Every call starts the time again.
+    The event loop can block forever on a terminal or pipe that is not being read, so this does not
+    depend on the loop. Each call restarts the countdown.
     """
     signal.signal(signal.SIGALRM, signal.SIG_DFL)
     signal.setitimer(signal.ITIMER_REAL, seconds)
 
 
 def interruptible() -> None:
-    """Let Ctrl-C raise KeyboardInterrupt: there is something to put in order, or to report.
+    """Make Ctrl-C raise KeyboardInterrupt, for code that must clean up or report first.
 
-    Else our programs let it end them at once.
+    By default, ``raft`` and ``raftviz`` let SIGINT kill the process immediately.
     """
     if signal.getsignal(signal.SIGINT) is signal.SIG_DFL:
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -39,8 +39,8 @@ def ended_by(
 ) -> Iterator[None]:
     """Have the running event loop call ``leave`` for each of these signals.
 
-    After the signal, the process has ``seconds`` to leave this context, and the same time again to
-    end. The event loop's own signal handlers would not run while the loop hangs.
+    After a signal, the process has ``seconds`` to exit this context, and the same time again to
+    terminate. The loop's own signal handlers are not used, because they do not run while it hangs.
     """
     loop = asyncio.get_running_loop()
 
@@ -59,9 +59,9 @@ def ended_by(
 
 
 def die_with_parent(by: signal.Signals = signal.SIGKILL) -> None:
-    """Ask Linux for a signal when our parent dies.
+    """On Linux, have the kernel send signal ``by`` to this process when its parent dies.
 
-    Its end would also be seen in our standard input, but not while we load, or are stopped.
+    The end of standard input shows that too, but not while this process is loading or stopped.
     """
     if sys.platform == "linux":
         import ctypes

@@ -1,4 +1,4 @@
-"""Makes the standard streams usable: they may be closed, or lack the characters that we draw."""
+"""Makes the standard streams usable even if they are closed or cannot encode Unicode."""
 
 from __future__ import annotations
 
@@ -13,13 +13,12 @@ from contextlib import suppress
 from functools import partial
 
 PLAIN = "raft.plain"
-"""The error handler for characters that the encoding of a stream lacks.
+"""The codec error handler for characters that a stream cannot encode.
 
-Characters for drawing become the most similar ASCII character. All others are shown by their
-numbers.
+Drawing characters become the most similar ASCII character. All others become backslash escapes.
 """
 PLAIN_CELLS = "raft.plain-cells"
-"""The same for pictures: always one character for each cell, so that nothing moves."""
+"""Like PLAIN, but writes exactly one character for each terminal cell, to preserve the layout."""
 
 _LOOKS_LIKE = dict(
     zip(
@@ -33,27 +32,27 @@ _LOOKS_LIKE = dict(
 def prepare() -> None:
     """Make all three streams usable, even if they are closed."""
     for name, mode in (("stdin", "r"), ("stdout", "w"), ("stderr", "w")):
-        if getattr(sys, name) is None:  # closed: the next file would get its number
-            setattr(sys, name, open(os.devnull, mode, encoding="utf-8"))  # noqa: SIM115 - for good
+        if getattr(sys, name) is None:  # closed: the next opened file would get its descriptor
+            setattr(sys, name, open(os.devnull, mode, encoding="utf-8"))  # noqa: SIM115 - stays open
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors=PLAIN)
 
 
 def close_others() -> None:
-    """Close what a forked process has open from its parent, but for the standard streams.
+    """Close the file descriptors that a forked process inherited, except the standard streams.
 
-    Directories stay: Cap'n Proto loads schemas by them.
+    Directories stay open, because Cap'n Proto loads schemas through them.
     """
     for name in os.listdir("/dev/fd"):
         number = int(name)
-        with suppress(OSError):  # the directory that is listed here is closed by now
+        with suppress(OSError):  # the descriptor that ``listdir`` used is closed by now
             if number > 2 and not stat.S_ISDIR(os.fstat(number).st_mode):
                 os.close(number)
 
 
-def _drawn(character: str) -> str | None:
-    """Return the ASCII character that looks most like one that we draw with."""
+def _look_alike(character: str) -> str | None:
+    """Return the ASCII look-alike of a drawing character, or None for any other character."""
     code = ord(character)
     if 0x2500 <= code < 0x2580 and character not in _LOOKS_LIKE:
         name = unicodedata.name(character)
@@ -74,16 +73,16 @@ def _cells(character: str) -> str:
     return "??" if unicodedata.east_asian_width(character) in "WF" else "?"
 
 
-def _number(character: str) -> str:
+def _escape(character: str) -> str:
     return character.encode("ascii", "backslashreplace").decode()
 
 
 def _replaced(other: Callable[[str], str], error: UnicodeError) -> tuple[str, int]:
-    """Replace what cannot be encoded, as ``codecs.register_error`` wants it."""
+    """Replace the unencodable characters; a handler for ``codecs.register_error``."""
     assert isinstance(error, UnicodeEncodeError)
     missing = error.object[error.start : error.end]
-    return "".join(_drawn(character) or other(character) for character in missing), error.end
+    return "".join(_look_alike(character) or other(character) for character in missing), error.end
 
 
-codecs.register_error(PLAIN, partial(_replaced, _number))
+codecs.register_error(PLAIN, partial(_replaced, _escape))
 codecs.register_error(PLAIN_CELLS, partial(_replaced, _cells))

@@ -98,18 +98,18 @@ class TestMaking:
         assert (tmp_path / "c" / "ca.pem").read_bytes() == before
         assert Certificate(tmp_path / "c" / "observer-eve.pem").subject.holder is Holder.OBSERVER
 
-    def test_nobody_was_named(self, raft, tmp_path):
+    def test_no_certificate_was_requested(self, raft, tmp_path):
         status, out, _ = raft("certs make c --cluster demo")
         assert status == 0
         assert "c/ca.pem: ca " in out
-        assert "nobody was named: add --server ID" in out
+        assert "no certificate was requested: add --server ID" in out
         assert [path.name for path in (tmp_path / "c").iterdir()] == ["ca.pem"]
 
     def test_nothing_is_overwritten_and_then_nothing_made(self, made, raft, tmp_path):
         before = (tmp_path / "c" / "server-3.pem").read_bytes()
         status, out, err = raft("certs make c --server 5 --server 3")
         assert (status, out) == (1, "")
-        assert "server-3.pem is there already; 'raft certs renew' makes a new one" in err
+        assert "server-3.pem already exists; use 'raft certs renew' to replace it" in err
         assert (tmp_path / "c" / "server-3.pem").read_bytes() == before
         assert not (tmp_path / "c" / "server-5.pem").exists()
 
@@ -122,21 +122,24 @@ class TestMaking:
     @pytest.mark.parametrize(
         ("line", "reason"),
         [
-            ("certs make new --server 1", "new/ca.pem: there is no CA yet, so give the cluster's"),
+            ("certs make new --server 1", "new/ca.pem: there is no CA yet; give --cluster NAME"),
             ("certs make c --cluster other --server 9", "this is the CA of cluster 'demo'"),
-            (f"certs make new --cluster {'x' * 201}", "a cluster's name has 1 to 200 bytes"),
-            ("certs make new --cluster \udcff", "a cluster's name has 1 to 200 bytes of UTF-8\n"),
-            ("certs make open --cluster demo --server 1", "others may use this directory"),
-            ("certs make junk --cluster demo", "junk: this is no directory\n"),
+            (f"certs make new --cluster {'x' * 201}", "a cluster's name must have 1 to 200 bytes"),
+            (
+                "certs make new --cluster \udcff",
+                "a cluster's name must have 1 to 200 bytes of UTF-8\n",
+            ),
+            ("certs make open --cluster demo --server 1", "other users have access to it"),
+            ("certs make junk --cluster demo", "junk: not a directory\n"),
             ("certs make no/where --cluster demo", "no/where: No such file or directory"),
             ("certs renew new", "new/ca.pem: No such file or directory"),
             ("certs renew c nothing.pem", "nothing.pem: No such file or directory"),
-            ("certs renew c c/ca.pem", "the CA of cluster 'demo' made no ca "),
+            ("certs renew c c/ca.pem", "the CA of cluster 'demo' cannot renew ca "),
             ("certs show nothing.pem", "nothing.pem: No such file or directory"),
-            ("certs show junk", "junk: this is no certificate\n"),
+            ("certs show junk", "junk: not a certificate\n"),
             (
                 "certs make bad --server 1",
-                "bad/ca.pem: there should be a CA's key and certificate\n",
+                "bad/ca.pem: expected a CA's key and certificate\n",
             ),
         ],
     )
@@ -176,7 +179,7 @@ class TestMaking:
         assert raft("certs make other --cluster other --server 1")[0] == 0
         status, _, err = raft("certs renew c other/server-1.pem")
         assert status == 1
-        assert "the CA of cluster 'demo' made no server 1 of cluster 'other'" in err
+        assert "the CA of cluster 'demo' cannot renew server 1 of cluster 'other'" in err
 
 
 SERVE = "serve --data d --certificate c/server-1.pem --listen"
@@ -185,14 +188,14 @@ SERVE = "serve --data d --certificate c/server-1.pem --listen"
 @pytest.mark.parametrize(
     ("line", "reason"),
     [
-        (f"{SERVE} 0.0.0.0:7001 --id 1", "nobody can call 0.0.0.0:7001: --advertise an address"),
-        (f"{SERVE} [::]:7001 --id 1", "nobody can call [::]:7001: --advertise an address"),
-        (f"{SERVE} 0:7001 --id 1", "nobody can call 0:7001: --advertise an address"),
-        (f"{SERVE} 0.0:7001 --id 1", "nobody can call 0.0:7001: --advertise an address"),
-        (f"{SERVE} [::0]:7001 --id 1", "nobody can call [::0]:7001: --advertise an address"),
+        (f"{SERVE} 0.0.0.0:7001 --id 1", "others cannot connect to 0.0.0.0:7001: give --advertise"),
+        (f"{SERVE} [::]:7001 --id 1", "others cannot connect to [::]:7001: give --advertise"),
+        (f"{SERVE} 0:7001 --id 1", "others cannot connect to 0:7001: give --advertise"),
+        (f"{SERVE} 0.0:7001 --id 1", "others cannot connect to 0.0:7001: give --advertise"),
+        (f"{SERVE} [::0]:7001 --id 1", "others cannot connect to [::0]:7001: give --advertise"),
         (f"{SERVE} :::7001 --id 1", "'::' is not a valid host"),
-        (f"{SERVE} 127.0.0.1:0 --id 2", "is that of server 1 of cluster 'demo', and this is serv"),
-        (f"{SERVE} 127.0.0.1:0 --id 1 --cluster other", "and this is server 1 of cluster 'other'"),
+        (f"{SERVE} 127.0.0.1:0 --id 2", "belongs to server 1 of cluster 'demo', but this is serv"),
+        (f"{SERVE} 127.0.0.1:0 --id 1 --cluster other", "but this is server 1 of cluster 'other'"),
     ],
 )
 def test_a_server_whose_certificate_does_not_fit(made, raft, line, reason):
@@ -241,7 +244,7 @@ class TestRenewing:
 
 
 class TestShowing:
-    def test_who_and_until_when(self, made, raft):
+    def test_subject_and_expiry(self, made, raft):
         status, out, _ = raft("certs show c/server-1.pem c/client-alice.pem c/ca.pem")
         assert status == 0
         one, alice, authority = out.splitlines()
@@ -303,8 +306,8 @@ class TestSubject:
             ["RAFT://demo/server/1"],
         ],
     )
-    def test_what_names_nobody(self, uris):
-        with pytest.raises(ValueError, match="no member of a cluster"):
+    def test_a_certificate_without_a_subject_uri(self, uris):
+        with pytest.raises(ValueError, match="not a member of a cluster"):
             Subject.of(uris)
 
     def test_other_names_do_not_matter(self):
@@ -321,7 +324,9 @@ class TestWhichFilesAreTaken:
     def test_none_that_others_may_read(self, certs, mode):
         path = certs.file(Holder.SERVER, 1)
         path.chmod(mode)
-        with pytest.raises(ValueError, match=f"others may use this file \\(mode {mode:04o}\\)"):
+        with pytest.raises(
+            ValueError, match=f"other users have access to this file \\(mode {mode:04o}\\)"
+        ):
             Certificate(path)
 
     def test_none_that_is_not_there(self, tmp_path):
@@ -331,8 +336,8 @@ class TestWhichFilesAreTaken:
     @pytest.mark.parametrize(
         ("spoil", "words"),
         [
-            (lambda parts: [], "there should be a certificate, its key, and a CA's"),
-            (lambda parts: parts[:2], "there should be a certificate, its key, and a CA's"),
+            (lambda parts: [], "expected a certificate, its key, and a CA's"),
+            (lambda parts: parts[:2], "expected a certificate, its key, and a CA's"),
             (lambda parts: parts[1:], "cannot be used"),
             (
                 lambda parts: [
@@ -397,7 +402,7 @@ class TestWhichFilesAreTaken:
             ("other", None, alice),
             ("test", 1, alice),
         ]:
-            with pytest.raises(ValueError, match="the certificate is that of"):
+            with pytest.raises(ValueError, match="the certificate belongs to"):
                 Identity(cluster, server, certificate)
 
     def test_a_reminder_in_the_last_thirty_days(self, certs, caplog):
@@ -405,7 +410,7 @@ class TestWhichFilesAreTaken:
         certs.server(1, days=31).remind()
         assert caplog.text == ""
         certs.server(1, days=29).remind()
-        ends = (now() + 29 * DAY).strftime("the certificate ends on %Y-%m-%d")
+        ends = (now() + 29 * DAY).strftime("the certificate expires on %Y-%m-%d")
         assert ends in caplog.text
 
 

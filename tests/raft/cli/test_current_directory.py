@@ -1,4 +1,4 @@
-"""Nothing depends on the current directory: it may be deleted, or closed to whoever types there."""
+"""Nothing depends on the current directory: it may be deleted, or inaccessible to the user."""
 
 import json
 import os
@@ -48,7 +48,7 @@ def test_a_relative_directory_is_refused_where_there_is_none(tmp_path):
     with start_in(tmp_path / "here", DELETED, *command) as refused:
         reason = refused.stderr.read()
     assert refused.returncode == 2
-    assert "'data' would be in the current directory, but that was deleted" in reason
+    assert "'data' is relative to the current directory, which has been deleted" in reason
 
 
 def test_a_false_pwd_does_not_matter(tmp_path, monkeypatch):

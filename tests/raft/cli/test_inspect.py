@@ -1,4 +1,4 @@
-"""``raft inspect``: what is stored, in words; damage with its place; and nothing is changed."""
+"""``raft inspect``: prints what is stored, locates damage, and changes nothing."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def newest(directory: Path) -> Path:
     return max(directory.glob("log-*"), key=lambda path: int(path.name.removeprefix("log-")))
 
 
-class Told:
+class Report:
     """What the command printed, and its exit status."""
 
     def __init__(self, capsys: pytest.CaptureFixture[str], *arguments: str | Path) -> None:
@@ -71,69 +71,69 @@ class Told:
         return " ".join(line.split())
 
 
-def test_everything_in_words(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
+def test_the_whole_report(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
     """Beside the server, which has the directory locked; what others wrote is made visible."""
     before = files(wal.path)
-    told = Told(capsys, wal.path)
-    assert told.status == 0
-    assert told.line("server") == r"server 1 of cluster demo\x1b[2J"
-    assert told.line("term") == "term 3, voted for 2"
-    assert told.line("log:") == "log: entries 1 to 6, terms 1 to 2"
-    assert told.line("1 ") == "1 1 noop 0"
-    assert told.line("2 ").endswith("x=1")
-    assert told.line("3 ").endswith(r"evil=\x1b]0;title\x07\xff")
-    assert told.line("4 ").endswith("voters 1 2 3, 2 at host:7")
-    assert told.line("5 ").endswith("(not a command)")
-    assert told.line("6 ").endswith("(empty)")
+    report = Report(capsys, wal.path)
+    assert report.status == 0
+    assert report.line("server") == r"server 1 of cluster demo\x1b[2J"
+    assert report.line("term") == "term 3, voted for 2"
+    assert report.line("log:") == "log: entries 1 to 6, terms 1 to 2"
+    assert report.line("1 ") == "1 1 noop 0"
+    assert report.line("2 ").endswith("x=1")
+    assert report.line("3 ").endswith(r"evil=\x1b]0;title\x07\xff")
+    assert report.line("4 ").endswith("voters 1 2 3, 2 at host:7")
+    assert report.line("5 ").endswith("(not a command)")
+    assert report.line("6 ").endswith("(empty)")
     assert files(wal.path) == before
 
 
 def test_an_entry_with_several_commands(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
     commands = [put(3, b"x", b"2").data, b"\xff", put(3, b"y", b"3").data]
     wal.save(None, Index(7), [Entry(Term(3), EntryKind.BATCH, encode_batch(commands))])
-    assert Told(capsys, wal.path).line("7 ").endswith("x=2, (not a command), y=3")
+    assert Report(capsys, wal.path).line("7 ").endswith("x=2, (not a command), y=3")
 
 
 def test_a_part_of_the_log(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
-    told = Told(capsys, wal.path, "--from", "2", "--to", "3")
-    assert "x=1" in told.out
-    assert "evil" in told.out
-    assert "noop" not in told.out
-    assert "configuration" not in told.out
-    assert "none of these entries is here" in Told(capsys, wal.path, "--from", "7").out
+    report = Report(capsys, wal.path, "--from", "2", "--to", "3")
+    assert "x=1" in report.out
+    assert "evil" in report.out
+    assert "noop" not in report.out
+    assert "configuration" not in report.out
+    assert "the log has none of these entries" in Report(capsys, wal.path, "--from", "7").out
 
 
 def test_a_long_log_is_summarised(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
     wal.save(None, Index(7), [put(3, b"key %d" % number, b"v") for number in range(7, 1001)])
-    told = Told(capsys, wal.path)
-    assert len(told.out.splitlines()) < 70
-    assert "960 more; --from and --to show them" in told.out
-    assert "key 1000=v" in told.out
-    assert "key 500=v" not in told.out
-    assert "key 500=v" in Told(capsys, wal.path, "--from", "500", "--to", "500").out
+    report = Report(capsys, wal.path)
+    assert len(report.out.splitlines()) < 70
+    assert "960 more; --from and --to show them" in report.out
+    assert "key 1000=v" in report.out
+    assert "key 500=v" not in report.out
+    assert "key 500=v" in Report(capsys, wal.path, "--from", "500", "--to", "500").out
 
 
-def test_a_snapshot_in_words(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_snapshot_is_described(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
     machine = Sessions(KeyValue())
     for index, entry in enumerate(LOG[1:3], 2):
         machine.apply(index, entry.data)
     wal.save(None, Index(0), [], Snapshot(Index(3), Term(1), MEMBERS, machine.snapshot()))
-    told = Told(capsys, wal.path)
-    assert told.line("snapshot-3").startswith(
-        "snapshot-3: stands for the entries up to 3, the last of term 1;"
+    report = Report(capsys, wal.path)
+    assert report.line("snapshot-3").startswith(
+        "snapshot-3: covers the entries up to 3, the last of term 1;"
     )
-    assert told.line("x =") == "x = 1"
-    assert told.line("log:") == "log: entries 4 to 6, term 2"
+    assert report.line("x =") == "x = 1"
+    assert report.line("log:") == "log: entries 4 to 6, term 2"
 
 
-def test_a_snapshot_of_another_machine(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_snapshot_of_another_state_machine(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
     for data in (b"", b"\xffnot a state", bytes(range(256)) * 40):
         index = Index(10 + len(data))
         wal.save(None, Index(0), [], Snapshot(index, Term(1), MEMBERS, data))
-        told = Told(capsys, wal.path)
-        assert told.status == 0
-        assert f"{len(data):,} bytes" in told.line(f"snapshot-{index}")
-        assert told.line("log:") == f"log: no entries behind {index}"
+        report = Report(capsys, wal.path)
+        assert report.status == 0
+        assert f"{len(data):,} bytes" in report.line(f"snapshot-{index}")
+        assert report.line("log:") == f"log: no entries after {index}"
 
 
 def test_an_unfinished_write_is_no_damage(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
@@ -141,10 +141,10 @@ def test_an_unfinished_write_is_no_damage(wal: Wal, capsys: pytest.CaptureFixtur
     wal.save(None, Index(7), [put(3, b"after", b"v")])
     content = path.read_bytes()
     path.write_bytes(content[: used_bytes(content, 0) - 60].ljust(len(content), b"\0"))
-    told = Told(capsys, wal.path)
-    assert told.status == 0
-    assert "bytes of a write that is not finished" in told.out
-    assert told.line("log:") == "log: entries 1 to 6, terms 1 to 2"
+    report = Report(capsys, wal.path)
+    assert report.status == 0
+    assert "bytes of an unfinished write" in report.out
+    assert report.line("log:") == "log: entries 1 to 6, terms 1 to 2"
 
 
 # --- Damage --------------------------------------------------------------------------------------
@@ -184,10 +184,10 @@ def test_damage_is_located(
     directory = filled(wal)
     damage(directory / name, offset)
     before = files(directory)
-    told = Told(capsys, directory)
-    assert told.status == 1
-    assert f"{directory / name}: damaged at" in told.line("DAMAGED")
-    assert what in told.line("DAMAGED")
+    report = Report(capsys, directory)
+    assert report.status == 1
+    assert f"{directory / name}: damaged at" in report.line("DAMAGED")
+    assert what in report.line("DAMAGED")
     assert files(directory) == before
 
 
@@ -196,39 +196,44 @@ def test_a_missing_file_is_named(wal: Wal, capsys: pytest.CaptureFixture[str], n
     directory = filled(wal)
     path = newest(directory) if name == "newest" else directory / name
     path.unlink()
-    told = Told(capsys, directory)
-    assert told.status == 1
-    assert f"{path}: missing" in told.out
+    report = Report(capsys, directory)
+    assert report.status == 1
+    assert f"{path}: missing" in report.out
 
 
-def test_who_founded_the_cluster_is_told_unless_that_file_is_damaged(
+def test_the_founders_are_shown_unless_that_file_is_damaged(
     wal: Wal, capsys: pytest.CaptureFixture[str]
 ) -> None:
     core = Core(Config(ONE, MEMBERS.voters), HardState(), [], Random(1), 0.0)
     check_founders(wal.path, core)
-    told = Told(capsys, wal.path)
-    assert (told.status, told.line("the cluster was")) == (0, "the cluster was founded by 1 2 3")
+    report = Report(capsys, wal.path)
+    assert (report.status, report.line("the cluster was")) == (
+        0,
+        "the cluster was founded by 1 2 3",
+    )
     damage(wal.path / "founders", 2)
-    told = Told(capsys, wal.path)
-    assert told.status == 1
-    assert told.line("DAMAGED").endswith("founders: damaged at byte 0: the checksum does not match")
+    report = Report(capsys, wal.path)
+    assert report.status == 1
+    assert report.line("DAMAGED").endswith(
+        "founders: damaged at byte 0: the checksum does not match"
+    )
 
 
 def test_a_vote_that_is_not_certain(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
     directory = filled(wal)
     damage(directory / "vote", 60)
     damage(newest(directory), 200)
-    told = Told(capsys, directory)
-    assert told.status == 1
-    assert "term and vote are not certain" in told.out
-    assert told.out.count("DAMAGED") == 2
+    report = Report(capsys, directory)
+    assert report.status == 1
+    assert "term and vote are unknown" in report.out
+    assert report.out.count("DAMAGED") == 2
 
 
-def test_promises_that_were_forgotten(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_lost_disk_is_reported(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
     wal.save(HardState(Term(4), None, FORGOTTEN), Index(0), ())
-    told = Told(capsys, wal.path)
-    assert told.status == 0
-    assert told.line("it lost its disk").endswith("committed an entry without it")
+    report = Report(capsys, wal.path)
+    assert report.status == 0
+    assert report.line("the server lost its disk").endswith("committed an entry without it")
 
 
 def test_what_was_set_aside_is_named(wal: Wal, capsys: pytest.CaptureFixture[str]) -> None:
@@ -236,10 +241,10 @@ def test_what_was_set_aside_is_named(wal: Wal, capsys: pytest.CaptureFixture[str
     damage(newest(directory), 200)
     again = Wal(directory, "demo\x1b[2J", ONE, members=())
     again.load()
-    told = Told(capsys, directory)
-    assert told.status == 0
-    assert "does not vote until it has a committed one of term 4 or later" in told.out
-    assert told.line("set aside after damage").count("damaged-log-") > 2
+    report = Report(capsys, directory)
+    assert report.status == 0
+    assert "does not vote until it has a committed entry of term 4 or later" in report.out
+    assert report.line("set aside after damage").count("damaged-log-") > 2
 
 
 @pytest.mark.parametrize("what", ["nothing", "a file", "an empty directory", "another directory"])
@@ -253,10 +258,10 @@ def test_what_is_no_data_directory(
         path.mkdir()
     if what == "another directory":
         (path / "letter.txt").write_text("Dear …")
-    told = Told(capsys, path)
-    assert told.status == 2
-    assert str(path) in told.err
-    assert told.out == ""
+    report = Report(capsys, path)
+    assert report.status == 2
+    assert str(path) in report.err
+    assert report.out == ""
 
 
 @pytest.mark.parametrize("name", ["log-1", "vote"])
@@ -266,9 +271,9 @@ def test_what_cannot_be_read_is_named(
     wal.close()
     (wal.path / name).unlink()
     (wal.path / name).mkdir()
-    told = Told(capsys, wal.path)
-    assert (told.status, told.out) == (2, "")
-    assert f"{wal.path / name}: Is a directory" in told.err
+    report = Report(capsys, wal.path)
+    assert (report.status, report.out) == (2, "")
+    assert f"{wal.path / name}: Is a directory" in report.err
     again = Wal(wal.path, "demo\x1b[2J", ONE)
     with pytest.raises(StorageError, match=f"{wal.path / name}: Is a directory"):
         again.load()
@@ -277,9 +282,9 @@ def test_what_cannot_be_read_is_named(
 
 def test_the_log_of_another_version(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "raft.wal").write_bytes(b"raft-wal")
-    told = Told(capsys, tmp_path)
-    assert told.status == 2
-    assert "format version 2; this program reads 4" in told.err
+    report = Report(capsys, tmp_path)
+    assert report.status == 2
+    assert "format version 2; this program reads 4" in report.err
 
 
 # --- Beside a server that writes -----------------------------------------------------------------

@@ -20,7 +20,7 @@ from pathlib import Path
 import psutil
 import pytest
 
-from raft.cli import client_commands, command_line
+from raft.cli import client_commands, cluster_options, command_line
 from raft.cli import serve as served
 from raft.core.events import Role
 from raft.core.log import HardState
@@ -96,7 +96,7 @@ async def test_a_scan_is_printed_page_after_page(
         assert all(line == f"{line[0]}\t{line[0] * 60_000}" for line in lines), "all of each value"
 
 
-async def test_a_killed_leader_is_replaced_and_comes_back_as_a_follower(
+async def test_a_killed_leader_is_replaced_and_restarts_as_a_follower(
     cluster: RealCluster,
 ) -> None:
     await cluster.command("put", "x", "1")
@@ -105,7 +105,7 @@ async def test_a_killed_leader_is_replaced_and_comes_back_as_a_follower(
     assert (await cluster.command("get", "x")).out == b"1"
     assert (await cluster.command("put", "x", "2")).status == 0
     table = (await cluster.command("status")).out.decode()
-    assert re.search(rf"^{old.server} +\S+ +unreachable: nobody listens$", table, re.MULTILINE)
+    assert re.search(rf"^{old.server} +\S+ +unreachable: connection refused$", table, re.MULTILINE)
     new = await cluster.leader()
     assert new.server != old.server
     assert new.term > old.term
@@ -150,14 +150,14 @@ async def test_a_minority_acknowledges_nothing(cluster: RealCluster) -> None:
     assert "Traceback" not in put.err + get.err
 
 
-async def test_a_server_begins_a_new_cluster_with_what_it_has(alone: RealCluster) -> None:
+async def test_a_new_cluster_is_created_from_one_servers_data(alone: RealCluster) -> None:
     await alone.put(b"x", b"1")
     await alone.kill(ONE)
     old, address = alone.data(ONE).rename(alone.directory / "old"), alone.addresses[ONE]
     where = ["--cluster", "second", "--data", str(alone.data(ONE)), "--address", address]
     asked = await alone.command("new-cluster", str(old), *where)
     assert (asked.status, alone.data(ONE).exists()) == (1, False)
-    assert re.search(rb"log ends with entry \d, of term \d: whatever was .* is lost", asked.out)
+    assert re.search(rb"log ends with entry \d, of term \d: all later entries are lost", asked.out)
     assert "nothing was done: --accept-loss is missing" in asked.err
     made = await alone.command("new-cluster", str(old), *where, "--accept-loss")
     assert made.out.endswith(b"server 1 of cluster second, its only member\n"), made.err
@@ -180,7 +180,7 @@ def test_a_new_cluster_does_not_go_into_the_old_directory(
     new = tmp_path / "link" / "new"
     where = ["--cluster", "second", "--data", str(new), "--address", "127.0.0.1:1"]
     assert command_line.main(["new-cluster", str(tmp_path / "old"), *where]) == 3
-    assert f"{new}: this is inside of the old directory" in capsys.readouterr().err
+    assert f"{new}: --data must not be inside the old directory" in capsys.readouterr().err
 
 
 async def test_a_state_machine_that_fails_ends_its_server_at_every_start(tmp_path: Path) -> None:
@@ -194,7 +194,7 @@ async def test_a_state_machine_that_fails_ends_its_server_at_every_start(tmp_pat
             if start:
                 process = await cluster.start(ONE)
             assert await asyncio.wait_for(process.wait(), TIMEOUT) == 1
-            named = re.findall(r"CRITICAL server 1 cannot go on: (.*?)\\n", cluster.log(ONE))
+            named = re.findall(r"CRITICAL server 1 cannot continue: (.*?)\\n", cluster.log(ONE))
             assert len(named) == start + 1
             assert re.fullmatch(
                 r"the state machine failed on entry 4, a command of 6 bytes: "
@@ -206,7 +206,7 @@ async def test_a_state_machine_that_fails_ends_its_server_at_every_start(tmp_pat
         cluster.log_file(ONE).unlink()
 
 
-async def test_servers_that_are_too_far_from_each_other_say_so(tmp_path: Path) -> None:
+async def test_servers_warn_of_long_round_trips(tmp_path: Path) -> None:
     async with RealCluster(tmp_path, program="tests.raft.server.far_away") as cluster:
 
         async def is_told() -> bool:
@@ -233,7 +233,7 @@ async def test_a_torn_write_is_dropped_at_the_next_start(cluster: RealCluster) -
     assert await cluster.get(b"x") == b"1"
 
 
-async def test_bug_52_a_stranger_is_told_why_it_is_refused(
+async def test_bug_52_a_refused_client_gets_the_reason(
     cluster: RealCluster, tmp_path: Path
 ) -> None:
     """Two clusters talk: the wrong secret, the wrong name."""
@@ -324,14 +324,17 @@ def test_standard_streams_may_be_closed(tmp_path: Path) -> None:
     assert (misused.returncode, misused.stdout) == (2, "")
     alone = without("<&-", *serve_command(tmp_path, "--held"))
     assert alone.returncode == 1
-    assert "standard input does not lead to a laboratory" in alone.stderr.splitlines()[-1]
+    assert "--held requires standard input to be a socket" in alone.stderr.splitlines()[-1]
 
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="nothing here is always full")
-def test_a_server_that_cannot_say_where_it_listens_ends(tmp_path: Path) -> None:
+def test_a_server_that_cannot_print_its_address_exits(tmp_path: Path) -> None:
     ended = without(">/dev/full", *serve_command(tmp_path))
     assert ended.returncode == 1
-    assert "cannot say where this server listens: No space left on device" in ended.stderr
+    assert (
+        "cannot write the server's address to standard output: No space left on device"
+        in ended.stderr
+    )
     assert "CRITICAL" not in ended.stderr
     assert "Traceback" not in ended.stderr
 
@@ -385,7 +388,7 @@ async def test_a_signal_stops_a_server_in_good_order(tmp_path: Path, how: signal
 @pytest.mark.parametrize(
     ("arguments", "reason"),
     [
-        (["--rules", "vote-twice"], "which only --held servers may"),
+        (["--rules", "vote-twice"], "so it requires --held"),
         (["--held", "--rules", "gravity"], "no rule 'gravity'"),
         (
             ["--held", "--rules", "vote-twice", "--rules", "repeated-vote-refused"],
@@ -426,7 +429,7 @@ async def test_two_servers_on_one_directory(tmp_path: Path) -> None:
     assert f"{tmp_path / 'data'}: in use by another process" in line
 
 
-async def test_somebody_elses_directory(tmp_path: Path) -> None:
+async def test_another_servers_directory(tmp_path: Path) -> None:
     async with serving(tmp_path):
         pass
     status, line = await refusal(tmp_path, "--cluster", "other")
@@ -458,7 +461,7 @@ async def test_other_members_than_it_was_founded_with(
 
 
 async def test_as_long_as_the_log_is_empty_the_founders_may_be_others(tmp_path: Path) -> None:
-    """Whoever mistyped one at the first start tries again."""
+    """An operator who mistyped one at the first start can retry."""
     for founders in (("--peer", "2=127.0.0.1:1"), ("--join",)):
         async with serving(tmp_path, *founders):
             pass
@@ -495,7 +498,7 @@ async def test_an_address_that_is_taken_or_not_loopback(tmp_path: Path) -> None:
     assert "address already in use" in line
     status, line = await refusal(tmp_path, *other, "0.0.0.0:0")
     assert status == 1
-    assert "only loopback addresses are allowed" in line
+    assert "is not a loopback address" in line
     assert not (tmp_path / "other").exists(), "it is no server's yet"
 
 
@@ -507,21 +510,27 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
 @pytest.mark.parametrize(
     ("arguments", "reason"),
     [
-        (["get", "x", "--cluster", "test"], "which servers? Give --server ID=HOST:PORT"),
-        (["get", "x", *CLUSTER[2:], "--secret-file", "secret"], "which cluster? Give --cluster"),
-        (["get", "x", *CLUSTER], "which secret? Give --secret-file FILE or --certificate FILE"),
+        (["get", "x", "--cluster", "test"], "no servers: give --server ID=HOST:PORT"),
+        (["get", "x", *CLUSTER[2:], "--secret-file", "secret"], "no cluster name: give --cluster"),
+        (["get", "x", *CLUSTER], "no credentials: give --secret-file FILE or --certificate FILE"),
         (
             ["get", "x", *CLUSTER, "--secret-file", "secret", "--certificate", "secret"],
             "not allowed with argument --secret-file",
         ),
         (["get", "x", *CLUSTER, "--certificate", "nowhere"], "nowhere: No such file or directory"),
-        (["get", "x", *CLUSTER, "--certificate", "open"], "open: others may use this file"),
+        (
+            ["get", "x", *CLUSTER, "--certificate", "open"],
+            "open: other users have access to this file",
+        ),
         (
             ["get", "x", *CLUSTER, "--certificate", "secret"],
-            "secret: there should be a certificate",
+            "secret: expected a certificate",
         ),
         (["get", "x", *CLUSTER, "--secret-file", "nowhere"], "nowhere: No such file or directory"),
-        (["get", "x", *CLUSTER, "--secret-file", "open"], "open: others may use this file"),
+        (
+            ["get", "x", *CLUSTER, "--secret-file", "open"],
+            "open: other users have access to this file",
+        ),
         (["get", "x", *CLUSTER, "--secret-file", "empty"], "empty: the file holds no secret"),
         (["get", "x", *CLUSTER, "--secret-file", "short"], "at least 16 are needed"),
         (
@@ -541,10 +550,10 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
             "'1=127.0.0.1:1,2=127.0.0.1:2' names several servers; repeat the option for each one",
         ),
         (["get", "x", "--server", "1=h:99999"], "--server: 'h:99999': there is no port 99999"),
-        (["get", "x", "--server", "1=h:0"], "--server: 'h:0': nobody can be called at port 0"),
-        (["add", "4", "h:0"], "HOST:PORT: 'h:0': nobody can be called at port 0"),
+        (["get", "x", "--server", "1=h:0"], "--server: 'h:0': cannot connect to port 0"),
+        (["add", "4", "h:0"], "HOST:PORT: 'h:0': cannot connect to port 0"),
         (["serve", "--peer", "2=h:-1"], "--peer: 'h:-1': there is no port -1; expected 1 to 65535"),
-        (["serve", "--advertise", "h:0"], "--advertise: 'h:0': nobody can be called at port 0"),
+        (["serve", "--advertise", "h:0"], "--advertise: 'h:0': cannot connect to port 0"),
         (
             ["serve", "--peer", "2=h:1", "--peer", "3=h:1"],
             "--peer: servers 2 and 3 cannot both be at h:1",
@@ -553,13 +562,13 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
             ["serve", "--listen", "127.0.0.1:1", "--peer", "2=127.0.0.1:1"],
             "--peer: servers 2 and 1 cannot both be at 127.0.0.1:1",
         ),
-        (["serve", "--data", ""], "--data: the name of a file or directory is expected"),
-        (["secret", ""], "FILE: the name of a file or directory is expected"),
-        (["inspect", ""], "DIR: the name of a file or directory is expected"),
-        (["certs", "make", ""], "DIR: the name of a file or directory is expected"),
-        (["certs", "renew", ""], "DIR: the name of a file or directory is expected"),
-        (["get", "x", *CLUSTER, "--secret-file", "/dev/null"], "this is a device, and not a file"),
-        (["serve", "--cluster", "\udcff"], "a cluster's name has 1 to 200 bytes of UTF-8\n"),
+        (["serve", "--data", ""], "--data: expected the name of a file or directory"),
+        (["secret", ""], "FILE: expected the name of a file or directory"),
+        (["inspect", ""], "DIR: expected the name of a file or directory"),
+        (["certs", "make", ""], "DIR: expected the name of a file or directory"),
+        (["certs", "renew", ""], "DIR: expected the name of a file or directory"),
+        (["get", "x", *CLUSTER, "--secret-file", "/dev/null"], "this is a device, not a file"),
+        (["serve", "--cluster", "\udcff"], "a cluster's name must have 1 to 200 bytes of UTF-8\n"),
         (["serve", "--seed", "x"], "--seed: 'x' is not a whole number"),
         (["serve", "--append-bytes", "2MiB"], "max_append_bytes must be at most 524288, not 2097"),
         (["incr", "x", "9223372036854775808"], "9223372036854775808 has more than 64 bits"),
@@ -574,7 +583,7 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
         (["sim", "--seeds", "1.." + "9" * 30], "is not a seed or a range of seeds; expected 17"),
         (["get", "x", "y\x1b[2J"], r"unrecognized arguments: y\x1b[2J"),
         (["sim", "--operations", "1" * 5000], "is not a whole number from 0"),
-        (["sim", "--jobs", "1" * 5000], "one process at least"),
+        (["sim", "--jobs", "1" * 5000], "at least one process"),
         (["sim", "--faults", "crash,"], "--faults: 'crash,': a name is missing"),
         (["sim", "--seconds", "-1s"], "--seconds: '-1s' is not a number of seconds"),
         (["get", "x", "--timeout", "5"], "'5' is not a duration; expected 150ms"),
@@ -596,7 +605,7 @@ CLUSTER = ["--cluster", "test", "--server", "1=127.0.0.1:1"]
         ([], "the following arguments are required: COMMAND"),
     ],
 )
-def test_wrong_usage_says_what_would_be_right(
+def test_a_usage_error_says_what_is_expected(
     arguments: list[str],
     reason: str,
     tmp_path: Path,
@@ -626,7 +635,7 @@ def test_wrong_usage_says_what_would_be_right(
 
 
 @pytest.mark.parametrize("port", ["0", "00"])
-def test_a_free_port_is_nobodys_address(
+def test_port_0_is_not_a_peers_address(
     port: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     begun: list[ServerConfig] = []
@@ -697,9 +706,9 @@ async def test_clients_get_a_secret_of_their_own_and_so_they_do_from_an_older_on
         *("--join", *mine),
     )
     assert server.status == 2
-    assert "this is the secret of clients; a server needs the one of servers" in server.err
+    assert "this is the client secret; a server needs the server secret" in server.err
     again = await run("secret", str(clients))
-    assert (again.status, again.err) == (1, "raft secret: this is the secret of clients already\n")
+    assert (again.status, again.err) == (1, "raft secret: this is already a client secret\n")
 
 
 async def test_a_reason_reaches_the_terminal_made_visible(tmp_path: Path) -> None:
@@ -724,7 +733,7 @@ def test_the_example_in_the_help_is_right(monkeypatch: pytest.MonkeyPatch) -> No
     assert (added.id, added.address) == (joining.id, joining.listen)
     (variable,) = re.findall(r"RAFT_SERVERS=(\S+)", text)
     monkeypatch.setenv("RAFT_SERVERS", variable)
-    assert command_line._servers(added) == table
+    assert cluster_options.servers(added) == table
 
 
 async def test_a_terminal_without_unicode_is_written_to_all_the_same() -> None:

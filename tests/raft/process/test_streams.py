@@ -39,7 +39,7 @@ def test_all_that_we_draw_with_has_a_plain_form():
     assert not {character for character in drawn if character.encode("ascii", PLAIN_CELLS) == b"?"}
 
 
-def test_a_picture_keeps_its_columns_and_a_text_what_it_says():
+def test_a_frame_keeps_its_columns_and_a_text_its_content():
     text = "╭─│⣿⠉⣀⠀█ → é 猫e\u0301"
     assert text.encode("ascii", PLAIN_CELLS) == b"+-|:'. # > ? ??e"
     assert text.encode("ascii", PLAIN) == rb"+-|:'. # > \xe9 \u732be\u0301"
@@ -55,7 +55,7 @@ def test_a_program_starts_whatever_became_of_its_streams(program):
 
 @pytest.mark.skipif(not os.path.exists("/dev/full"), reason="this system has no disk that is full")
 @pytest.mark.parametrize("command", ["commands", "run --json --in-process -"])
-def test_a_full_disk_behind_the_output_is_told_in_words(command):
+def test_a_full_disk_behind_the_output_is_reported(command):
     shell = f'echo wait 1s | "{sys.executable}" -m raftviz {command} >/dev/full'
     ended = subprocess.run(["sh", "-c", shell], capture_output=True, text=True, cwd=ROOT)
     assert ended.returncode == 1
