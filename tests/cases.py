@@ -1,4 +1,4 @@
-"""Which cases of a test are run every time."""
+"""Splits the cases of a test between the usual run and the slow run."""
 
 from collections.abc import Iterable
 from typing import Any
@@ -7,7 +7,7 @@ import pytest
 
 
 def few(cases: Iterable[Any], count: int) -> list[Any]:
-    """Return the first ``count`` cases as they are, and the others for the slow run."""
+    """Return the first ``count`` cases unmarked, and the others marked ``slow``."""
     return [
         pytest.param(case, marks=() if number < count else pytest.mark.slow)
         for number, case in enumerate(cases)

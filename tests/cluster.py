@@ -36,14 +36,14 @@ from tests.warm import WarmProcess
 
 NAME = "test"
 TIMEOUT = 30.0
-"""Seconds after which a test gives up: far more than anything takes on a busy machine."""
+"""Seconds after which a test gives up: far more than anything takes on a busy host."""
 
 T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
 class Finished:
-    """How a command ended."""
+    """The exit status and output of a command."""
 
     status: int
     out: bytes
@@ -51,7 +51,7 @@ class Finished:
 
 
 async def run(*arguments: str | bytes, **environment: str) -> Finished:
-    """Run ``raft`` to its end."""
+    """Run ``raft`` and wait for it to exit."""
     with tempfile.TemporaryFile() as errors:
         process = await warm.start("raft", arguments, os.environ | environment, errors.fileno())
         async with asyncio.timeout(TIMEOUT):
@@ -62,7 +62,7 @@ async def run(*arguments: str | bytes, **environment: str) -> Finished:
 
 
 async def eventually(probe: Callable[[], Awaitable[T | None]], what: str) -> T:
-    """Ask until the answer is neither None nor False, and return it."""
+    """Poll until the result is neither None nor False, and return it."""
     try:
         async with asyncio.timeout(TIMEOUT):
             while not (answer := await probe()):
@@ -73,18 +73,18 @@ async def eventually(probe: Callable[[], Awaitable[T | None]], what: str) -> T:
 
 
 def _own_ports() -> Iterator[int]:
-    """Return ports in turn that neither the kernel nor another worker of pytest gives away."""
+    """Cycle through ports that neither the kernel nor another pytest worker allocates."""
     worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
     workers = int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", "1"))
     ports = range(20_000 + worker, 32_000, workers)
-    return cycle(random.sample(ports, len(ports)))  # other runs may be going on
+    return cycle(random.sample(ports, len(ports)))  # other test runs may be active
 
 
 _ports = _own_ports()
 
 
 def free_ports(count: int) -> list[int]:
-    """Return ports of the loopback that stay free, also while their server is down."""
+    """Return loopback ports that stay free even while their server is down."""
     found: list[int] = []
     while len(found) < count:
         with socket.socket() as probe, suppress(OSError):
@@ -94,12 +94,12 @@ def free_ports(count: int) -> list[int]:
 
 
 def free_addresses(count: int) -> list[str]:
-    """Return such ports as ``host:port``."""
+    """Return ``free_ports`` as ``host:port``."""
     return [f"127.0.0.1:{port}" for port in free_ports(count)]
 
 
 class Relay:
-    """One way from a server to another: a TCP relay that can be cut."""
+    """A TCP relay from one server to another, which can be cut."""
 
     def __init__(self, destination: str) -> None:
         self._host, self._port = parse_address(destination)
@@ -108,18 +108,18 @@ class Relay:
         self._cut = False
 
     async def start(self) -> str:
-        """Listen, and return where."""
+        """Listen, and return the address."""
         self._server = await asyncio.start_server(self._relay, "127.0.0.1", 0)
         return format_address(*self._server.sockets[0].getsockname())
 
     def close(self) -> None:
-        """Break everything, for good."""
+        """Stop listening and close all connections."""
         assert self._server is not None
         self._server.close()
         self.cut()
 
     def cut(self) -> None:
-        """Break the connections, and accept none that lasts."""
+        """Close all connections, and close new ones at once."""
         self._cut = True
         for end in self._open:
             end.transport.abort()
@@ -155,7 +155,7 @@ class RealCluster:
     """Servers 1 to ``size``, each a process with its own directory and address.
 
     ``raft`` is a handle for the whole cluster; ``environment`` lets ``run`` find it. ``options``
-    are further ones of ``raft serve``; ``program`` is run in the place of ``raft``.
+    are extra options of ``raft serve``; ``program`` is run instead of ``raft``.
     """
 
     def __init__(
@@ -178,7 +178,7 @@ class RealCluster:
         self.options = tuple(options)
         self.program = program
         self.ways: dict[tuple[ServerId, ServerId], str] = {}
-        """Where a server finds another, if not at its address."""
+        """The address at which one server dials another, if it differs from that server's own."""
 
     async def __aenter__(self) -> RealCluster:
         await asyncio.gather(*map(self.start, self.addresses))
@@ -225,7 +225,7 @@ class RealCluster:
         return [argument for other, at in ways for argument in ("--peer", f"{other}={at}")]
 
     def _own(self, server: ServerId) -> list[str]:
-        """Return the options that this server has for itself."""
+        """Return the options that are specific to this server."""
         return []
 
     async def start_new(self, server: ServerId) -> str:
@@ -245,11 +245,11 @@ class RealCluster:
         await self.stop(server, signal.SIGKILL)
 
     def pause(self, server: ServerId) -> None:
-        """Stop the process where it stands (SIGSTOP)."""
+        """Pause the process (SIGSTOP)."""
         self.processes[server].send_signal(signal.SIGSTOP)
 
     def resume(self, server: ServerId) -> None:
-        """Let a paused process go on (SIGCONT)."""
+        """Resume a paused process (SIGCONT)."""
         self.processes[server].send_signal(signal.SIGCONT)
 
     async def statuses(self) -> dict[ServerId, Status]:
@@ -281,11 +281,11 @@ class RealCluster:
         return await eventually(find, "a leader that a majority follows")
 
     async def put(self, key: bytes, value: bytes) -> None:
-        """Store a value through whoever leads."""
+        """Store a value through the leader."""
         await self.raft.propose(encode_command(Put(key, value)), timeout=TIMEOUT)
 
     async def get(self, key: bytes) -> bytes | None:
-        """Return what a key holds (None: nothing), linearizable."""
+        """Read a key linearizably. Return None if it does not exist."""
         answer = decode_answer(await self.raft.read(encode_query(Get(key)), timeout=TIMEOUT))
         assert isinstance(answer, Value)
         return answer.value if answer.found else None
@@ -310,13 +310,13 @@ class RealCluster:
 
 @pytest.fixture
 async def cluster(tmp_path: Path) -> AsyncIterator[RealCluster]:
-    """Three real servers, started; killed at the end, and no traceback in what they wrote."""
+    """Three running servers. Teardown kills them and checks their logs for tracebacks."""
     async with RealCluster(tmp_path) as cluster:
         yield cluster
 
 
 @pytest.fixture
 async def alone(tmp_path: Path) -> AsyncIterator[RealCluster]:
-    """One real server that needs no other, for what takes no majority to show."""
+    """A running cluster of one server, for tests that need no replication."""
     async with RealCluster(tmp_path, 1) as cluster:
         yield cluster

@@ -1,6 +1,6 @@
 """A clock for servers and clients in the test's own process, with real threads and sockets.
 
-A search for garbage, or a busy machine, may stop that process for longer than an election timeout.
+Garbage collection or a busy host may stall that process for longer than an election timeout.
 A leader would then step down and a client give up, and both would be right.
 """
 
@@ -15,10 +15,10 @@ from types import SimpleNamespace
 import pytest
 
 LONGEST_STEP = 0.010
-"""Seconds that count between two looks at the clock. The rest was a pause."""
+"""The most seconds that count between two ticks. Any excess is treated as a pause."""
 
 LIBRARY = frozenset({"client", "security", "server", "transport"})
-"""The folders whose tests have this clock. A laboratory shares its clock with other processes."""
+"""The folders whose tests use this clock. A lab cannot: it shares its clock with other processes."""
 
 
 @pytest.fixture(autouse=True)
@@ -30,7 +30,7 @@ def without_pauses(request: pytest.FixtureRequest) -> None:
 
 @pytest.fixture
 async def steady_clock() -> AsyncIterator[None]:
-    """Let the time of the event loop, and of its servers, stand still while the loop does."""
+    """Freeze the clock of the event loop and its servers while the loop is stalled."""
     real, loop = time.monotonic, asyncio.get_running_loop()
     seen = real(), real()  # the real time and ours, as one value: other threads read it
 
@@ -38,18 +38,18 @@ async def steady_clock() -> AsyncIterator[None]:
         then, ours = seen
         return ours + min(real() - then, LONGEST_STEP)
 
-    def look() -> None:
+    def tick() -> None:
         nonlocal seen, timer
         seen = real(), monotonic()
-        # Not from now: after a pause just here, this clock would never get that far.
-        timer = loop.call_at(seen[1] + LONGEST_STEP / 2, look)
+        # Relative to ``seen``: after a pause here, the clock would never reach a later time.
+        timer = loop.call_at(seen[1] + LONGEST_STEP / 2, tick)
 
-    timer: asyncio.Handle = loop.call_soon(look)
+    timer: asyncio.Handle = loop.call_soon(tick)
     with pytest.MonkeyPatch.context() as patch:
-        # Not for all: code that blocks the loop until some time is over would never return.
+        # Not patched globally: code that blocks the loop until a deadline would never return.
         patch.setattr(loop, "time", monotonic)
         patch.setattr("raft.clock.time", SimpleNamespace(monotonic=monotonic))
-        # This one measures how long it has kept the loop from turning.
+        # The applier measures how long it has blocked the loop, so it needs the real clock.
         patch.setattr("raft.server.applier.host_clock", lambda: real)
         yield
     timer.cancel()

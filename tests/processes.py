@@ -1,4 +1,4 @@
-"""Which processes still run of all that a test set in motion."""
+"""Finds the processes that a test has left running."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from pathlib import Path
 import psutil
 
 SECONDS = 5.0
-"""Real seconds within which nothing may be left: this much is promised."""
+"""Real seconds within which all processes of a run are guaranteed to exit."""
 
 
 def of_run(temporary: Path) -> list[psutil.Process]:
-    """Return the processes of a run: each has its temporary directory (TMPDIR) from the first."""
+    """Return the processes of a run, identified by the TMPDIR that they all inherit."""
     return [process for process in psutil.process_iter() if _belongs(process, str(temporary))]
 
 
@@ -22,11 +22,11 @@ def _belongs(process: psutil.Process, temporary: str) -> bool:
         inherited = process.environ().get("TMPDIR") == temporary
         return (named or inherited) and process.status() != psutil.STATUS_ZOMBIE
     except psutil.Error:
-        return False  # it is gone, or somebody else's
+        return False  # it has exited, or belongs to another user
 
 
 def assert_all_exit(temporary: Path) -> None:
-    """Fail unless every process of a run is gone in time."""
+    """Fail unless every process of a run exits within SECONDS."""
     end = time.monotonic() + SECONDS
     while (left := of_run(temporary)) and time.monotonic() < end:
         psutil.wait_procs(left, timeout=end - time.monotonic())

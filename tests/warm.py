@@ -1,8 +1,8 @@
 """Starts the command ``raft`` in milliseconds, from a process that has loaded it.
 
-The tests run it hundreds of times, and to load it takes a quarter of a second of processor time.
-What comes out is a process like any other: with a pid, signals, an exit status, and files and an
-environment of its own. Where the start itself is tested, it is started as people start it.
+The tests run it hundreds of times, and importing it takes a quarter of a second of CPU time.
+The result is an ordinary process, with its own pid, signals, exit status, files and environment.
+Tests of the start-up itself run the real command instead.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _context.set_forkserver_preload(["raft.cli.client_commands", "raft.cli.serve"])
 
 
 class WarmProcess:
-    """A process that runs a module, as ``asyncio.subprocess.Process`` is one."""
+    """A forked process with the interface of ``asyncio.subprocess.Process``."""
 
     def __init__(self, process: Any, stdout: asyncio.StreamReader) -> None:
         self.stdout = stdout
@@ -38,18 +38,18 @@ class WarmProcess:
 
     @property
     def returncode(self) -> int | None:
-        """The exit status, or the number of a signal, negated; None: it still runs."""
+        """The exit status, the negated signal number, or None while the process runs."""
         status: int | None = self._process.exitcode
         return status
 
     async def wait(self) -> int:
-        """Wait until it is gone; return its exit status."""
+        """Wait for the process to exit, and return its exit status."""
         await self._gone.wait()
         assert self.returncode is not None
         return self.returncode
 
     def send_signal(self, number: signal.Signals) -> None:
-        """Send it a signal, if it is still there."""
+        """Send a signal, unless the process has exited."""
         if self.returncode is None:
             os.kill(self.pid, number)
 
@@ -73,7 +73,7 @@ async def start(
 
 
 class _File:
-    """An open file that reaches the new process as a number there."""
+    """A file descriptor that is passed to the new process when pickled."""
 
     def __init__(self, number: int) -> None:
         self._number = number
@@ -90,13 +90,13 @@ def _inherited(file: Any) -> int:
 def _run(
     module: str, words: list[str], environment: dict[str, str], stdout: int, stderr: int
 ) -> None:
-    """Be that program, in the new process."""
+    """Run the module as ``__main__`` in the new process."""
     for number, file in enumerate((os.open(os.devnull, os.O_RDONLY), stdout, stderr)):
         os.dup2(file, number)
         os.close(file)
     encoding = environment.get("PYTHONIOENCODING")
     sys.stdin, sys.stdout, sys.stderr = (
-        open(number, mode, encoding=encoding)  # noqa: SIM115 - for good
+        open(number, mode, encoding=encoding)  # noqa: SIM115 - stays open
         for number, mode in enumerate("rww")
     )
     os.environ.clear()

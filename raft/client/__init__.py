@@ -1,4 +1,4 @@
-"""Sends requests to a cluster, and decides what to do if no answer comes."""
+"""How does a client find the leader, send requests and retry them safely?"""
 
 from raft.core.compat import keep_old_names
 

@@ -1,4 +1,4 @@
-"""A client's connection to one server: opened when it is needed, shared by all requests."""
+"""A client's connection to one server: opened on demand and shared by all requests."""
 
 from __future__ import annotations
 
@@ -36,26 +36,26 @@ Heard = Callable[[Index], None]
 """Called for every reply, with the index of the newest configuration that the server knows."""
 
 Columns = type[Proposals] | type[Queries]
-"""The frame for many commands, or for many linearizable queries."""
+"""The frame type that carries many commands, or many linearizable queries."""
 
 Answer = bytes | Reply
-"""The state machine's answer, or another reply if there is none."""
+"""The state machine's answer, or the reply that the server sent instead."""
 
 Answers = Sequence[Answer]
 
 Early = Callable[[int, Answer], None]
-"""Called with a reply that comes before those to others of its frame, and with its place there."""
+"""Called with a request's position in its frame and its reply, while other replies are missing."""
 
 
 class LostError(RaftError):
-    """The request was sent, and no reply came: the connection broke, or it took too long."""
+    """The request was sent, but the connection broke or timed out before the reply arrived."""
 
 
 class ServerConnection:
     """The connection to one server. ``open`` returns a Channel for requests.
 
-    The server may have moved. So the client calls it at its last ``address``, and at the same time
-    at the one that other servers name. The server that answers must prove who it is.
+    The server may have moved, so the client dials its last ``address`` and, concurrently, the
+    address that other servers report. Either way the server must authenticate.
     """
 
     def __init__(
@@ -67,12 +67,12 @@ class ServerConnection:
         clock: VirtualClock,
     ) -> None:
         self.address = address
-        """Where the server was reached last; before that, the address in the settings."""
-        self._told = ""
-        """The address that the other servers name."""
+        """Where the server was last reached; initially the address that the application gave."""
+        self._reported = ""
+        """The address that other servers report for this server."""
         self._server = server
         self._identity = identity
-        self._heard = heard
+        self._on_configuration = heard
         self._clock = clock
         self._opening: asyncio.Task[Channel] | None = None
         self._channel: Channel | None = None
@@ -86,10 +86,10 @@ class ServerConnection:
         return None if self._channel is None or self._channel.lost else self._channel
 
     async def open(self, patience: float | None = None) -> Channel:
-        """Return an open connection. Calls at the same time share one attempt.
+        """Return an open connection. Concurrent calls share one attempt.
 
-        Raises AccessDeniedError if the server refuses this client, and UnreachableError for any
-        other failure, also after ``patience`` seconds.
+        Raises AccessDeniedError if the server refuses this client, and UnreachableError on any
+        other failure or after ``patience`` seconds.
         """
         try:
             async with asyncio.timeout(patience):
@@ -113,7 +113,7 @@ class ServerConnection:
     @property
     def addresses(self) -> tuple[str, ...]:
         """The possible addresses of the server."""
-        return tuple(dict.fromkeys(filter(None, (self.address, self._told))))
+        return tuple(dict.fromkeys(filter(None, (self.address, self._reported))))
 
     async def _open(self) -> Channel:
         calls = [asyncio.create_task(self._call(address)) for address in self.addresses]
@@ -127,16 +127,16 @@ class ServerConnection:
         finally:
             for each in calls:
                 each.cancel()
-        raise _nowhere(errors)
+        raise _combined_error(errors)
 
     async def _call(self, address: str) -> Channel | UnreachableError:
-        channel = Channel(self._server, self._heard, self._leaving.discard, self._clock)
+        channel = Channel(self._server, self._on_configuration, self._leaving.discard, self._clock)
         try:
             await channel.connect(address, self._identity)
         except (HandshakeError, OSError) as error:
             return unreachable(self._server, address, error)
         if (first := self.ready) is not None:
-            channel.close()  # Another call was answered in the same turn of the loop.
+            channel.close()  # The other address answered in the same loop iteration.
             return first
         self._channel, self.address = channel, address
         return channel
@@ -144,7 +144,7 @@ class ServerConnection:
     def _opened(self, opening: asyncio.Task[Channel]) -> None:
         if self._opening is opening:
             self._opening = None
-        # Mark the error as seen, or asyncio would log it if nobody waits any more.
+        # Retrieve the exception, or asyncio logs it when no caller is left.
         if not opening.cancelled():
             opening.exception()
 
@@ -156,14 +156,14 @@ class ServerConnection:
     def move(self, address: str) -> None:
         """Connect to this address from now on."""
         if self.addresses != (address,):
-            self.address, self._told = address, ""
-            self._stop_opening()  # those that wait for it begin again
+            self.address, self._reported = address, ""
+            self._stop_opening()  # callers of ``open`` retry at the new address
             self.renew()
 
     def told(self, address: str) -> None:
-        """Note the address that another server names for this one."""
+        """Record the address that another server reports for this one."""
         if address not in self.addresses:
-            self._told = address
+            self._reported = address
             self._stop_opening()
 
     def renew(self) -> None:
@@ -192,17 +192,17 @@ def unreachable(
     return UnreachableError(server, str(error))
 
 
-def _nowhere(errors: Sequence[UnreachableError]) -> UnreachableError:
-    """Return the error for a server that was reached at none of its addresses."""
+def _combined_error(errors: Sequence[UnreachableError]) -> UnreachableError:
+    """Combine the errors from all addresses of a server into one."""
     denied = all(isinstance(error, AccessDeniedError) for error in errors)
     kind = AccessDeniedError if denied else UnreachableError
     return kind(errors[0].server, "; ".join(error.reason for error in errors))
 
 
 class Exchange:
-    """Requests that were sent together, and the replies to them so far.
+    """Requests that were sent in one frame, and the replies received so far.
 
-    ``then`` is called once: with all replies in their order, or with LostError.
+    ``then`` is called once, with all replies in request order or with a LostError.
     """
 
     __slots__ = ("_missing", "_replies", "deadline", "early", "ids", "patience", "then")
@@ -218,16 +218,16 @@ class Exchange:
         self.ids = ids
         self.patience = patience
         self.deadline = deadline
-        """The time of the loop until which all replies must be there."""
+        """The loop time at which the exchange times out."""
         self.then = then
         self.early = early
         self._replies: list[Answer | None] = []
         self._missing = len(ids)
 
     def take(self, first: int, replies: Sequence[Answer]) -> Answers | None:
-        """Add replies, the first to request ``first``; return all replies when none is missing.
+        """Add replies to consecutive ids from ``first``. Return all replies once none is missing.
 
-        A second reply to the same request is ignored.
+        A duplicate reply is ignored.
         """
         if len(replies) == len(self.ids):
             return replies
@@ -243,7 +243,7 @@ class Exchange:
 
 
 class Channel:
-    """One connection, and the requests that wait on it. They share one timer."""
+    """One connection and its pending requests, which share one timer."""
 
     def __init__(
         self,
@@ -253,19 +253,19 @@ class Channel:
         clock: VirtualClock,
     ) -> None:
         self.lost = False
-        self._gone = gone
+        self._on_closed = gone
         self._server = server
-        self._heard = heard
+        self._on_configuration = heard
         self._clock = clock
         self._connection: Connection | None = None
         self._next_id = 1
         self._waiting: dict[int, Exchange] = {}
-        """By the first id of each exchange."""
-        self._alarm: asyncio.TimerHandle | None = None
+        """The pending exchanges, by their first request id."""
+        self._timer: asyncio.TimerHandle | None = None
         self._leaving = False
 
     async def connect(self, address: str, identity: Identity) -> None:
-        """Connect and prove who we are. Raises what ``raft.transport.connect`` does."""
+        """Connect and authenticate. Raises the errors of ``raft.transport.connect``."""
         self._loop = asyncio.get_running_loop()
         self._connection = await connect(
             address, identity, Caller.CLIENT, self._server, self._receive, self._fail
@@ -274,8 +274,8 @@ class Channel:
     async def ask(self, request: Request, patience: float | None = None) -> Reply:
         """Send a request and return its reply.
 
-        Raises UnreachableError or InvalidRequestError when it was not sent; LostError when it was
-        and no reply came, or none within ``patience`` (seconds).
+        Raises UnreachableError or InvalidRequestError if the request was not sent. Raises LostError
+        if it was sent and the connection broke, or ``patience`` seconds passed, without a reply.
         """
         (ident,) = ids = self._new_ids(1)
         (reply,) = await self._replies(ids, ClientRequest(ident, request), patience)
@@ -284,12 +284,12 @@ class Channel:
     async def ask_all(
         self, columns: Columns, datas: Sequence[bytes], patience: float | None, early: Early
     ) -> Answers:
-        """Send commands, or queries, in one frame; return the replies in their order.
+        """Send commands or queries in one frame, and return the replies in request order.
 
-        Raises as ``ask`` does; then only those outcomes are known that came ``early``.
+        Raises as ``ask`` does. In that case only the outcomes passed to ``early`` are known.
         """
         ids = self._new_ids(len(datas))
-        return await self._replies(ids, _together(columns, ids, datas), patience, early)
+        return await self._replies(ids, _frame_for(columns, ids, datas), patience, early)
 
     def begin_all(
         self,
@@ -301,7 +301,7 @@ class Channel:
     ) -> Exchange:
         """Like ``ask_all``, but call ``then`` with the replies or the LostError."""
         ids = self._new_ids(len(datas))
-        return self._begin(ids, _together(columns, ids, datas), patience, then, early)
+        return self._begin(ids, _frame_for(columns, ids, datas), patience, then, early)
 
     async def _replies(
         self, ids: tuple[int, ...], frame: Frame, patience: float | None, early: Early | None = None
@@ -331,11 +331,11 @@ class Channel:
         except ValueError as error:
             raise InvalidRequestError(str(error)) from None
         if not sent:
-            raise UnreachableError(self._server, "it does not read what it is sent")
+            raise UnreachableError(self._server, "it is not reading from the connection")
         deadline = math.inf if patience is None else self._loop.time() + patience
         exchange = self._waiting[ids[0]] = Exchange(ids, patience, deadline, then, early)
-        if self._alarm is None or deadline < self._alarm.when():
-            self._set_alarm(deadline)
+        if self._timer is None or deadline < self._timer.when():
+            self._set_timer(deadline)
         return exchange
 
     def forget(self, exchange: Exchange) -> None:
@@ -355,13 +355,13 @@ class Channel:
         self._connection.send(ClientRequest(ident, request))
 
     def close_when_idle(self) -> None:
-        """Close it as soon as no request waits on it."""
+        """Close the connection once no request is pending."""
         self._leaving = True
         if not self._waiting:
             self.close()
 
     def close(self) -> None:
-        """Close it now; requests that wait raise LostError."""
+        """Close the connection now. Pending requests fail with LostError."""
         if self._connection is not None:
             self._connection.close("the client hung up")
 
@@ -369,7 +369,7 @@ class Channel:
 
     def _receive(self, frame: Frame) -> None:
         assert isinstance(frame, FromServer)
-        self._heard(frame.configuration)
+        self._on_configuration(frame.configuration)
         if isinstance(frame, Results):
             self._take_results(frame.ids, frame.datas)
         else:
@@ -377,10 +377,10 @@ class Channel:
             self._take(frame.id, (body.data if isinstance(body, Result) else body,))
 
     def _take_results(self, ids: tuple[int, ...], datas: tuple[bytes, ...]) -> None:
-        """Handle results. Most of the time, all of one exchange arrive together."""
+        """Dispatch results to their exchanges. Usually an exchange's results arrive together."""
         at = 0
         while at < len(ids):
-            exchange, count = self._whose(ids[at]), 1
+            exchange, count = self._exchange_of(ids[at]), 1
             if exchange is not None:
                 place = ids[at] - exchange.ids[0]
                 run = ids[at : at + len(exchange.ids) - place]
@@ -390,49 +390,49 @@ class Channel:
             at += count
 
     def _take(self, first: int, replies: Sequence[Answer]) -> None:
-        if (exchange := self._whose(first)) is None:
+        if (exchange := self._exchange_of(first)) is None:
             return
         if (answers := exchange.take(first, replies)) is not None:
             self._end(exchange, answers)
         elif exchange.patience is not None:
-            # The server is at work: the rest may take as long again.
+            # The server is making progress, so restart the timeout.
             exchange.deadline = self._loop.time() + exchange.patience
 
-    def _whose(self, ident: int) -> Exchange | None:
-        """Return the exchange that waits for this reply, None if there is none."""
+    def _exchange_of(self, ident: int) -> Exchange | None:
+        """Return the exchange that contains this request id, or None."""
         if (exchange := self._waiting.get(ident)) is not None:
             return exchange
-        those = (each for each in self._waiting.values() if each.ids[0] < ident <= each.ids[-1])
-        return next(those, None)
+        matches = (each for each in self._waiting.values() if each.ids[0] < ident <= each.ids[-1])
+        return next(matches, None)
 
-    def _set_alarm(self, deadline: float) -> None:
-        if self._alarm is not None:
-            self._alarm.cancel()
-            self._alarm = None
+    def _set_timer(self, deadline: float) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
         if deadline < math.inf:
-            self._alarm = self._loop.call_at(deadline, self._time_out)
+            self._timer = self._loop.call_at(deadline, self._time_out)
 
     def _time_out(self) -> None:
-        """End the requests whose time is over, and set the timer for the next one."""
+        """Fail the exchanges that have timed out, and set the timer for the next deadline."""
         now = self._loop.time()
         late = [exchange for exchange in self._waiting.values() if exchange.deadline <= now]
         for exchange in late:
             if self._clock.rate == 0 and exchange.patience is not None:
-                exchange.deadline = now + exchange.patience  # nobody can answer meanwhile
+                exchange.deadline = now + exchange.patience  # frozen servers cannot answer
             else:
                 self._end(exchange, LostError(f"no answer within {exchange.patience:g} s"))
-        self._set_alarm(min((each.deadline for each in self._waiting.values()), default=math.inf))
+        self._set_timer(min((each.deadline for each in self._waiting.values()), default=math.inf))
 
     def _fail(self, reason: str) -> None:
         self.lost = True
-        self._set_alarm(math.inf)
+        self._set_timer(math.inf)
         for exchange in list(self._waiting.values()):
             self._end(exchange, LostError(reason))
-        self._gone(self)
+        self._on_closed(self)
 
 
-def _together(columns: Columns, ids: tuple[int, ...], datas: Sequence[bytes]) -> Frame:
-    """Return the frame for commands or queries; a single one has a frame of its own kind."""
+def _frame_for(columns: Columns, ids: tuple[int, ...], datas: Sequence[bytes]) -> Frame:
+    """Return the frame for commands or queries. A single one is sent as a ClientRequest."""
     if len(ids) > 1:
         return columns(ids, tuple(datas))
     (data,) = datas
@@ -463,7 +463,7 @@ async def observe(
             case ObservationsLost(count):
                 events.miss(count)
             case ServerState() | DiskBusy():
-                pass  # these are not events of the server
+                pass  # not core events
             case event:
                 events.push([event])
 
@@ -478,4 +478,4 @@ async def observe(
             errors.append(unreachable(server, address, error))
         else:
             return connection, events
-    raise _nowhere(errors)
+    raise _combined_error(errors)

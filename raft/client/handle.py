@@ -1,4 +1,4 @@
-"""``Raft``: the handle with which an application uses a cluster, and changes its members."""
+"""``Raft``: the client through which an application uses a cluster and changes its membership."""
 
 from __future__ import annotations
 
@@ -58,38 +58,38 @@ from raft.wire.frames import (
 )
 
 LOOK_TIMEOUT = 1.0
-"""Real seconds for one look at a server that is waited for."""
+"""Real seconds to wait for each status request of ``Raft.wait``."""
 
 Answer = TypeVar("Answer", bound=Reply)
 
 
 class Raft:
-    """A handle on one cluster; any number of requests may be under way at once.
+    """A client of one cluster. Any number of requests may be in flight at once.
 
-    This one is for a program that *uses* a cluster whose servers run elsewhere. A program that
-    *is* one of the servers takes a :class:`raft.Member`, which does all that this one does.
+    Use this class when the servers run in other processes. A program that is itself one of the
+    servers uses :class:`raft.Member`, which has all the methods of this class.
 
-    ``servers`` maps ids to ``HOST:PORT``. The handle finds the leader among them, and learns from
-    the cluster which members join later or move to another address. Use it as ``async with
+    ``servers`` maps ids to ``HOST:PORT``. The client finds the leader among them, and learns from
+    the cluster about members that join later or change their address. Use it as ``async with
     Raft(servers, cluster, secret) as raft``; if the servers have certificates, pass a Certificate
     instead of the secret. Raises ValueError for an invalid id, address, cluster name or secret.
 
-    Every request ends: with its answer, or with a RaftError, which says whether anything was done.
-    (``raft.errors`` lists them.) If ``server`` names a server that the handle does not know, all
-    methods raise UnknownServerError. Timeouts are in real seconds. With None a request waits for
-    ever. With an ``asyncio.Timeout`` that is not entered yet, it waits until that expires.
+    Every request returns its answer or raises a RaftError, whose type shows whether the request
+    may have taken effect (see ``raft.errors``). All methods raise UnknownServerError if ``server``
+    is an id that the client does not know. A timeout is a number of real seconds, None to wait
+    indefinitely, or an ``asyncio.Timeout`` that has not been entered yet.
 
-    Commands are sent in a session, with numbers. So they can be sent again until they are answered,
-    and are still carried out only once. The first command opens the session, which adds an entry to
-    the log. It is closed with the handle, or expires (``raft.machine.sessions``). With
-    ``sessions=False`` a command has no number, and is never sent again once it may be in a log.
+    Commands carry a session id and a sequence number, so the client can retry them and they are
+    still applied exactly once. The first command opens the session, which appends an entry to the
+    log. The session ends when the client closes, or it expires (``raft.machine.sessions``). With
+    ``sessions=False``, a command is never retried once it may have reached a log.
 
-    ``clock`` is the servers' clock, if somebody can stop it: while it stands still, no server is
-    given up because it does not answer.
+    Pass the servers' ``clock`` if it can be frozen. While it is frozen, the client does not give up
+    on a server for failing to answer.
     """
 
     id: ServerId | None = None
-    """The id of the server in this process, None without one."""
+    """The id of the server in this process, or None for a plain client."""
 
     def __init__(
         self,
@@ -125,7 +125,7 @@ class Raft:
     def close(self) -> None:
         """Close the session and all connections.
 
-        Open requests end as if the connection to their servers was lost. Event iterators end.
+        Pending requests fail as if their connections were lost. Event iterators end.
         """
         self._closed = True
         for connection, events in self._observing.items():
@@ -137,11 +137,11 @@ class Raft:
 
     @property
     def servers(self) -> dict[ServerId, str]:
-        """The servers that are known, and where they listen."""
+        """The known servers and their addresses."""
         return self._router.servers
 
     def moved(self, server: ServerId, address: str) -> None:
-        """Reach a server at ``HOST:PORT`` from now on. Raises ValueError, UnknownServerError."""
+        """Dial a server at ``HOST:PORT`` from now on. Raises ValueError, UnknownServerError."""
         self._router.move(server, address)
 
     def prefer(self, server: ServerId) -> None:
@@ -170,7 +170,7 @@ class Raft:
         timeout: Limit,  # noqa: ASYNC109
         server: ServerId | None,
     ) -> Answer:
-        """Ask a server, or the leader, for something that every server can do."""
+        """Send a request that any server can handle to ``server``, or to the leader if None."""
         if server is not None:
             return await self._ask(answer, request, timeout, server)
         reply = await self._router.ask_leader(request, timeout)
@@ -185,13 +185,13 @@ class Raft:
         timeout: Limit = 5.0,  # noqa: ASYNC109
         server: ServerId | None = None,
     ) -> bytes:
-        """Replicate and apply a command; return what the state machine answered.
+        """Replicate and apply a command, and return the state machine's answer.
 
-        With ``server``, only that server is asked, once, and without a session. A leader that is
-        too busy is asked again until the time is up. Commands that wait at the same time may be
-        carried out in any order: small ones pass large ones, and some are sent again.
+        A busy leader is retried until the timeout. With ``server``, the command goes only to that
+        server, once, and without a session. Concurrent commands may be applied in any order: small
+        ones overtake large ones, and some are retried.
 
-        Raises OutcomeUnknownError if the command may have been carried out. If nothing was done,
+        Raises OutcomeUnknownError if the command may have been applied. If it had no effect,
         raises InvalidRequestError, NoLeaderError, BusyError, TransferringError or
         AccessDeniedError; with ``server`` also NotLeaderError or UnreachableError. Raises TypeError
         if ``command`` is not bytes.
@@ -212,10 +212,9 @@ class Raft:
     ) -> bytes:
         """Return the state machine's answer to a query.
 
-        The answer includes every command that was acknowledged before the call, unless
-        ``consistency`` says otherwise. With ``server``, that server answers, even if it does not
-        lead; only a read by lease needs the leader. Raises as :meth:`propose` does, but never
-        OutcomeUnknownError.
+        By default the read is linearizable: it reflects every command that was acknowledged before
+        the call. With ``server``, that server answers even if it is not the leader; only a lease
+        read requires the leader. Raises as :meth:`propose` does, but never OutcomeUnknownError.
         """
         query = _as_bytes(query, "a query")
         if server is None and consistency is Consistency.LINEARIZABLE:
@@ -230,7 +229,7 @@ class Raft:
         server: ServerId | None = None,
         timeout: Limit = 5.0,  # noqa: ASYNC109
     ) -> Status:
-        """Return the state of a server, or of the leader, in numbers.
+        """Return the role, term, log indexes and configuration of ``server``, or of the leader.
 
         Raises UnreachableError or AccessDeniedError, and NoLeaderError if no ``server`` was given.
         """
@@ -242,10 +241,10 @@ class Raft:
         timeout: float | None = 30.0,  # noqa: ASYNC109
         server: ServerId | None = None,
     ) -> Status:
-        """Wait until ``condition`` is true for the status of a server, or the leader; return it.
+        """Poll the status of ``server``, or of the leader, and return it once ``condition`` holds.
 
-        ``await raft.wait(lambda status: status.last_applied >= 100)``. Raises NotInTimeError, and
-        AccessDeniedError if a server refuses this client.
+        For example: ``await raft.wait(lambda status: status.last_applied >= 100)``. Raises
+        NotInTimeError on timeout, and AccessDeniedError if a server refuses this client.
         """
         deadline = Deadline(math.inf if timeout is None else timeout)
         status, why = None, ""
@@ -255,7 +254,7 @@ class Raft:
             except (AccessDeniedError, UnknownServerError):
                 raise
             except RaftError as error:
-                # The last request may have had nearly no time: its error says nothing new.
+                # The last request may have had almost no time, so prefer an earlier result.
                 if deadline.left > 0 or not (why or status):
                     why = str(error)
             else:
@@ -271,9 +270,9 @@ class Raft:
 
         ``async for event in raft.events()`` gives the events of :mod:`raft.core.events`:
         RoleChanged, LeaderChanged, CommitAdvanced, ConfigurationChanged and others. If the reader
-        is too slow, events are dropped, and an ObservationsLost says how many. The iterator raises
-        UnreachableError when the connection is lost, AccessDeniedError if the server refuses
-        observers, and NoLeaderError. It ends when this handle is closed.
+        is too slow, events are dropped, and an ObservationsLost gives their number. The iterator
+        raises UnreachableError when the connection is lost, AccessDeniedError if the server refuses
+        observers, and NoLeaderError. It ends when this client is closed.
         """
         return self._observed(server)
 
@@ -291,14 +290,16 @@ class Raft:
                 yield event
         finally:
             del self._observing[connection]
-            connection.close("the observer has seen enough")
+            connection.close("the observer stopped reading")
 
     async def transfer_leadership(
         self,
         to: ServerId | None = None,
         timeout: Limit = 5.0,  # noqa: ASYNC109
     ) -> ServerId:
-        """Hand leadership to ``to``, or (None) to the best voter; return the new leader.
+        """Transfer leadership to ``to``, and return the new leader.
+
+        By default the leader chooses the most up-to-date responsive voter.
 
         Raises ImpossibleError if that server cannot lead, GivenUpError if the transfer failed, and
         as :meth:`propose` does.
@@ -311,9 +312,9 @@ class Raft:
         server: ServerId | None = None,
         timeout: Limit = 30.0,  # noqa: ASYNC109
     ) -> Index:
-        """Let a server, or the leader, take a snapshot; return the index of its last entry.
+        """Take a snapshot on ``server``, or on the leader. Return its last included index.
 
-        The snapshot replaces the log of that server up to there (§7).
+        The snapshot replaces that server's log up to this index (§7).
         """
         return (await self._ask_server(SnapshotTaken, TakeSnapshot(), timeout, server)).index
 
@@ -322,18 +323,18 @@ class Raft:
         server: ServerId,
         timeout: Limit = 5.0,  # noqa: ASYNC109
     ) -> Status:
-        """Let a server forget a leader that is known to be dead.
+        """Make a server forget a leader that is known to be dead.
 
-        With check-quorum, the server would otherwise vote for nobody else for an election timeout.
-        The leader must not run any more: if it is only cut off, it could still answer lease reads,
-        with old data (thesis §6.4.1).
+        With check-quorum, the server would otherwise refuse to vote for one election timeout. The
+        leader must have stopped: if it is only partitioned, it could still answer lease reads with
+        stale data (thesis §6.4.1).
         """
         return await self._ask(Status, ForgetLeader(), timeout, server)
 
     # --- Members ---------------------------------------------------------------------------------
 
     async def members(self, timeout: Limit = 5.0) -> Members:  # noqa: ASYNC109
-        """Return the members of the cluster, and how much of the log each is known to have."""
+        """Return the configuration, and the replication progress of each member."""
         members = await self._ask(Members, MembersQuery(), timeout)
         self._router.learn(members)
         return members
@@ -346,18 +347,16 @@ class Raft:
         *,
         force: bool = False,
     ) -> Members:
-        """Change the members of the cluster; return the new ones when that is committed.
+        """Apply ``changes`` atomically, and return the new configuration once it is committed.
 
-        All changes are made together, or none.
+        With ``expected_index``, the change is made only if the current configuration still has this
+        :attr:`Members.index`. Take the index from a ``committed`` configuration: another leader can
+        replace an uncommitted one.
 
-        With ``expected_index``: only if the members are still those with this
-        :attr:`Members.index`. These must have been ``committed``; otherwise another leader may have
-        replaced them.
-
-        A change is refused if, after it, too few voters would answer the leader to commit anything,
-        or if it gives a vote to a learner that does not answer. With ``force`` it is made anyway,
-        which may stop the cluster until those servers are back. Then a leader that is removed does
-        not hand over first, either: the next one is elected after an election timeout.
+        The leader declines a change that would leave too few responsive voters to commit, or that
+        promotes an unresponsive learner. ``force`` overrides this, which may stall the cluster
+        until those servers return. With ``force``, a leader that is removed also skips the
+        leadership transfer, so the next leader is elected only after an election timeout.
 
         Raises ConfigurationMovedError, SilentError, ImpossibleError, ChangeInProgressError,
         NoCommitYetError, and as :meth:`propose` does.
@@ -375,10 +374,10 @@ class Raft:
         address: str,
         timeout: float = 10.0,  # noqa: ASYNC109
     ) -> Members:
-        """Add a server as a learner: it gets the log, but no vote. Does nothing if it is one.
+        """Add a server as a learner, which receives the log but does not vote.
 
-        This method and the next ones look at the members, ask for the missing change, and look
-        again. So they may be repeated after any error.
+        This method, :meth:`add`, :meth:`promote`, :meth:`demote` and :meth:`remove` are idempotent:
+        they read the configuration and request only what is missing. Retry them after any error.
         """
         change = AddLearner(server, address)
         return await reach(self, lambda now: () if server in now.learners else (change,), timeout)
@@ -389,10 +388,10 @@ class Raft:
         address: str,
         timeout: float = 60.0,  # noqa: ASYNC109
     ) -> Members:
-        """Add a server: as a learner, until it has caught up, and then as a voter.
+        """Add a server as a learner, wait until it has caught up, and promote it to voter.
 
-        A voter with an empty log would delay the cluster (thesis §4.2.1). Raises LaggingError if
-        the server did not catch up in time, or could not be promoted; then it stays a learner.
+        A voter with an empty log would delay commits (thesis §4.2.1). Raises LaggingError if the
+        server does not catch up in time or cannot be promoted. It then remains a learner.
         """
         deadline = Deadline(timeout)
         if server in (await self.members(deadline.left)).voters:
@@ -409,9 +408,9 @@ class Raft:
         *,
         force: bool = False,
     ) -> Members:
-        """Make a learner a voter. Does nothing if it is one already.
+        """Make a learner a voter. Does nothing if it is already a voter.
 
-        Raises SilentError if it does not answer, unless the change is forced: see
+        Raises SilentError if the learner does not respond, unless the change is forced: see
         :meth:`change_membership`.
         """
 
@@ -430,10 +429,10 @@ class Raft:
         *,
         force: bool = False,
     ) -> Members:
-        """Make a voter a learner. Does nothing if it is one already.
+        """Make a voter a learner. Does nothing if it is already a learner.
 
-        Raises SilentError if the others would have no majority, unless the change is forced: see
-        :meth:`change_membership`.
+        Raises SilentError if no majority of the remaining voters responds, unless the change is
+        forced: see :meth:`change_membership`.
         """
         change = Demote(server)
 
@@ -451,8 +450,8 @@ class Raft:
     ) -> Members:
         """Remove a server from the cluster. Does nothing if it is not a member.
 
-        A leader that is removed hands over first. Raises SilentError if the others would have no
-        majority, unless the change is forced: see :meth:`change_membership`.
+        A leader transfers its leadership before it is removed. Raises SilentError if no majority of
+        the remaining voters responds, unless the change is forced: see :meth:`change_membership`.
         """
 
         def plan(now: Members) -> Changes:
@@ -468,7 +467,7 @@ def _require_ids(servers: Iterable[ServerId]) -> None:
 
 
 def _as_bytes(data: bytes | bytearray | memoryview, what: str) -> bytes:
-    """Return a copy of data that may change later. Raises TypeError for what is not bytes."""
+    """Return ``data`` as bytes, copied if it is mutable. Raises TypeError for other types."""
     if isinstance(data, bytes):
         return data
     if isinstance(data, bytearray | memoryview):

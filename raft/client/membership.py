@@ -1,8 +1,8 @@
-"""Makes changes of the members reliable.
+"""Idempotent membership changes.
 
-It looks at the members, asks for the missing change, and looks again. So a lost answer does no
-harm: the next look shows whether the change was made. And a change is only made if the members are
-still the ones that were looked at.
+``reach`` reads the configuration, requests the missing change, and reads it again. A lost reply is
+harmless, because the next read shows whether the change was made. Each change is conditional on the
+index of the configuration that was read.
 """
 
 from __future__ import annotations
@@ -26,26 +26,26 @@ from raft.errors import (
 from raft.wire.frames import Members
 
 LOOK_SECONDS = 0.05
-"""Real seconds between two looks."""
+"""Real seconds between two polls."""
 SILENT_SECONDS = 1.0
-"""Real seconds for which a server may not answer only because the machine is busy."""
+"""Real seconds to retry after SilentError: a server may be unresponsive only because of load."""
 ROUND_SECONDS = 0.3
 """Real seconds. A learner that gets all new entries within this time may become a voter."""
 
 Changes = tuple[Change, ...]
 Plan = Callable[[Members], Changes]
-"""Returns the missing changes for these members. Raises a RaftError if the goal is impossible."""
+"""Returns the changes that a configuration lacks. Raises RaftError if the goal is impossible."""
 
 
-_LOOKS_AGAIN = ChangeInProgressError, ConfigurationMovedError, OutcomeUnknownError, SilentError
-"""Errors after which the next look at the members shows what happened."""
+_RETRIED = ChangeInProgressError, ConfigurationMovedError, OutcomeUnknownError, SilentError
+"""Errors after which ``reach`` reads the configuration again and retries."""
 
 
 class Cluster(Protocol):
     """The part of a ``raft.Raft`` handle that this module needs."""
 
     async def members(self, timeout: float) -> Members:  # noqa: ASYNC109
-        """Return the members, and how far each follower's log is."""
+        """Return the configuration, and the replication progress of each member."""
 
     async def change_membership(
         self,
@@ -81,7 +81,7 @@ async def reach(
     *,
     force: bool = False,
 ) -> Members:
-    """Change the members until ``plan`` returns no changes; return the committed members."""
+    """Change the configuration until ``plan`` returns no changes; return it once committed."""
     deadline, asked = Deadline(timeout), False
     silence = Deadline(min(timeout, SILENT_SECONDS))
     while True:
@@ -97,8 +97,8 @@ async def reach(
         except RaftError as error:
             asked = asked or isinstance(error, OutcomeUnknownError)
             left = silence.left if isinstance(error, SilentError) else deadline.left
-            if not (isinstance(error, _LOOKS_AGAIN) and left > LOOK_SECONDS):
-                raise _unsure(error) if asked else error from None
+            if not (isinstance(error, _RETRIED) and left > LOOK_SECONDS):
+                raise _outcome_unknown(error) if asked else error from None
         else:
             if members.committed and not plan(members):
                 return members
@@ -109,18 +109,18 @@ async def reach(
 
 
 def _in_progress(members: Members) -> ChangeInProgressError:
-    """Return the error for members that are not committed yet.
+    """Return the error for a configuration that is not committed yet.
 
-    Another leader could replace them by others with the same index, and a change would then be made
-    to the wrong members.
+    Another leader could replace it with a different one at the same index, and a conditional change
+    would then apply to the wrong configuration.
     """
     detail = f"the change at index {members.index} is not over yet"
     who = members.leader or ServerId(0)
     return ChangeInProgressError(who, Refusal.CHANGE_IN_PROGRESS, detail)
 
 
-def _unsure(error: RaftError) -> OutcomeUnknownError:
-    """Return the error after a change that may have been made, because its answer is missing."""
+def _outcome_unknown(error: RaftError) -> OutcomeUnknownError:
+    """Wrap an error that follows a change whose outcome is unknown."""
     if isinstance(error, OutcomeUnknownError):
         return error
     return OutcomeUnknownError(f"the change may have been made; then: {error}")
@@ -128,7 +128,7 @@ def _unsure(error: RaftError) -> OutcomeUnknownError:
 
 @contextmanager
 def added_as_learner(server: ServerId) -> Iterator[None]:
-    """Raise LaggingError for all failures, because the server was already added as a learner."""
+    """Convert failures to LaggingError, which reports that the server remains a learner."""
     try:
         yield
     except (LaggingError, OutcomeUnknownError):
@@ -138,15 +138,15 @@ def added_as_learner(server: ServerId) -> Iterator[None]:
 
 
 async def wait_until_caught_up(cluster: Cluster, server: ServerId, deadline: Deadline) -> None:
-    """Wait until a learner has the log (thesis §4.2.1). Raises LaggingError.
+    """Wait until a learner has caught up with the leader (thesis §4.2.1). Raises LaggingError.
 
-    This works in rounds: in each, the learner gets all entries that exist when the round begins. If
-    a round is long, there are many new entries at its end; a short round shows that the learner
-    keeps up. A round that is over at the first look counts as short, however slow the network is.
+    In each round the learner receives all entries that existed when the round began. A long round
+    leaves many new entries; a short round shows that the learner keeps up. A round that is complete
+    at the first poll counts as short, however slow the network is.
     """
     while True:
         begun, goal = deadline.left, (await cluster.members(deadline.left)).last_index
-        looks = 1
+        polls = 1
         while (has := await _matched(cluster, server, deadline)) < goal:
             await asyncio.sleep(LOOK_SECONDS)
             if deadline.left < LOOK_SECONDS:
@@ -154,8 +154,8 @@ async def wait_until_caught_up(cluster: Cluster, server: ServerId, deadline: Dea
                     f"server {server} has the log up to {has} of {goal} after {deadline}; "
                     "it stays a learner"
                 )
-            looks += 1
-        if looks == 1 or begun - deadline.left < ROUND_SECONDS:
+            polls += 1
+        if polls == 1 or begun - deadline.left < ROUND_SECONDS:
             return
 
 

@@ -1,12 +1,12 @@
-"""The requests of one handle, in the order in which they are made.
+"""Queues and batches the requests of one client.
 
-Requests that are made in one turn of the event loop are sent together, in few frames, and so cost
-much less than alone. But each has its own result and its own timeout::
+Requests made in the same loop iteration share a few frames, which is much cheaper than one frame
+each. Every request still has its own result and timeout::
 
     ask a ─┐                        ┌─▶ batch  a b c ─┐
-    ask b ─┼─▶ queue, until there ──┤                 ├─▶ Router ─▶ the leader
-    ask c ─┘   is room for more     └─▶ batch  D ─────┘
-                                        (it is large, and delays no others)
+    ask b ─┼─▶ queue, while too ────┤                 ├─▶ Router ─▶ the leader
+    ask c ─┘   many are in flight   └─▶ batch  D ─────┘
+                                        (large: sent alone, so that it delays no other request)
 """
 
 from __future__ import annotations
@@ -38,19 +38,19 @@ from raft.wire.frames import (
 )
 
 MAX_UNDER_WAY = 1024
-"""The most requests of one kind that a handle sends without an answer; others wait."""
+"""The maximum number of in-flight requests in one queue. Further requests wait."""
 
 MAX_BATCH = 512
-"""The most requests that are sent together."""
+"""The maximum number of requests in one batch."""
 
 MAX_BATCH_BYTES = 64 * 1024
-"""The most bytes of requests that are sent together."""
+"""The maximum bytes of requests in one batch."""
 
 LARGE = 8 * 1024
-"""A request with more bytes is sent alone, after the small ones of the same turn."""
+"""A request with more bytes is sent alone, after the small ones of the same loop iteration."""
 
 MAX_LARGE_BYTES = 1024 * 1024
-"""With this many bytes of large requests under way, further ones wait, and small ones pass them."""
+"""With this many bytes of large requests in flight, further large ones wait; small ones do not."""
 
 _ANSWERED = Result(b"")
 
@@ -68,15 +68,15 @@ class Waiter:
         self, data: bytes, answer: asyncio.Future[bytes], since: float, deadline: float, ticket: int
     ) -> None:
         self.ticket = ticket
-        """Its place in the order of asking."""
+        """Increases in the order in which requests are made."""
         self.data = data
         self.answer = answer
-        """Also done when the caller has given up."""
+        """Cancelled or failed when the caller gives up."""
         self.since = since
         self.deadline = deadline
-        """When the caller began to wait, and until when, by the loop's clock."""
+        """``since`` and ``deadline`` are in loop time."""
         self.batch: Batch | None = None
-        """The batch that it is sent with; None while it waits."""
+        """The batch that carries the request, or None while it is queued."""
 
     def fail(self, error: BaseException) -> None:
         """Raise an error in the caller, if it still waits."""
@@ -93,7 +93,7 @@ class Batch(PendingRequest):
         self.waiters = waiters
         """The requests without an answer."""
         self.give_up: Callable[[], object] = _nothing
-        """Stops the attempt to get the answers."""
+        """Cancels the current attempt."""
         for waiter in waiters:
             waiter.batch = self
 
@@ -107,9 +107,9 @@ class Batch(PendingRequest):
         return [waiter.data for waiter in self.waiters]
 
     async def ask(self, channel: Channel, patience: float | None) -> Reply:
-        """Send the requests whose callers still wait, and return what ``take`` does.
+        """Send the requests whose callers still wait, and pass the replies to ``take``.
 
-        The requests whose callers gave up before this are never sent.
+        A request whose caller has already given up is not sent.
         """
         self.waiters = [waiter for waiter in self.waiters if not waiter.answer.done()]
         if not self.waiters:
@@ -118,14 +118,14 @@ class Batch(PendingRequest):
         return self.take(answers)
 
     def take_early(self, place: int, answer: Answer) -> None:
-        """Give a final reply to its caller, who need not wait for the replies to the others."""
+        """Deliver a final reply to its caller without waiting for the rest of the batch."""
         if isinstance(answer, bytes):
             self._answer(self.waiters[place], answer)
         elif self._is_final(answer):
             self._refuse(self.waiters[place], answer)
 
     def take(self, answers: Answers) -> Reply:
-        """Give the final replies to the callers; return the least certain of the others, if any."""
+        """Deliver the final replies. Return the least certain of the remaining replies, if any."""
         left: list[Waiter] = []
         reply: Reply = _ANSWERED
         for waiter, answer in zip(self.waiters, answers, strict=True):
@@ -134,7 +134,7 @@ class Batch(PendingRequest):
             elif self._is_final(answer):
                 self._refuse(waiter, answer)
             else:
-                # It stands for all that are left: "nothing was done" must be true of each.
+                # ``reply`` represents all of ``left``: it may claim "no effect" only if each does.
                 if not left or isinstance(reply, NotLeader | Declined):
                     reply = answer
                 left.append(waiter)
@@ -142,9 +142,9 @@ class Batch(PendingRequest):
         return reply
 
     def release(self) -> None:
-        """Drop what leads back to this batch, now that it is done.
+        """Break the reference cycles of a finished batch.
 
-        Python would else search for such cycles, and all callers would wait meanwhile.
+        Otherwise the garbage collector has to find them, which pauses all callers.
         """
         self.give_up = _nothing
 
@@ -157,51 +157,51 @@ class Batch(PendingRequest):
         waiter.fail(self.refusal(self.sent_to, reply))
 
     def _is_final(self, reply: Reply) -> bool:
-        """Tell whether a refusal is about this one request, and not about the server."""
+        """Return whether a refusal concerns this request, so that no other server would help."""
         if isinstance(reply, OutcomeUnknown):
             return not self.numbered
         return isinstance(reply, Rejected | AnswerTooLong)
 
     def out_of_time_for_one(self, when: str) -> RaftError:
-        """Return the error for one request whose time is up, while the others go on."""
+        """Return the timeout error for one request, without changing the state of the batch."""
         request = copy.copy(self)
         request.heard = dict(self.heard)
         return request.out_of_time(when, None)
 
 
 class RequestQueue:
-    """The commands, or the linearizable queries, of one handle: ``await ask`` one."""
+    """The queue of one client's commands, or of its linearizable queries."""
 
     def __init__(self, router: Router, columns: Columns) -> None:
         self._router = router
         self._columns = columns
         self._waiting: deque[Waiter] = deque()
-        self._passed: deque[Waiter] = deque()
-        """Large requests whose turn it was when too many bytes were under way."""
+        self._deferred: deque[Waiter] = deque()
+        """Large requests that were skipped because MAX_LARGE_BYTES were in flight."""
         self._tickets = count()
-        self._under_way: dict[Batch, None] = {}
-        """The batches that were sent, the oldest first."""
-        self._going = False
-        """Whether ``_go`` is scheduled for the next turn of the loop."""
-        self._tidying = False
-        self._alarm: asyncio.TimerHandle | None = None
+        self._in_flight: dict[Batch, None] = {}
+        """The batches that were sent, oldest first."""
+        self._send_scheduled = False
+        """Whether ``_send_queued`` is scheduled for the next loop iteration."""
+        self._cleanup_scheduled = False
+        self._timer: asyncio.TimerHandle | None = None
         self._served_at = -math.inf
-        """When the last answers arrived, by the loop's clock."""
+        """The loop time at which a batch last succeeded."""
 
     async def ask(self, data: bytes, timeout: Limit) -> bytes:  # noqa: ASYNC109
-        """Return the answer to one request. Raises RaftError of every kind."""
+        """Return the answer to one request. May raise any RaftError."""
         loop = asyncio.get_running_loop()
         now, deadline, limit = loop.time(), math.inf, None
         if isinstance(timeout, asyncio.Timeout):
             limit = timeout
         elif timeout is not None:
             deadline = now + timeout
-            if self._alarm is None or deadline < self._alarm.when():
-                self._set_alarm(deadline)
+            if self._timer is None or deadline < self._timer.when():
+                self._set_timer(deadline)
         waiter = Waiter(data, loop.create_future(), now, deadline, next(self._tickets))
         self._waiting.append(waiter)
-        if not self._going:
-            self._go_on()
+        if not self._send_scheduled:
+            self._schedule_send()
         try:
             if limit is None:
                 return await waiter.answer
@@ -210,57 +210,59 @@ class RequestQueue:
         except TimeoutError:
             error = self._out_of_time(waiter, "in time")
             self._sweep(late=True)
-            self._tidy_soon()
+            self._schedule_cleanup()
             raise error from None
-        except (asyncio.CancelledError, RuntimeError):  # the second: the limit is in use
-            waiter.answer.cancel()  # then it is not sent
-            self._tidy_soon()
+        except (asyncio.CancelledError, RuntimeError):  # RuntimeError: ``limit`` was entered before
+            waiter.answer.cancel()  # prevents the request from being sent
+            self._schedule_cleanup()
             raise
 
     # --- Sending ---------------------------------------------------------------------------------
 
-    def _room(self) -> int:
+    def _capacity(self) -> int:
         """Return how many more requests may be sent now."""
-        return MAX_UNDER_WAY - sum(len(batch.waiters) for batch in self._under_way)
+        return MAX_UNDER_WAY - sum(len(batch.waiters) for batch in self._in_flight)
 
-    def _large_room(self) -> int:
+    def _large_capacity(self) -> int:
         """Return how many more bytes of large requests may be sent now."""
-        sizes = (len(waiter.data) for batch in self._under_way for waiter in batch.waiters[:1])
+        sizes = (len(waiter.data) for batch in self._in_flight for waiter in batch.waiters[:1])
         return MAX_LARGE_BYTES - sum(size for size in sizes if size > LARGE)
 
-    def _go_on(self) -> None:
-        """Send the waiting requests at the end of this turn of the loop, with all new ones."""
-        if self._going:
+    def _schedule_send(self) -> None:
+        """Schedule ``_send_queued``, so that the requests of one loop iteration leave together."""
+        if self._send_scheduled:
             return
-        if (self._waiting or (self._passed and self._large_room() > 0)) and self._room() > 0:
-            self._going = True
-            asyncio.get_running_loop().call_soon(self._go)
+        if (
+            self._waiting or (self._deferred and self._large_capacity() > 0)
+        ) and self._capacity() > 0:
+            self._send_scheduled = True
+            asyncio.get_running_loop().call_soon(self._send_queued)
 
-    def _go(self) -> None:
-        self._going = False
+    def _send_queued(self) -> None:
+        self._send_scheduled = False
         for batch in self._next_batches():
-            self._under_way[batch] = None
+            self._in_flight[batch] = None
             self._send(batch)
 
     def _next_batches(self) -> list[Batch]:
-        """Take the requests that may be sent now; the large ones go last."""
-        room, size = self._room(), 0
+        """Dequeue the requests that may be sent now, and batch them. Large requests go last."""
+        capacity, size = self._capacity(), 0
         small: list[list[Waiter]] = [[]]
         large: list[list[Waiter]] = []
-        large_room = self._large_room()
-        while room > 0:
-            line = self._passed if self._passed and large_room > 0 else self._waiting
-            if not line:
+        large_capacity = self._large_capacity()
+        while capacity > 0:
+            queue = self._deferred if self._deferred and large_capacity > 0 else self._waiting
+            if not queue:
                 break
-            waiter = line.popleft()
+            waiter = queue.popleft()
             if waiter.answer.done():
                 continue
-            if len(waiter.data) > LARGE and large_room <= 0:
-                self._passed.append(waiter)
+            if len(waiter.data) > LARGE and large_capacity <= 0:
+                self._deferred.append(waiter)
                 continue
-            room -= 1
+            capacity -= 1
             if len(waiter.data) > LARGE:
-                large_room -= len(waiter.data)
+                large_capacity -= len(waiter.data)
                 large.append([waiter])
                 continue
             size += len(waiter.data)
@@ -274,7 +276,7 @@ class RequestQueue:
         return Batch(self._columns, waiters, numbered=False)
 
     def _send(self, batch: Batch) -> None:
-        """Send a batch to the last leader. Nearly always, that is enough."""
+        """Send a batch to the last known leader, and fall back to ``_search`` if that fails."""
         server, channel = self._router.leader, self._router.ready
         if server is None or channel is None:
             self._search(batch)
@@ -310,7 +312,7 @@ class RequestQueue:
             self._end(batch)
 
     def _search(self, batch: Batch) -> None:
-        """Look for a server that can answer, as long as a caller waits."""
+        """Try the servers in turn, for as long as any caller of the batch waits."""
 
         async def search() -> None:
             async with self._router.limited(batch, None):
@@ -319,7 +321,7 @@ class RequestQueue:
         def searched(task: asyncio.Task[None]) -> None:
             if not task.cancelled():
                 error = task.exception()
-                if batch in self._under_way:  # else it was given up just before
+                if batch in self._in_flight:  # otherwise it has just been abandoned
                     self._end(batch, error)
 
         task = asyncio.create_task(search())
@@ -327,39 +329,39 @@ class RequestQueue:
         batch.give_up = task.cancel
 
     def _end(self, batch: Batch, error: BaseException | None = None) -> None:
-        """Note that a batch is done, and send the next requests."""
+        """Finish a batch, and send the next requests."""
         if error is None:
             self._served_at = asyncio.get_running_loop().time()
         else:
             for waiter in batch.waiters:
                 waiter.fail(error)
-        self._let_go(batch)
-        self._go_on()
+        self._discard(batch)
+        self._schedule_send()
 
-    def _let_go(self, batch: Batch) -> None:
-        """Forget a batch that is done, or that was given up."""
-        self._under_way.pop(batch, None)
+    def _discard(self, batch: Batch) -> None:
+        """Remove a finished or abandoned batch."""
+        self._in_flight.pop(batch, None)
         batch.release()
 
     # --- Timeouts and cancellation ---------------------------------------------------------------
 
-    def _everybody(self) -> Iterator[Waiter]:
-        yield from self._passed
+    def _all_waiters(self) -> Iterator[Waiter]:
+        yield from self._deferred
         yield from self._waiting
-        for batch in self._under_way:
+        for batch in self._in_flight:
             yield from batch.waiters
 
-    def _set_alarm(self, deadline: float) -> None:
-        if self._alarm is not None:
-            self._alarm.cancel()
-            self._alarm = None
+    def _set_timer(self, deadline: float) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
         if deadline < math.inf:
-            self._alarm = asyncio.get_running_loop().call_at(deadline, self._time_out)
+            self._timer = asyncio.get_running_loop().call_at(deadline, self._time_out)
 
     def _time_out(self) -> None:
-        """End the requests whose time is up, and set the timer for the next one."""
+        """Fail the requests that have timed out, and set the timer for the next deadline."""
         now, urgent = asyncio.get_running_loop().time(), math.inf
-        for waiter in self._everybody():
+        for waiter in self._all_waiters():
             if waiter.answer.done():
                 continue
             if waiter.deadline <= now:
@@ -367,20 +369,20 @@ class RequestQueue:
                 waiter.fail(self._out_of_time(waiter, f"within {patience:g} s"))
             else:
                 urgent = min(urgent, waiter.deadline)
-        self._set_alarm(urgent)
+        self._set_timer(urgent)
         self._sweep(late=True)
-        self._tidy_soon()
+        self._schedule_cleanup()
 
     def _out_of_time(self, waiter: Waiter, when: str) -> RaftError:
-        """Return the error for a request whose time is up."""
+        """Return the error for a request that has timed out."""
         if waiter.batch is not None:
             return waiter.batch.out_of_time_for_one(when)
         if self._served_at > waiter.since and (server := self._router.leader) is not None:
             return BusyError(
                 server,
                 Refusal.BUSY,
-                f"it had no room for this request {when}: too many others of this client were "
-                "under way",
+                f"it had no room for this request {when}: this client had too many other requests "
+                "in flight",
             )
         request = PendingRequest(Propose(b""))
         if (ahead := self._ahead) is not None:
@@ -391,28 +393,28 @@ class RequestQueue:
 
     @property
     def _ahead(self) -> PendingRequest | None:
-        """The oldest open request, for which the waiting ones must wait."""
-        return next(iter(self._under_way), None)
+        """The oldest in-flight request, which blocks the queued ones."""
+        return next(iter(self._in_flight), None)
 
-    def _tidy_soon(self) -> None:
-        """Let go of the requests of all callers who give up in this turn of the loop."""
-        if not self._tidying:
-            self._tidying = True
-            asyncio.get_running_loop().call_soon(self._tidy)
+    def _schedule_cleanup(self) -> None:
+        """Schedule one cleanup for all callers that give up in this loop iteration."""
+        if not self._cleanup_scheduled:
+            self._cleanup_scheduled = True
+            asyncio.get_running_loop().call_soon(self._clean_up)
 
-    def _tidy(self) -> None:
-        self._tidying = False
-        self._waiting, self._passed = (
-            deque(waiter for waiter in line if not waiter.answer.done())
-            for line in (self._waiting, self._passed)
+    def _clean_up(self) -> None:
+        self._cleanup_scheduled = False
+        self._waiting, self._deferred = (
+            deque(waiter for waiter in queue if not waiter.answer.done())
+            for queue in (self._waiting, self._deferred)
         )
         self._sweep()
 
     def _sweep(self, *, late: bool = False) -> None:
-        """Stop batches without callers. ``late``: their servers did not answer in time."""
-        for batch in [batch for batch in self._under_way if batch.deserted]:
+        """Cancel batches whose callers are all gone. With ``late``, distrust their servers."""
+        for batch in [batch for batch in self._in_flight if batch.deserted]:
             if late and batch.sent_to is not None:
                 self._router.distrust(batch.sent_to)
             batch.give_up()
-            self._let_go(batch)
-        self._go_on()
+            self._discard(batch)
+        self._schedule_send()

@@ -1,21 +1,20 @@
-"""Decides which server gets a request, and what happens if it does not answer.
+"""Chooses the server for each request, and decides whether a failed request may be retried.
 
-A request is sent to the server that answered last. If that one does not carry it out, all others
-are asked, one after the other; then, after a pause, all again, until the time is up. If a server
-does not answer, the next step depends on the request:
+A request goes first to the server that answered last. If that server does not execute it, the
+router tries all others in turn, pauses, and repeats until the timeout. When a server does not
+answer, the next step depends on the request:
 
-======================================  ===========================================================
-it was not sent                         ask the next server: nothing was done
-a query                                 ask the next server: a query changes nothing
-a command with a number                 ask the next server: by the number the servers know whether
-                                        they have it already (``raft.client.session``)
-any other command                       stop: it may be in a log, and could be carried out twice
-(§8).
-                                        The application gets an OutcomeUnknownError
-======================================  ===========================================================
+==========================  =======================================================================
+a request that was unsent   try the next server: it had no effect
+a query                     try the next server: a query changes nothing
+a command in a session      try the next server: its sequence number identifies a duplicate
+                            (``raft.client.session``)
+any other command           raise OutcomeUnknownError: it may be in a log, and a retry could apply
+                            it twice (§8)
+==========================  =======================================================================
 
-``Router.may_go_on`` handles all other refusals. When the time is up, the error says whether the
-request may have been carried out (``PendingRequest.out_of_time``).
+``Router.may_go_on`` handles explicit refusals. After a timeout, the type of the error shows whether
+the request may have taken effect (``PendingRequest.out_of_time``).
 """
 
 from __future__ import annotations
@@ -67,17 +66,17 @@ from raft.wire.frames import (
 )
 
 PATIENCE = 1.0
-"""Real seconds to wait for one server, to connect or to answer, before the next one is asked.
+"""Real seconds to wait for one server to connect or answer, before trying the next.
 
-Doubled in each round. Commands without a number wait for their answer until their time is up.
+Doubles in each round. A command without a session waits for its answer until its own timeout.
 """
 
 PAUSE_MIN = 0.050
 PAUSE_MAX = 0.5
-"""Real seconds between two rounds through all servers: an election takes its time."""
+"""Real seconds between two rounds through all servers, to give an election time to finish."""
 
 LEARN_SECONDS = 5.0
-"""Real seconds for one attempt to learn the members; a later reply begins the next one."""
+"""Real seconds for one attempt to fetch the configuration. A later reply triggers a retry."""
 
 Limit = float | asyncio.Timeout | None
 """How long a request may take, in real seconds: see ``raft.client.handle.Raft``."""
@@ -97,7 +96,7 @@ _ANSWERS: dict[type[Request], type[Reply]] = {
 class Router:
     """Sends requests to the servers of one cluster.
 
-    ``servers`` are the first ones; the router learns from them about later members. Raises
+    ``servers`` is the initial list; the router learns about later members from them. Raises
     ValueError for an invalid address.
     """
 
@@ -120,7 +119,7 @@ class Router:
             self._add(server, address)
 
     def close(self) -> None:
-        """Close all connections. Open requests end as if the connections were lost."""
+        """Close all connections. Pending requests fail as if the connections were lost."""
         if self._learning is not None:
             self._learning.cancel()
         for connection in self._connections.values():
@@ -136,7 +135,7 @@ class Router:
         return self._connection(server).addresses
 
     def move(self, server: ServerId, address: str) -> None:
-        """Reach a server at ``HOST:PORT`` from now on. Raises ValueError, UnknownServerError."""
+        """Dial a server at ``HOST:PORT`` from now on. Raises ValueError, UnknownServerError."""
         parse_address(address)
         self._connection(server).move(address)
 
@@ -148,7 +147,7 @@ class Router:
     async def ask(self, body: Request, timeout: Limit, server: ServerId | None = None) -> Reply:  # noqa: ASYNC109 - its end decides the outcome
         """Return the answer to a request, from ``server`` (asked once) or from any that can answer.
 
-        The answer has the type that belongs to the request. Raises RaftError of every kind.
+        The type of the answer matches the request (``_ANSWERS``). May raise any RaftError.
         """
         request = PendingRequest(body)
         async with self.limited(request, timeout, server):
@@ -174,7 +173,7 @@ class Router:
         timeout: Limit,  # noqa: ASYNC109
         server: ServerId | None = None,
     ) -> AsyncIterator[None]:
-        """Limit the time of a request. If it fails, raise the error that says what is certain."""
+        """Apply a timeout. A failure becomes OutcomeUnknownError if the request may have run."""
         if isinstance(timeout, asyncio.Timeout):
             limit, within = timeout, "in time"
         elif timeout is None:
@@ -190,7 +189,7 @@ class Router:
             raise request.out_of_time(within, server) from None
         except RaftError as error:
             if request.unsure and not isinstance(error, OutcomeUnknownError):
-                raise OutcomeUnknownError(f"it may have been carried out; then: {error}") from None
+                raise OutcomeUnknownError(f"it may have been applied; then: {error}") from None
             raise
 
     def tell(self, request: Request) -> None:
@@ -207,7 +206,7 @@ class Router:
     # --- One request -----------------------------------------------------------------------------
 
     async def search(self, request: PendingRequest) -> Reply:
-        """Ask server after server, round after round, until one can answer."""
+        """Try all servers in rounds until one answers the request."""
         rounds = _rounds()
         while True:
             patience, pause = next(rounds)
@@ -227,14 +226,14 @@ class Router:
             request.asked, request.hint = frozenset(), None
 
     def _next(self, request: PendingRequest) -> ServerId | None:
-        """Return the next server to ask: the one named as leader, the last leader, or another."""
+        """Return the next untried server: the hinted leader, the last leader, then the rest."""
         for server in (request.hint, self.leader, *self._order):
             if server in self._connections and server not in request.asked:
                 return server
         return None
 
     def may_go_on(self, request: PendingRequest, server: ServerId, error: RaftError) -> bool:
-        """Note why a server did not carry out a request; tell whether to go on with others."""
+        """Record why a server did not execute a request. Return whether to keep trying."""
         request.asked |= {server}
         request.heard[server] = str(error)
         match error:
@@ -247,7 +246,7 @@ class Router:
             case DeclinedError(passes=True):
                 request.answered, request.declined = True, error
                 if not request.suits_anybody:
-                    request.asked = frozenset(self._order)  # it leads: nobody else can do it now
+                    request.asked = frozenset(self._order)  # the leader declined: end this round
             case _:
                 return False
         return True
@@ -261,8 +260,8 @@ class Router:
     ) -> Reply:
         """Ask one server. Wait ``to_connect`` seconds for a connection, ``to_answer`` for a reply.
 
-        Raises UnreachableError when there is no answer and another server may be asked,
-        OutcomeUnknownError when none may, and the error that belongs to any other reply.
+        Without a reply, raises UnreachableError if a retry is safe and OutcomeUnknownError if it is
+        not. For a refusal, raises the matching error.
         """
         connection = self._connection(server)
         outcome: Reply | RaftError
@@ -275,7 +274,7 @@ class Router:
         return self.judge(server, request, outcome)
 
     def judge(self, server: ServerId, request: PendingRequest, outcome: Reply | RaftError) -> Reply:
-        """Return the reply if it is the answer. Raises as ``_ask_one`` does."""
+        """Return ``outcome`` if it answers the request. Otherwise raise as ``_ask_one`` does."""
         if isinstance(outcome, RaftError):
             self.distrust(server)
             if isinstance(outcome, LostError):
@@ -290,7 +289,7 @@ class Router:
         raise request.refusal(server, outcome)
 
     def _follow(self, server: ServerId, reply: NotLeader) -> None:
-        """Note which server leads, according to one that does not."""
+        """Update ``leader`` from a NotLeader reply."""
         if reply.leader is not None:
             self._add(reply.leader, reply.address)
         if self.leader == server:
@@ -302,7 +301,7 @@ class Router:
         return self._connections[server]
 
     def distrust(self, server: ServerId) -> None:
-        """Move a server that gave no answer to the end of the order, and connect to it anew.
+        """Move an unresponsive server to the end of the order, and reconnect to it.
 
         A paused process keeps its old connections, but it completes no new handshake.
         """
@@ -312,7 +311,7 @@ class Router:
         if self.leader == server:
             self.leader = None
 
-    # --- Servers that come and go ----------------------------------------------------------------
+    # --- Membership ------------------------------------------------------------------------------
 
     def _add(self, server: ServerId, address: str) -> None:
         """Add a server, or its new address, unless the address is invalid."""
@@ -324,12 +323,12 @@ class Router:
             known.told(address)
             return
         self._connections[server] = ServerConnection(
-            server, address, self._identity, self._heard, self._clock
+            server, address, self._identity, self._on_configuration, self._clock
         )
         self._order.append(server)
 
-    def _heard(self, configuration: Index) -> None:
-        """If a reply shows that there is a newer configuration, ask for the members."""
+    def _on_configuration(self, configuration: Index) -> None:
+        """Fetch the configuration if a reply shows that it has changed."""
         if configuration > self._configuration and self._learning is None:
             self._learning = asyncio.create_task(self._learn())
 
@@ -344,60 +343,60 @@ class Router:
             self._learning = None
 
     def learn(self, members: Members) -> None:
-        """Add these members, and ask them before all other servers."""
+        """Add these members, and try them before any server that is not a member."""
         for known in members.addresses:
             self._add(known.server, known.address)
-        there = {*members.voters, *members.outgoing, *members.learners}
-        self._order.sort(key=lambda server: server not in there)
+        member_ids = {*members.voters, *members.outgoing, *members.learners}
+        self._order.sort(key=lambda server: server not in member_ids)
         if members.committed:
             self._configuration = max(self._configuration, members.index)
 
 
 @dataclass(slots=True, eq=False)
 class PendingRequest:
-    """A request, and what happened to it so far."""
+    """A request and its retry state."""
 
     body: Request
     numbered: bool = False
-    """It is a command that is carried out only once, even if it is sent again."""
+    """Whether it has a sequence number, so that a retry cannot apply it twice."""
     unsure: bool = False
-    """It was sent, and may have been carried out, but the answer is missing."""
+    """Whether an unanswered attempt may have taken effect."""
     sent_to: ServerId | None = None
-    """The server that may be working on it."""
+    """The server that may be executing it."""
     asked: frozenset[ServerId] = frozenset()
     """The servers that are not asked again before the next pause."""
     hint: ServerId | None = None
     """The leader, according to the last server that was asked."""
     answered: bool = False
-    """At least one server replied."""
+    """Whether at least one server replied."""
     declined: DeclinedError | None = None
-    """The last reply, if it was a refusal that may pass."""
+    """The last reply, if it was a temporary refusal."""
     denied: AccessDeniedError | None = None
     """The error of a server that refuses this client."""
     heard: dict[ServerId, str] = field(default_factory=dict)
-    """Why each server that was asked did not carry it out, for the message of an error."""
+    """Why each server did not execute it, for the error message."""
 
     async def ask(self, channel: Channel, patience: float | None) -> Reply:
-        """Send it, and return the reply. Raises as ``Channel.ask`` does."""
+        """Send the request and return the reply. Raises as ``Channel.ask`` does."""
         return await channel.ask(self.body, patience)
 
     @property
     def is_query(self) -> bool:
-        """It changes nothing."""
+        """Whether the request is read-only."""
         return isinstance(self.body, Read | StatusQuery | MembersQuery)
 
     @property
     def may_go_elsewhere(self) -> bool:
-        """Whether it may be sent to another server although an answer is missing."""
+        """Whether a retry is safe after an unanswered attempt."""
         return self.numbered or self.is_query
 
     @property
     def suits_anybody(self) -> bool:
-        """Whether every server may answer it, so that the refusal of one is not final."""
+        """Whether any server may answer it, so that one server's refusal is not final."""
         return isinstance(self.body, Read) and self.body.consistency is Consistency.STALE
 
     def unanswered(self, server: ServerId, reason: str) -> RaftError:
-        """Note that a server may have worked on it; return the error for that."""
+        """Record an attempt that ``server`` may have executed, and return the matching error."""
         self.sent_to = None
         self.unsure = not self.is_query
         if self.may_go_elsewhere:
@@ -406,7 +405,7 @@ class PendingRequest:
         return OutcomeUnknownError(f"server {server} took {what} and did not answer: {reason}")
 
     def out_of_time(self, when: str, only: ServerId | None) -> RaftError:
-        """Return the error for a request whose time is up."""
+        """Return the error for a request that has timed out."""
         if (server := self.sent_to) is not None:
             lost = self.unanswered(server, f"no answer {when}")
             if only is not None or not self.may_go_elsewhere:
@@ -416,16 +415,16 @@ class PendingRequest:
             return UnreachableError(only, f"no connection {when}")
         heard = "; ".join(self.heard.values()) or "no server answered"
         if self.unsure:
-            return OutcomeUnknownError(f"the command may have been carried out; {when}: {heard}")
+            return OutcomeUnknownError(f"the command may have been applied; {when}: {heard}")
         return self.declined or NoLeaderError(f"no leader answered {when}: {heard}")
 
     def refusal(self, server: ServerId, reply: Reply) -> RaftError:
-        """Return the error for a reply that is not the answer."""
+        """Return the error that corresponds to a refusal."""
         match reply:
             case NotLeader(leader):
                 return NotLeaderError(server, leader)
             case Rejected(detail) if self.unsure:
-                return OutcomeUnknownError(f"it may have been carried out; then: {detail}")
+                return OutcomeUnknownError(f"it may have been applied; then: {detail}")
             case Rejected(detail):
                 return InvalidRequestError(detail)
             case Declined(reason, detail):
@@ -439,16 +438,16 @@ class PendingRequest:
         return self.unanswered(server, f"it answered with {type(reply).__name__}")
 
     def _too_long(self, size: int) -> RaftError:
-        said = f"the answer has {size} bytes, and at most {MAX_ANSWER_BYTES} are sent"
+        detail = f"the answer has {size} bytes, and at most {MAX_ANSWER_BYTES} are sent"
         if isinstance(self.body, Propose):
-            return OutcomeUnknownError(f"the command was carried out, but {said}")
-        return InvalidRequestError(said)
+            return OutcomeUnknownError(f"the command was applied, but {detail}")
+        return InvalidRequestError(detail)
 
 
 def _rounds() -> Iterator[tuple[float, float]]:
-    """Yield how long to wait for one server, and the pause after each round. Both grow."""
+    """Yield each round's per-server timeout and the pause after it. Both grow exponentially."""
     patience, pause = PATIENCE, PAUSE_MIN
     while True:
-        # Random, so that clients which failed together do not all come back together.
+        # Jitter, so that clients that failed together do not retry together.
         yield patience, pause * host_rng().uniform(0.5, 1.0)
         patience, pause = patience * 2, min(pause * 2, PAUSE_MAX)

@@ -1,7 +1,7 @@
-"""The client's side of exactly-once commands: one session for each handle (thesis §6.3).
+"""The client side of exactly-once commands: one session for each client (thesis §6.3).
 
-Each command has a number. If its answer is missing, it is sent again with the same number, to the
-leader of that moment. The servers carry it out once, and answer it every time.
+Each command has a sequence number. If its answer is lost, the client resends it with the same
+number to the current leader. The servers apply it once, and answer every copy.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from raft.wire.frames import Proposals, Propose, Result
 
 
 class Session(RequestQueue):
-    """Commands of one handle, each carried out once.
+    """A queue of commands that are each applied exactly once.
 
     The first command opens the session. If it expires, the next command opens another one.
     """
@@ -41,29 +41,29 @@ class Session(RequestQueue):
         super().__init__(router, Proposals)
         self._numbering: Numbering | None = None
         self._opening: PendingRequest | None = None
-        """The request that opens the session, while it is not answered."""
+        """The pending OpenSession request, if any."""
         self._task: asyncio.Task[Numbering] | None = None
 
     def close(self) -> None:
-        """Ask the servers to close the session, and do not wait for the reply.
+        """Ask the servers to close the session, without waiting for the reply.
 
-        If the request is lost, the session expires. A late command either arrives before it, or
-        finds no session: it is never carried out twice.
+        If the request is lost, the session expires. A delayed command either arrives before the
+        request or finds no session, so it is never applied twice.
         """
         numbering, self._numbering = self._numbering, None
         if numbering is not None:
             self._router.tell(Propose(encode_request(CloseSession(numbering.session))))
 
-    def _room(self) -> int:
+    def _capacity(self) -> int:
         numbering = self._numbering
         return MAX_UNANSWERED - (0 if numbering is None else numbering.unanswered)
 
-    def _go(self) -> None:
+    def _send_queued(self) -> None:
         if self._numbering is not None:
-            super()._go()
+            super()._send_queued()
             return
-        self._wait_again(())
-        # If the reply is lost, the servers have a session that is not used, and expires.
+        self._requeue(())
+        # If the reply is lost, the servers keep an unused session until it expires.
         self._opening = PendingRequest(Propose(encode_request(OpenSession())), numbered=True)
         self._task = asyncio.create_task(self._open(self._opening))
         self._task.add_done_callback(self._opened)
@@ -77,40 +77,40 @@ class Session(RequestQueue):
         return Numbering(answer.session)
 
     def _opened(self, task: asyncio.Task[Numbering]) -> None:
-        self._opening, self._going = None, False
+        self._opening, self._send_scheduled = None, False
         if not task.cancelled():
             if (error := task.exception()) is None:
                 self._numbering = task.result()
             else:
                 while self._waiting:
                     self._waiting.popleft().fail(error)
-        self._go_on()
+        self._schedule_send()
 
     def _new_batch(self, waiters: Sequence[Waiter]) -> Batch:
         assert self._numbering is not None
         return _Commands(self._numbering, waiters)
 
-    def _let_go(self, batch: Batch) -> None:
-        super()._let_go(batch)
+    def _discard(self, batch: Batch) -> None:
+        super()._discard(batch)
         assert isinstance(batch, _Commands)
         batch.numbering.give_back(batch.first)
         if batch.expired:
-            # Nothing was done. The commands are sent again in a new session.
+            # These commands had no effect, so they can be resent in a new session.
             if self._numbering is batch.numbering:
                 self._numbering = None
             for waiter in batch.expired:
                 waiter.batch = None
-            self._wait_again(batch.expired)
+            self._requeue(batch.expired)
 
-    def _wait_again(self, more: Sequence[Waiter]) -> None:
-        """Let all who wait for a new session stand in one line, in the order of asking."""
-        everybody = (*more, *self._passed, *self._waiting)
-        self._passed.clear()
-        self._waiting = deque(sorted(everybody, key=lambda waiter: waiter.ticket))
+    def _requeue(self, more: Sequence[Waiter]) -> None:
+        """Merge ``more`` and all queued requests into ``_waiting``, in their original order."""
+        waiters = (*more, *self._deferred, *self._waiting)
+        self._deferred.clear()
+        self._waiting = deque(sorted(waiters, key=lambda waiter: waiter.ticket))
 
-    def _everybody(self) -> Iterator[Waiter]:
-        yield from super()._everybody()
-        for batch in self._under_way:
+    def _all_waiters(self) -> Iterator[Waiter]:
+        yield from super()._all_waiters()
+        for batch in self._in_flight:
             assert isinstance(batch, _Commands)
             yield from batch.expired
 
@@ -122,19 +122,19 @@ class Session(RequestQueue):
         super()._sweep(late=late)
         if self._opening is not None and all(waiter.answer.done() for waiter in self._waiting):
             assert self._task is not None
-            self._waiting.clear()  # or the session would be opened for them all the same
+            self._waiting.clear()  # or ``_opened`` would start to open another session
             self._task.cancel()
 
 
 class _Commands(Batch):
-    """Commands with consecutive numbers. A repetition has the same bytes."""
+    """Commands with consecutive sequence numbers. A retry sends the same bytes."""
 
     def __init__(self, numbering: Numbering, waiters: Sequence[Waiter]) -> None:
         super().__init__(Proposals, waiters, numbered=True)
         self.numbering = numbering
         self.first = numbering.take(len(waiters))
         self.expired: list[Waiter] = []
-        """Commands that found no session, and were not sent before."""
+        """Commands that found no session, and that no earlier attempt can have applied."""
         commands = [waiter.data for waiter in waiters]
         performs = encode_performs(
             numbering.session, self.first, numbering.first_unanswered, commands
@@ -142,16 +142,16 @@ class _Commands(Batch):
         self._performs = dict(zip(waiters, performs, strict=True))
 
     def requests(self) -> Sequence[bytes]:
-        """Return what to send for those who wait."""
+        """Return the pending commands, wrapped with their session and sequence numbers."""
         return [self._performs[waiter] for waiter in self.waiters]
 
     def take_early(self, place: int, answer: Answer) -> None:
-        """Leave it to ``take`` what becomes of a command that found no session."""
+        """Deliver a final reply, but leave session errors to ``take``."""
         if not isinstance(answer, bytes) or answer.startswith(PERFORMED_MARK):
             super().take_early(place, answer)
 
     def release(self) -> None:
-        """Drop the commands, too, which lead to their callers and back."""
+        """Also clear ``_performs``, whose waiters refer back to this batch."""
         super().release()
         self._performs.clear()
 
@@ -182,6 +182,6 @@ def _decode(data: bytes) -> SessionAnswer:
 def _error(answer: SessionAnswer) -> InvalidRequestError | OutcomeUnknownError:
     if isinstance(answer, UnknownSession):
         return OutcomeUnknownError(
-            "the session has expired, and with it what became of the command"
+            "the session has expired, so the outcome of the command is unknown"
         )
     return InvalidRequestError(f"the servers answered {type(answer).__name__}")

@@ -1,1 +1,1 @@
-"""Who may connect to whom: secrets, certificates, and the handshake that proves them."""
+"""How do the ends of a connection authenticate each other, by secret or by certificate?"""

@@ -1,4 +1,4 @@
-"""Makes the certificates of a cluster: its own CA, and one file for each server and client.
+"""A cluster's certificate authority (CA): issues one PEM file for each server and client.
 
 Keys use the curve P-256. Only ``raft certs`` imports this module, because the package
 ``cryptography`` is slow to load.
@@ -33,8 +33,8 @@ AUTHORITY_FILE = "ca.pem"
 AUTHORITY_DAYS = 3650
 DAYS = 365
 
-_CLOCKS_DIFFER = datetime.timedelta(hours=1)
-"""A certificate is valid from a little before now, because the servers' clocks differ."""
+_CLOCK_SKEW = datetime.timedelta(hours=1)
+"""Certificates are backdated by this much, to allow for clock skew between hosts."""
 
 _USES = {
     Holder.SERVER: [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH],
@@ -44,12 +44,12 @@ _USES = {
 
 
 class CertsError(Exception):
-    """Certificates cannot be made, or read; the message says why."""
+    """A certificate cannot be issued or read. The message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """What a certificate says: its owner, and when it is valid, in UTC."""
+    """The subject and validity period of a certificate. Times are in UTC."""
 
     subject: Subject
     begins: datetime.datetime
@@ -66,9 +66,9 @@ class Authority:
 
     @classmethod
     def new(cls, cluster: str, days: float = AUTHORITY_DAYS) -> Authority:
-        """Make a CA with a new key."""
+        """Create a CA with a new key."""
         key = ec.generate_private_key(ec.SECP256R1())
-        # The random name tells two CAs apart whose clusters have the same name.
+        # The random name distinguishes the CAs of two clusters with the same name.
         subject = Subject(cluster, Holder.AUTHORITY, secrets.token_hex(8))
         builder = _builder(subject, key, days).issuer_name(_name(subject))
         certificate = (
@@ -80,20 +80,20 @@ class Authority:
 
     @classmethod
     def read(cls, path: Path) -> Authority:
-        """Read what ``pem`` returned. Raises OSError, ValueError."""
+        """Load a CA from a file in the format of ``pem``. Raises OSError, ValueError."""
         data = read_private(path)
         try:
             key = serialization.load_pem_private_key(data, None)
             certificate = x509.load_pem_x509_certificate(data)
-        except (ValueError, TypeError):  # TypeError: a password is wanted
+        except (ValueError, TypeError):  # TypeError: the key is encrypted
             key = None
         if not isinstance(key, ec.EllipticCurvePrivateKey):
-            reason = pem_fault(data) or "there should be a CA's key and certificate"
+            reason = pem_fault(data) or "expected a CA's key and certificate"
             raise ValueError(f"{path}: {reason}")
         return cls(certificate, key)
 
     def pem(self) -> bytes:
-        """Return the certificate and the key, as text."""
+        """Return the CA's key and certificate in PEM format."""
         return _pem(self._key, self._certificate)
 
     def issue(
@@ -102,9 +102,10 @@ class Authority:
         days: float = DAYS,
         begins: datetime.datetime | None = None,
     ) -> bytes:
-        """Return a new key, a certificate for it, and that of this CA, as text.
+        """Return a new key, its certificate and the CA's certificate, in PEM format.
 
-        It is valid for ``days`` from now (or ``begins``) on, but not longer than this CA is.
+        The certificate is valid for ``days`` from ``begins`` (default: now), but not beyond the
+        CA's own expiry.
         """
         key = ec.generate_private_key(ec.SECP256R1())
         uses = x509.ExtendedKeyUsage(_USES[subject.holder])
@@ -124,15 +125,15 @@ class Authority:
 
 
 def open_authority(directory: Path, cluster: str | None) -> Authority:
-    """Return the CA in a directory; if there is none, make it (and the directory, mode 0700).
+    """Return the CA in a directory. Create the CA and the directory (mode 0700) if necessary.
 
-    ``cluster`` is needed for a new CA; an existing one must have that name. Raises CertsError,
+    ``cluster`` is required for a new CA, and must match an existing one. Raises CertsError,
     OSError.
     """
     path = directory / AUTHORITY_FILE
     if not path.exists():
         if cluster is None:
-            raise CertsError(f"{path}: there is no CA yet, so give the cluster's name (--cluster)")
+            raise CertsError(f"{path}: there is no CA yet; give --cluster NAME to create one")
         try:
             require_cluster_name(cluster)
         except ValueError as error:
@@ -140,9 +141,9 @@ def open_authority(directory: Path, cluster: str | None) -> Authority:
         with suppress(FileExistsError):
             directory.mkdir(mode=0o700)
         if not directory.is_dir():
-            raise CertsError(f"{directory}: this is no directory")
+            raise CertsError(f"{directory}: not a directory")
         if directory.stat().st_mode & 0o077:
-            raise CertsError(f"{directory}: others may use this directory; chmod 700 it first")
+            raise CertsError(f"{directory}: other users have access to it; chmod 700 it first")
         write_private(path, Authority.new(cluster).pem())
     authority = read_authority(directory)
     if cluster not in (None, authority.cluster):
@@ -161,23 +162,25 @@ def read_authority(directory: Path) -> Authority:
 def make(
     directory: Path, authority: Authority, who: Iterable[tuple[Holder, str]], days: float
 ) -> list[Path]:
-    """Write a file for each; none if one of them exists already. Raises CertsError, OSError."""
+    """Write a PEM file for each subject, or none if any exists. Raises CertsError, OSError."""
     subjects = [Subject(authority.cluster, holder, name) for holder, name in who]
     files = {directory / _file_name(subject): subject for subject in subjects}
     for path in files:
         if os.path.lexists(path):
-            raise CertsError(f"{path} is there already; 'raft certs renew' makes a new one")
+            raise CertsError(f"{path} already exists; use 'raft certs renew' to replace it")
     for path, subject in files.items():
         write_private(path, authority.issue(subject, days))
     return list(files)
 
 
 def renew(authority: Authority, paths: Sequence[Path], days: float) -> None:
-    """Replace each file atomically by one with a new key. Raises CertsError, OSError."""
+    """Atomically replace each file with a new key and certificate. Raises CertsError, OSError."""
     subjects = [read(path).subject for path in paths]
     for path, subject in zip(paths, subjects, strict=True):
         if subject.cluster != authority.cluster or subject.holder is Holder.AUTHORITY:
-            raise CertsError(f"{path}: the CA of cluster '{authority.cluster}' made no {subject}")
+            raise CertsError(
+                f"{path}: the CA of cluster '{authority.cluster}' cannot renew {subject}"
+            )
     for path, subject in zip(paths, subjects, strict=True):
         replace_private(path, authority.issue(subject, days))
 
@@ -197,7 +200,7 @@ def _file_name(subject: Subject) -> str:
 
 
 def read(path: Path) -> Facts:
-    """Return what the first certificate in a file says. Raises CertsError, OSError."""
+    """Describe the first certificate in a file. Raises CertsError, OSError."""
     try:
         with path.open("rb") as file:
             data = read_limited(file)
@@ -205,18 +208,18 @@ def read(path: Path) -> Facts:
     except FileTooLargeError as error:
         raise CertsError(str(error)) from error
     except ValueError:
-        raise CertsError(f"{path}: {pem_fault(data) or 'this is no certificate'}") from None
+        raise CertsError(f"{path}: {pem_fault(data) or 'not a certificate'}") from None
     try:
         return _facts(certificate)
     except ValueError as error:
-        raise CertsError(f"{path}: this is no certificate of a cluster: {error}") from None
+        raise CertsError(f"{path}: not the certificate of a cluster: {error}") from None
 
 
 def _facts(certificate: x509.Certificate) -> Facts:
     try:
         names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     except x509.ExtensionNotFound:
-        raise ValueError("it names nobody") from None
+        raise ValueError("it has no subject alternative name") from None
     uris = names.get_values_for_type(x509.UniformResourceIdentifier)
     subject = Subject.of(uris)
     return Facts(subject, certificate.not_valid_before_utc, certificate.not_valid_after_utc)
@@ -236,7 +239,7 @@ def _builder(
         .subject_name(_name(subject))
         .public_key(key.public_key())
         .serial_number(x509.random_serial_number())
-        .not_valid_before(begins or now - _CLOCKS_DIFFER)
+        .not_valid_before(begins or now - _CLOCK_SKEW)
         .not_valid_after(min(ends, latest) if latest else ends)
         .add_extension(
             x509.SubjectAlternativeName([x509.UniformResourceIdentifier(subject.uri)]),
@@ -247,7 +250,7 @@ def _builder(
 
 
 def _name(subject: Subject) -> x509.Name:
-    """Return the name that other tools show; it is not used here."""
+    """Return the distinguished name. Other tools display it; authentication ignores it."""
     return x509.Name(
         [x509.NameAttribute(NameOID.COMMON_NAME, f"raft {subject.holder} {subject.name}")]
     )

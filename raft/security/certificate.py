@@ -1,11 +1,11 @@
-"""Certificates: they prove who one end of an encrypted connection is.
+"""Loads the certificate that authenticates one end of a TLS connection.
 
-``raft certs`` makes one file for each: the key, the certificate, and the certificate of the
-cluster's CA, which has signed all others. In place of a host name a certificate holds::
+``raft certs`` writes one PEM file for each holder: the key, the certificate, and the certificate of
+the cluster's CA. Instead of a host name, a certificate contains one of these URIs::
 
-    raft://CLUSTER/server/ID      may be this server, use the cluster, and watch its servers
-    raft://CLUSTER/client/NAME    may use the cluster
-    raft://CLUSTER/observer/NAME  may watch its servers
+    raft://CLUSTER/server/ID      may act as this server, as a client and as an observer
+    raft://CLUSTER/client/NAME    may send requests to the cluster
+    raft://CLUSTER/observer/NAME  may observe its servers
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from raft.security.secret import read_private
 from raft.security.tls import Tls, TlsError, new_context
 
 WARN_SECONDS = 30 * 86400.0
-"""How long before the end of a certificate the log begins to warn."""
+"""How long before a certificate expires the warnings start."""
 _REMIND_SECONDS = 86400.0
 
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----")
@@ -38,12 +38,12 @@ _log = logging.getLogger(__name__)
 
 
 def in_words(moment: datetime.datetime) -> str:
-    """Return a moment in UTC, to the minute."""
+    """Format a UTC time, to the minute."""
     return moment.strftime("%Y-%m-%d %H:%M UTC")
 
 
 class Holder(enum.StrEnum):
-    """What the owner of a certificate may do."""
+    """The role of a certificate's owner, which determines its permissions."""
 
     SERVER = "server"
     CLIENT = "client"
@@ -71,12 +71,12 @@ class Subject:
 
     @property
     def server(self) -> ServerId | None:
-        """The id of the server; None for others."""
+        """The server id, or None if the holder is not a server."""
         return ServerId(int(self.name)) if self.holder is Holder.SERVER else None
 
     @classmethod
     def of(cls, uris: list[str]) -> Subject:
-        """Return the subject among the names of a certificate. Raises ValueError."""
+        """Parse the subject from a certificate's URIs. Raises ValueError."""
         ours = [uri for uri in uris if uri.startswith("raft://")]
         try:
             (uri,) = ours
@@ -84,13 +84,13 @@ class Subject:
             subject = cls(unquote(cluster, errors="strict"), Holder(holder), unquote(name))
         except ValueError:
             subject = None
-        # Each subject can be written in only one way, and servers have numbers.
-        if subject is None or subject.uri != uri or not subject._is_whole():
-            shown = printable(", ".join(uris), 200) or "nobody"
-            raise ValueError(f"the certificate names {shown}, and no member of a cluster")
+        # Accept only the canonical spelling of a subject, and only numeric server ids.
+        if subject is None or subject.uri != uri or not subject._is_valid():
+            shown = printable(", ".join(uris), 200) or "no URI"
+            raise ValueError(f"the certificate names {shown}, which is not a member of a cluster")
         return subject
 
-    def _is_whole(self) -> bool:
+    def _is_valid(self) -> bool:
         if self.holder is Holder.SERVER:
             return bool(re.fullmatch(r"[1-9][0-9]{0,18}", self.name, re.ASCII))
         return bool(self.cluster and self.name)
@@ -98,20 +98,20 @@ class Subject:
 
 @dataclass(frozen=True, slots=True)
 class _Contents:
-    """The contents of the file."""
+    """The parsed certificate file, with a TLS context for each side of a connection."""
 
     subject: Subject
     until: datetime.datetime
     accepting: ssl.SSLContext
-    calling: ssl.SSLContext
+    dialing: ssl.SSLContext
 
 
 class Certificate:
     """A certificate and its key, from the file at ``path``, which only its owner may read.
 
     If the file is replaced, the new certificate is used for new connections; open ones stay open.
-    If the new file cannot be used, or names another subject, the log says so, and the old
-    certificate is used until it ends. In the 30 days before that the log warns once a day.
+    If the new file is unusable or names another subject, a warning is logged and the old
+    certificate stays in use. During the last 30 days before expiry, a warning is logged daily.
 
     Raises OSError, and ValueError if other users may read the file, or if the certificate is not
     valid (because it has expired, say).
@@ -130,29 +130,29 @@ class Certificate:
 
     @property
     def until(self) -> datetime.datetime:
-        """When it ends, in UTC."""
+        """The expiry time, in UTC."""
         return self._contents.until
 
     def new_end(self, *, server_side: bool) -> Tls:
-        """Return one end of a new connection."""
-        self._follow_file()
+        """Return the TLS state for a new connection, reloading the file if it has changed."""
+        self._reload_if_changed()
         self.remind()
         contents = self._contents
-        context = contents.accepting if server_side else contents.calling
+        context = contents.accepting if server_side else contents.dialing
         return Tls(context, server_side=server_side)
 
     def remind(self) -> None:
-        """Log a warning if the end is near, but not more than once a day."""
+        """Log a warning if the certificate expires soon, at most once a day."""
         left = self.until.timestamp() - time.time()
         if left < WARN_SECONDS and time.monotonic() > self._reminded + _REMIND_SECONDS:
             self._reminded = time.monotonic()
             _log.warning(
-                "%s: the certificate ends on %s: replace it by then (raft certs renew)",
+                "%s: the certificate expires on %s: replace it by then (raft certs renew)",
                 printable(str(self.path)),
                 in_words(self.until),
             )
 
-    def _follow_file(self) -> None:
+    def _reload_if_changed(self) -> None:
         stamp = _stamp(self.path)
         if stamp == self._stamp:
             return
@@ -160,12 +160,12 @@ class Certificate:
         try:
             contents = _read(self.path)
             if contents.subject != self.subject:
-                raise ValueError(f"{self.path}: the certificate is that of {contents.subject}")
+                raise ValueError(f"{self.path}: the certificate belongs to {contents.subject}")
         except (OSError, ValueError) as error:
-            _log.warning("the certificate of %s stays as it is: %s", self.subject, error)
+            _log.warning("keeping the current certificate of %s: %s", self.subject, error)
             return
         self._contents = contents
-        _log.info("%s: the certificate is now one until %s", self.path, in_words(self.until))
+        _log.info("%s: reloaded the certificate, valid until %s", self.path, in_words(self.until))
 
 
 def _stamp(path: Path) -> tuple[int, ...] | None:
@@ -178,7 +178,7 @@ def _stamp(path: Path) -> tuple[int, ...] | None:
 
 
 def pem_fault(data: bytes) -> str | None:
-    """Return what an editor did to a PEM file that cannot be loaded, None if nothing shows."""
+    """Return how an editor damaged a PEM file that fails to load, or None if that is unclear."""
     encoding, text = decode_saved_text(data)
     if "BEGIN" not in text:
         return None
@@ -200,7 +200,7 @@ def _read(path: Path) -> _Contents:
     text = data.decode("ascii", errors="ignore")
     _, *authorities = _PEM.findall(text) or [""]
     if not authorities:
-        expected = "there should be a certificate, its key, and a CA's certificate"
+        expected = "expected a certificate, its key, and a CA's certificate"
         raise ValueError(f"{path}: {pem_fault(data) or expected}")
     contexts = [new_context(server_side=side) for side in (True, False)]
     try:
@@ -217,16 +217,16 @@ def _read(path: Path) -> _Contents:
     return _Contents(subject, until, *contexts)
 
 
-def _prove(accepting: ssl.SSLContext, calling: ssl.SSLContext) -> tuple[Subject, datetime.datetime]:
-    """Make a TLS connection to ourselves, to find out whether others will accept the certificate.
+def _prove(accepting: ssl.SSLContext, dialing: ssl.SSLContext) -> tuple[Subject, datetime.datetime]:
+    """Run a TLS handshake in memory, to check that other servers will accept the certificate.
 
-    The calling end does not check it, because it may not be the certificate of a server.
+    The dialing end skips verification, because only a server's certificate would pass it.
     """
-    calling.verify_mode = ssl.CERT_NONE
+    dialing.verify_mode = ssl.CERT_NONE
     server = Tls(accepting, server_side=True)
-    caller = Tls(calling, server_side=False)
+    caller = Tls(dialing, server_side=False)
     while not server.established:
         server.receive(caller.outgoing())
         caller.receive(server.outgoing())
-    calling.verify_mode = ssl.CERT_REQUIRED
+    dialing.verify_mode = ssl.CERT_REQUIRED
     return Subject.of(server.names()), server.until()

@@ -1,15 +1,15 @@
 """The handshake: both ends of a connection prove that they belong to the cluster. No IO.
 
-Without TLS, both ends know a secret of the cluster: that of its servers, or that of its clients,
-which every server can derive from its own (``raft.security.secret``). ``schemas/README.md`` gives
-the exact bytes. A proof covers
+Without TLS, both ends know a shared secret: the server secret, or the client secret that every
+server derives from it (``raft.security.secret``). ``schemas/README.md`` specifies the bytes. Each
+proof is an HMAC over
 
-* both nonces, so that an old proof cannot be used again,
-* the caller and the server that it wants, so that it cannot be used with another server,
-* and which end made it, so that it cannot be sent back to its maker.
+* both nonces, so that it cannot be replayed,
+* the caller and the destination, so that it cannot be used with another server,
+* and the end that made it, so that it cannot be reflected.
 
-With TLS, both ends have proved that they own a certificate of the cluster's CA. Then nonces and
-proofs are empty, and the Preamble must agree with the certificates.
+With TLS, both ends have already presented a certificate from the cluster's CA. Nonces and proofs
+are then empty, and the Preamble must agree with the certificates.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ _HOLDERS = {
     Caller.CLIENT: (Holder.CLIENT, Holder.SERVER),
     Caller.OBSERVER: (Holder.OBSERVER, Holder.SERVER),
 }
-"""Which certificates open which connections.
+"""The certificate holders that may connect in each role.
 
 An application in a server's process uses the server's certificate for all three.
 """
@@ -55,7 +55,7 @@ _FACTS = struct.Struct("<IHQQ")
 
 
 class HandshakeError(Exception):
-    """The ends of a connection do not agree to talk. ``detail`` says why, in words."""
+    """The handshake failed. ``reason`` is the category, and ``detail`` a readable explanation."""
 
     def __init__(self, reason: RefusalReason, detail: str) -> None:
         super().__init__(detail)
@@ -67,19 +67,19 @@ def require_cluster_name(name: str) -> None:
     """Raise ValueError if this cannot be the name of a cluster."""
     try:
         size = len(name.encode())
-    except UnicodeEncodeError:  # the command line held other bytes than text
+    except UnicodeEncodeError:  # the command line had bytes that are not valid UTF-8
         size = 0
     if not 0 < size <= MAX_CLUSTER_SIZE:
-        raise ValueError(f"a cluster's name has 1 to {MAX_CLUSTER_SIZE} bytes of UTF-8")
+        raise ValueError(f"a cluster's name must have 1 to {MAX_CLUSTER_SIZE} bytes of UTF-8")
 
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """Who one end of a connection is, and what proves it: a secret, or a certificate.
+    """The identity of one end of a connection, with its secret or certificate.
 
-    Raises ValueError if the cluster's name is empty or over 200 bytes of UTF-8; if the secret has
-    less than 16 bytes (who sees a proof can try out secrets, so they must be long and random); and
-    if the certificate belongs to somebody else.
+    Raises ValueError if the cluster's name is empty or over 200 bytes of UTF-8, if the certificate
+    has a different subject, or if the secret has fewer than 16 bytes. Secrets must be long and
+    random, because an eavesdropper can test guesses against a proof offline.
     """
 
     cluster: str
@@ -87,9 +87,9 @@ class Identity:
     """None for clients and observers."""
     secret: bytes | Certificate = field(repr=False)
     address: str = ""
-    """Where other servers reach this one. Not part of the proof: a server there proves itself."""
+    """This server's announced address. Not covered by the proof: a server there authenticates."""
     disks: KnownDisks = field(default_factory=KnownDisks)
-    """By which disks this server and the others are known. Not part of the proof."""
+    """The disk ids of this server and its peers. Not covered by the proof."""
 
     def __post_init__(self) -> None:
         require_cluster_name(self.cluster)
@@ -99,16 +99,16 @@ class Identity:
             if (subject.cluster, subject.server) != (self.cluster, me):
                 who = "a client" if self.server is None else f"server {self.server}"
                 raise ValueError(
-                    f"{self.secret.path}: the certificate is that of {subject}, and this is {who} "
+                    f"{self.secret.path}: the certificate belongs to {subject}, but this is {who} "
                     f"of cluster '{printable(self.cluster)}'"
                 )
         elif self.server is not None and is_client_secret(self.secret):
-            raise ValueError("this is the secret of clients; a server needs the one of servers")
+            raise ValueError("this is the client secret; a server needs the server secret")
         elif len(self.secret) < MIN_SECRET_SIZE:
-            raise ValueError(f"the secret has {len(self.secret)} bytes, at least 16 are needed")
+            raise ValueError(f"the secret has {len(self.secret)} bytes; at least 16 are needed")
 
     def new_tls(self, *, server_side: bool) -> Tls | None:
-        """Return this end's TLS for a new connection, None if there is no certificate."""
+        """Return the TLS state for a new connection, or None if there is no certificate."""
         if isinstance(self.secret, Certificate):
             return self.secret.new_end(server_side=server_side)
         return None
@@ -123,7 +123,7 @@ def _prove(secret: bytes, end: bytes, preamble: Preamble, server_nonce: bytes) -
 
 
 class CallerHandshake:
-    """The calling end: send ``preamble``, give the answer to ``receive``, send its result."""
+    """The dialing end: send ``preamble``, pass the reply to ``receive``, and send its result."""
 
     def __init__(self, identity: Identity, caller: Caller, dst: ServerId) -> None:
         secret = identity.secret
@@ -143,7 +143,7 @@ class CallerHandshake:
         )
 
     def receive(self, frame: Frame, server: Subject | None = None) -> Proof | None:
-        """Check the answer; ``server`` is what TLS has proved. Raises HandshakeError."""
+        """Verify the server's reply. ``server`` is its TLS subject. Raises HandshakeError."""
         if self._secret is None:
             self._require(server)
         if isinstance(frame, Refused):
@@ -169,15 +169,15 @@ class CallerHandshake:
         if server != wanted:
             raise HandshakeError(
                 RefusalReason.PROOF,
-                f"the certificate is that of {server}, not of {wanted}",
+                f"the certificate belongs to {server}, not to {wanted}",
             )
 
 
 class ServerHandshake:
-    """The called end: give every frame to ``receive`` until ``complete``.
+    """The accepting end: pass every frame to ``receive`` until ``complete`` is true.
 
-    Any server of the cluster may call as a peer, even one that this server does not know: its own
-    configuration may be old, and other members must be able to send it the new one (thesis §4.1).
+    Any server of the cluster may connect as a peer, even an unknown one. This server's
+    configuration may be outdated, and new members must be able to update it (thesis §4.1).
     """
 
     def __init__(self, identity: Identity) -> None:
@@ -186,17 +186,17 @@ class ServerHandshake:
         self._secret = secret if isinstance(secret, bytes) else None
         self._nonce = b"" if self._secret is None else secrets.token_bytes(NONCE_SIZE)
         self.preamble: Preamble | None = None
-        """What the caller says about itself; not proved until ``complete``."""
+        """The caller's claims, which are unauthenticated until ``complete``."""
         self.complete = False
-        """Whether the caller has proved itself."""
+        """Whether the caller has authenticated."""
 
     def receive(self, frame: Frame, caller: Subject | None = None) -> Welcome | None:
-        """Check the next frame, and return the answer; ``caller`` is what TLS has proved.
+        """Verify the next frame and return the reply, if any. ``caller`` is the TLS subject.
 
         Raises HandshakeError.
         """
         if self.preamble is None:
-            preamble = self._judge(frame)
+            preamble = self._check_preamble(frame)
             if self._secret is None:
                 _require_holder(preamble, caller)
                 self.complete = True
@@ -218,7 +218,7 @@ class ServerHandshake:
     def _proof(self, end: bytes, preamble: Preamble) -> bytes:
         return b"" if self._secret is None else _prove(self._secret, end, preamble, self._nonce)
 
-    def _judge(self, frame: Frame) -> Preamble:
+    def _check_preamble(self, frame: Frame) -> Preamble:
         if not isinstance(frame, Preamble) or len(frame.nonce) != len(self._nonce):
             raise HandshakeError(
                 RefusalReason.EXPECTED_PREAMBLE,
@@ -247,7 +247,7 @@ class ServerHandshake:
         if frame.client_secret and frame.caller is not Caller.CLIENT:
             raise HandshakeError(
                 RefusalReason.PROOF,
-                f"the caller has the secret of clients, and calls as {frame.caller.name.lower()}",
+                f"the caller has the client secret, but connects as {frame.caller.name.lower()}",
             )
         return frame
 
@@ -263,5 +263,6 @@ def _require_holder(preamble: Preamble, caller: Subject | None) -> None:
     ):
         claim = f"server {preamble.src}" if is_peer else preamble.caller.name.lower()
         raise HandshakeError(
-            RefusalReason.PROOF, f"the caller has the certificate of {caller}, and calls as {claim}"
+            RefusalReason.PROOF,
+            f"the caller has the certificate of {caller}, but connects as {claim}",
         )

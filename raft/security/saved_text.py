@@ -1,4 +1,4 @@
-"""Recognizes what an editor or a shell did to a file of ASCII text: a secret, or PEM."""
+"""Detects that an editor or shell re-encoded an ASCII file, such as a secret or a PEM file."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """Files that only their owner may read: the secrets of a cluster, and private keys.
 
-The servers share one secret. The clients have another one, which is derived from it: with that one
-can use the cluster, but neither pose as a server nor compute the secret of the servers.
+All servers share the server secret. The client secret is derived from it by HMAC. Its holder can
+send requests to the cluster, but can neither impersonate a server nor compute the server secret.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def write_private(path: Path, data: bytes) -> None:
             file.flush()
             os.fsync(descriptor)
     except BaseException:
-        path.unlink()  # a part of a secret is useless, and its file would block the next attempt
+        path.unlink()  # a partial secret is useless, and its file would block the next attempt
         raise
 
 
@@ -65,18 +65,18 @@ def read_limited(file: BinaryIO) -> bytes:
 
 
 def read_private(path: Path) -> bytes:
-    """Return the content of a file.
+    """Return the content of a file that only its owner may access.
 
-    Raises OSError, and ValueError if other users may use the file or it is too large.
+    Raises OSError, and ValueError if other users have access to the file or it is too large.
     """
     with path.open("rb") as file:
         mode = os.fstat(file.fileno()).st_mode
         if stat.S_ISCHR(mode):
-            raise ValueError(f"{path}: this is a device, and not a file")
+            raise ValueError(f"{path}: this is a device, not a file")
         if mode & (stat.S_IRWXG | stat.S_IRWXO):
             raise ValueError(
-                f"{path}: others may use this file (mode {stat.S_IMODE(mode):04o}), so it is "
-                "not secret; protect it with chmod 600"
+                f"{path}: other users have access to this file (mode {stat.S_IMODE(mode):04o}); "
+                "protect it with chmod 600"
             )
         return read_limited(file)
 
@@ -87,12 +87,12 @@ _PASTED_WITH = re.compile(r"[^0-9A-Za-z-]")
 
 
 def client_secret(secret: bytes) -> bytes:
-    """Return the clients' secret that belongs to a servers' secret."""
+    """Derive the client secret from a server secret."""
     return _CLIENT + hmac.digest(secret, b"raft client secret", "sha256").hex().encode()
 
 
 def is_client_secret(secret: bytes) -> bool:
-    """Tell whether this is a clients' secret."""
+    """Return whether ``secret`` has the form of a client secret."""
     return re.fullmatch(_CLIENT + rb"[0-9a-f]{64}", secret) is not None
 
 
@@ -102,22 +102,22 @@ def write_secret(path: Path) -> None:
 
 
 def write_client_secret(path: Path, secret: bytes) -> None:
-    """Write the clients' secret that belongs to a servers' secret to a new file (mode 0600).
+    """Derive the client secret from a server secret, and write it to a new file (mode 0600).
 
-    Raises OSError, also if the file exists, and ValueError if ``secret`` is not a servers' secret.
+    Raises OSError, also if the file exists, and ValueError if ``secret`` is a client secret.
     """
     if is_client_secret(secret):
-        raise ValueError("this is the secret of clients already")
+        raise ValueError("this is already a client secret")
     write_private(path, client_secret(secret) + b"\n")
 
 
 def read_secret(path: Path | str) -> bytes:
-    """Return the secret, without white space around it.
+    """Read a secret from a file, and strip the surrounding whitespace.
 
-    A servers' secret is any bytes, so a byte order mark or UTF-16 makes it another secret. A
-    cluster in which all servers share such a file works, and its clients' secret is derived from
-    those bytes. So they stay as they are, and a warning is logged that names the cause. A clients'
-    secret has a fixed form, and is recognized however it was saved.
+    A server secret can be any bytes, so a byte order mark or UTF-16 makes it a different secret. A
+    cluster whose servers all share such a file works, and derives its client secret from those
+    bytes. The bytes are therefore kept, and a warning names the cause. A client secret has a fixed
+    form, and is recognized in any encoding.
 
     Raises OSError, and ValueError if other users may read the file, or if it is empty or too large.
     """

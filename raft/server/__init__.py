@@ -1,4 +1,4 @@
-"""What one turn of a server's loop does: core, disk, network and clock meet here."""
+"""How does a server drive the Raft core with a real disk, network and clock?"""
 
 from raft.core.compat import keep_old_names
 

@@ -1,4 +1,4 @@
-"""Recognizes two addresses as spellings of one, such as a DNS name and its IP address."""
+"""Detects that two addresses name the same socket, such as a DNS name and its IP address."""
 
 from __future__ import annotations
 

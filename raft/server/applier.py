@@ -1,7 +1,7 @@
 """Applies committed entries to the state machine, and takes snapshots.
 
-A snapshot is taken in a thread. Meanwhile nothing is applied, so that it shows the state of one
-moment. Entries are still appended, replicated and committed, and heartbeats are sent in time.
+A snapshot is taken in a thread. Applying pauses meanwhile, so that the snapshot is consistent.
+Appending, replication, commits and heartbeats continue.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ Answers = bytes | Sequence[bytes]
 """The state machine's answer to the command of an entry, or to each command of a batch."""
 
 SLICE = 0.010
-"""Real seconds of applying before the event loop may do other work."""
+"""Real seconds to spend applying entries before yielding to the event loop."""
 KEPT = 10
-"""A snapshot removes all entries but the last 1/KEPT, which are for followers that lag."""
+"""Compaction keeps the last 1/KEPT of the applied entries, for followers that lag."""
 
 
 _COMMAND: Final = EntryKind.COMMAND  # slow to look up (Python 3.11)
@@ -34,21 +34,21 @@ _BATCH: Final = EntryKind.BATCH
 
 @dataclass(frozen=True, slots=True)
 class SnapshotPolicy:
-    """Take a snapshot after this many applied entries, or bytes of them. 0: not for that reason."""
+    """Take a snapshot after this many applied entries or bytes. 0 disables that trigger."""
 
     entries: int = 10_000
     bytes: int = 64 * 1024 * 1024
 
     def is_due(self, entries: int, size: int) -> bool:
-        """Tell whether a snapshot is due after ``entries`` entries of ``size`` bytes in all."""
+        """Return whether a snapshot is due after ``entries`` entries totalling ``size`` bytes."""
         return 0 < self.entries <= entries or 0 < self.bytes <= size
 
 
 class Applier:
-    """Applies what is committed, and takes snapshots.
+    """The queue of committed entries, and the snapshot in progress.
 
-    ``applied`` is called with the index of the first applied entry, the entries, and the machine's
-    answers to each. ``go_on`` is called when ``work`` must be called again.
+    ``applied`` is called with the index of the first applied entry, the entries, and the state
+    machine's answers to each. ``go_on`` must schedule another call of ``work``.
     """
 
     def __init__(
@@ -64,28 +64,28 @@ class Applier:
         self._machine = machine
         self._policy = policy
         self._applied = applied
-        self._go_on = go_on
+        self._schedule_work = go_on
         self._restore: Snapshot | None = None
         self._entries: deque[Entry] = deque()
         self._next = Index(0)
-        """The index of the first one, if there are any."""
+        """The index of ``_entries[0]``; meaningless while ``_entries`` is empty."""
         self._batch: Iterator[bytes] | None = None
-        """Carries out the rest of the first entry, a batch that is partly done."""
+        """Applies the remaining commands of ``_entries[0]``, if that is a partly applied batch."""
         self._batch_answers: list[bytes] = []
         self._size = 0
-        """Bytes of the applied entries behind the snapshot."""
-        self._wanted = False
-        self._taking: asyncio.Future[bytes] | None = None
-        self._tried_at = Index(0)
-        """Where the core last refused a snapshot, because it did not know the members yet."""
+        """Bytes of entries applied since the last snapshot."""
+        self._snapshot_requested = False
+        self._snapshot_task: asyncio.Future[bytes] | None = None
+        self._refused_at = Index(0)
+        """``last_applied`` when the core last refused a snapshot for lack of a configuration."""
 
     @property
     def busy(self) -> bool:
         """Whether there is something to apply, or a snapshot is being taken."""
-        return bool(self._entries) or self._restore is not None or self._taking is not None
+        return bool(self._entries) or self._restore is not None or self._snapshot_task is not None
 
     def take(self, ready: Ready) -> None:
-        """Add what a Ready wants to be restored and applied."""
+        """Queue the snapshot to restore and the committed entries of a Ready."""
         if ready.restore:
             self._restore = ready.snapshot
             self._entries.clear()
@@ -95,30 +95,30 @@ class Applier:
         self._entries.extend(ready.committed_entries)
 
     def want_snapshot(self) -> None:
-        """Take a snapshot as soon as possible, whatever the policy says."""
-        self._wanted = True
-        self._go_on()
+        """Take a snapshot as soon as possible, regardless of the policy."""
+        self._snapshot_requested = True
+        self._schedule_work()
 
     def work(self) -> None:
         """Apply waiting entries for at most SLICE, unless a snapshot is being taken.
 
-        Raises what the state machine raises.
+        Exceptions from the state machine propagate.
         """
-        if not self.busy and not self._wanted:
+        if not self.busy and not self._snapshot_requested:
             return
-        if self._taking is not None:
-            if not self._taking.done():
+        if self._snapshot_task is not None:
+            if not self._snapshot_task.done():
                 return
-            self._end_snapshot(self._taking.result())
+            self._end_snapshot(self._snapshot_task.result())
         if self._restore is not None:
             self._machine.restore(self._restore.data)
             self._core.applied(self._restore.index)
-            self._restore, self._size, self._wanted = None, 0, False
+            self._restore, self._size, self._snapshot_requested = None, 0, False
         self._apply_slice()
         if self._snapshot_due():
             self._begin_snapshot()
         elif self._entries:
-            self._go_on()
+            self._schedule_work()
 
     def _apply_slice(self) -> None:
         if not self._entries:
@@ -150,7 +150,7 @@ class Applier:
     def _apply_batch(
         self, index: Index, data: bytes, now: Callable[[], float], until: float
     ) -> bool:
-        """Carry out commands of a batch until ``until``; tell whether it is complete."""
+        """Apply commands of a batch until time ``until``. Return whether the batch is complete."""
         if self._batch is None:
             self._batch, self._batch_answers = self._machine.apply_batch(index, data), []
         for answer in self._batch:
@@ -167,28 +167,30 @@ class Applier:
         return self._core.last_applied - (snapshot.index if snapshot else 0)
 
     def _snapshot_due(self) -> bool:
-        """Tell whether to take a snapshot now. Asked after every slice and every snapshot."""
+        """Return whether to take a snapshot now. Checked after every slice and every snapshot."""
         count = self._uncompacted()
-        due = self._wanted or self._policy.is_due(count, self._size)
+        due = self._snapshot_requested or self._policy.is_due(count, self._size)
         return (
-            due and count > 0 and self._batch is None and self._core.last_applied > self._tried_at
+            due and count > 0 and self._batch is None and self._core.last_applied > self._refused_at
         )
 
     def _begin_snapshot(self) -> None:
-        self._taking = asyncio.get_running_loop().run_in_executor(None, self._machine.snapshot)
-        self._taking.add_done_callback(self._taken)
+        self._snapshot_task = asyncio.get_running_loop().run_in_executor(
+            None, self._machine.snapshot
+        )
+        self._snapshot_task.add_done_callback(self._taken)
 
     def _taken(self, taking: asyncio.Future[bytes]) -> None:
         if not taking.cancelled():
-            taking.exception()  # or asyncio logs it, if the server has stopped meanwhile
-        self._go_on()
+            taking.exception()  # retrieve it, or asyncio logs it if the server has stopped
+        self._schedule_work()
 
     def _end_snapshot(self, data: bytes) -> None:
-        self._taking = None
+        self._snapshot_task = None
         # The core ignores this one if a leader's newer snapshot has arrived meanwhile.
         self._core.compact(data, max(0, self._uncompacted()) // KEPT)
         if self._uncompacted() > 0:
-            self._tried_at = self._core.last_applied
+            self._refused_at = self._core.last_applied
         else:
-            self._size, self._wanted = 0, False
-        self._go_on()
+            self._size, self._snapshot_requested = 0, False
+        self._schedule_work()

@@ -1,7 +1,7 @@
 """Finds the leader for a server that the leader cannot find.
 
-When both have moved, each dials the other's old address. Any follower knows where the leader is,
-and tells every client. So the server asks as a client, and then dials the leader as a peer.
+When both have moved, each dials the other's old address. Any follower knows the leader's address
+and gives it to clients. So the server asks as a client, and then dials the leader as a peer.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Chooses the event loop of a server: uvloop's if that is installed, else Python's own.
+"""Chooses a server's event loop: uvloop if it is installed, otherwise asyncio's default.
 
-Both do the same. uvloop (the extra ``fast``) is written in C: under full load a write takes about a
-sixth less processor time.
+Both behave the same. With uvloop (the ``fast`` extra), a write under full load takes about a sixth
+less CPU time.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import asyncio
 
 
 def new_event_loop() -> asyncio.AbstractEventLoop:
-    """Return the fastest loop there is; for ``asyncio.Runner(loop_factory=new_event_loop)``."""
+    """Return the fastest available loop; for ``asyncio.Runner(loop_factory=new_event_loop)``."""
     try:
         import uvloop
     except ImportError:

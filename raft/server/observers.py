@@ -22,14 +22,14 @@ from raft.wire.frames import (
 )
 
 ENTRY_BYTES = 32
-"""The most bytes that an entry takes in a frame besides its data."""
+"""The maximum overhead of one entry in a frame, in bytes."""
 
 STATE_BYTES = MAX_OBSERVATION // 2
-"""Bytes of log sent to a new observer, newest entries first, so that the state fits one frame."""
+"""Bytes from the end of the log that a new observer receives; the state must fit in one frame."""
 
 
 def server_state(core: Core, address: str, disk_busy_until: float = 0.0) -> ServerState:
-    """Return the state of a server that listens at ``address``, with the end of its log."""
+    """Return a server's state for an observer, including the tail of its log."""
     configuration = core.configuration
     first = _first_shown(core)
     return ServerState(
@@ -77,7 +77,8 @@ def _first_shown(core: Core) -> Index:
 class Observers:
     """The observers of one server.
 
-    If one reads too slowly, events are dropped; then it is told how many, and gets the whole state.
+    Events for an observer that reads too slowly are dropped. When it catches up, it receives the
+    number of dropped events and the current state.
     """
 
     def __init__(self, state: Callable[[], ServerState]) -> None:
@@ -88,16 +89,16 @@ class Observers:
         return len(self._lost)
 
     def add(self, connection: Connection, virtual_time: float) -> None:
-        """Send a new observer the whole state, and from now on all events."""
+        """Send a new observer the current state, and subscribe it to all later events."""
         self._lost[connection] = 0
         self.answer(connection, self._state(), virtual_time)
 
     def remove(self, connection: Connection) -> None:
-        """Forget an observer whose connection is gone."""
+        """Unsubscribe an observer that has disconnected."""
         self._lost.pop(connection, None)
 
     def answer(self, connection: Connection, event: ObservedEvent, virtual_time: float) -> bool:
-        """Send something to one observer; False if it is lost."""
+        """Send an event to one observer. Return False if it was dropped."""
         observation = Observation(virtual_time, host_time(), event)
         return self._send(connection, encode(observation))
 
@@ -129,30 +130,30 @@ class Observers:
         try:
             return connection.send(frame)
         except ValueError as error:
-            # The state does not fit into one frame: this observer cannot go on.
-            connection.close(f"it cannot be told: {error}")
+            # The state does not fit in one frame, so this observer can never catch up.
+            connection.close(f"cannot send the observation: {error}")
             return False
 
 
 class Watchers:
-    """The readers of events in the server's own process, as long as they keep their Events."""
+    """The event subscribers in the server's process. Each lasts while its Events is referenced."""
 
     def __init__(self) -> None:
         self._all: weakref.WeakSet[Events] = weakref.WeakSet()
 
     def add(self) -> Events:
-        """Return an iterator over the events from now on."""
+        """Return an iterator over all later events."""
         events = Events()
         self._all.add(events)
         return events
 
     def publish(self, events: Sequence[CoreEvent]) -> None:
-        """Give events to all readers."""
+        """Push events to all subscribers."""
         if events and self._all:
             for each in self._all:
                 each.push(events)
 
     def close(self) -> None:
-        """End the iterators of all readers."""
+        """End the iterators of all subscribers."""
         for each in self._all:
             each.end()

@@ -1,14 +1,14 @@
-"""The links to the other servers, opened and closed as the members change.
+"""Opens and closes the links to other servers as the configuration changes.
 
 ::
 
     configuration   1 2 3 ──▶ 1 2 3 4 appended ──▶ committed     from the moment it is appended
     links of S1       2 3       2 3 4                2 3 4
     configuration             1 2 4 appended   ──▶ committed     a link outlives its server's
-    links of S1                 2 3 4                2   4       membership until that is certain
+    links of S1                 2 3 4                2   4       membership until the commit
 
-A server outside of the configuration has a link, too, as long as it is connected to this one: one
-of the two may not know yet that it is a member (thesis §4.1).
+A server outside the configuration also has a link while it is connected to this one, because one of
+the two may not yet know that it is a member (thesis §4.1).
 
 Servers may move to other addresses. ``route`` decides where each peer is dialed, and a leader
 writes new addresses to the configuration: otherwise two servers that moved one after the other
@@ -43,7 +43,7 @@ _log = logging.getLogger(__name__)
 
 
 def _has_batches(message: Message) -> bool:
-    """Tell whether a server must know batches to read this message."""
+    """Return whether the receiver must support batch entries to read this message."""
     match message:
         case AppendEntries():
             return any(entry.kind is EntryKind.BATCH for entry in message.entries)
@@ -53,9 +53,9 @@ def _has_batches(message: Message) -> bool:
 
 
 class Links:
-    """The links of one server.
+    """The links from one server to its peers.
 
-    ``addresses`` are those in the settings. They take precedence over the configuration.
+    ``addresses`` come from the server's settings, and take precedence over the configuration.
     """
 
     def __init__(self, me: ServerId, addresses: Mapping[ServerId, str]) -> None:
@@ -64,7 +64,7 @@ class Links:
         self._routes = {peer: Route(address) for peer, address in self._given.items()}
         self._configuration = Configuration(())
         self._members: frozenset[ServerId] = frozenset()
-        self._settled = False
+        self._committed = False
         self._callers: set[ServerId] = set()
         self._discovery: asyncio.Task[None] | None = None
         self._discovered: set[ServerId] = set()
@@ -73,16 +73,16 @@ class Links:
         self._lookups: dict[ServerId, asyncio.Task[None]] = {}
         self._identity: Identity | None = None
         self._outdated: set[ServerId] = set()
-        """Servers that cannot read batches, and for which that was logged."""
-        self._copies = AppendEncoder()
+        """Servers for which the lack of batch support has been logged."""
+        self._append_encoder = AppendEncoder()
 
     def start(self, identity: Identity) -> None:
-        """Begin to call the others, as ``identity``."""
+        """Start dialing the peers as ``identity``."""
         self._identity = identity
         self._open_and_close()
 
     def close(self) -> None:
-        """Close all links for good."""
+        """Close all links permanently."""
         self._identity = None
         if self._discovery is not None:
             self._discovery.cancel()
@@ -92,68 +92,68 @@ class Links:
             link.close()
 
     def send(self, message: Message, *, at_once: bool = False) -> None:
-        """Send a message, as a PeerLink does; without one to its destination it is lost."""
+        """Send a message through the link to its destination. Without a link, drop it."""
         if (link := self._links.get(message.dst)) is None:
             return
-        # While a link is being opened, nobody knows which program will answer.
+        # Until the link is connected, the peer's protocol revision is unknown.
         if (not link.connected or link.revision < BATCHES) and _has_batches(message):
             if link.connected and message.dst not in self._outdated:
                 self._outdated.add(message.dst)
                 _log.warning(
-                    "server %d runs an older program, which cannot read this log: replace it",
+                    "server %d runs an older version that cannot read this log: upgrade it",
                     message.dst,
                 )
             return
         if isinstance(message, AppendEntries) and message.entries:
-            link.send(self._copies.encode(message), at_once=at_once)
+            link.send(self._append_encoder.encode(message), at_once=at_once)
         else:
             link.send(message, at_once=at_once)
 
     def all_know(self, revision: int) -> bool:
-        """Tell whether every other member is known to know this revision of the protocol."""
+        """Return whether all other members are known to support this protocol revision."""
         others = self._members - {self._me}
         links = [link for peer, link in self._links.items() if peer in others]
         return len(links) == len(others) and all(link.revision >= revision for link in links)
 
     def follow(self, configuration: Configuration, *, committed: bool) -> None:
-        """Have links to the members of this configuration.
+        """Open links to the members of ``configuration``, and close the others.
 
-        Until it is ``committed``, the one before it may count again, so its links stay.
+        Until it is ``committed`` the previous configuration may be restored, so its links stay.
         """
-        if configuration is self._configuration and committed == self._settled:
+        if configuration is self._configuration and committed == self._committed:
             return
         members = frozenset(configuration.members)
         self._members = members if committed else self._members | members
-        self._configuration, self._settled = configuration, committed
+        self._configuration, self._committed = configuration, committed
         self._open_and_close()
 
     def attached(self, peer: ServerId, address: str) -> None:
-        """Note that a peer has connected, and says that it listens at ``address``.
+        """Record that a peer has connected and announced ``address``.
 
-        It is alive, so the link to it is opened at once.
+        The peer is alive, so its link dials at once instead of waiting for the backoff.
         """
         self._callers.add(peer)
         if address:
             link = self._links.get(peer)
             outdated = self._route(peer).announce(address, link.address if link else "")
             if outdated and link is not None:
-                self._close(peer)  # A connection to where it was may take minutes to fail.
+                self._close(peer)  # A connection to the old address may take minutes to fail.
         self._open(peer)
         if (link := self._links.get(peer)) is not None:
             link.wake()
             self._check_for_alias(peer)
 
     def address(self, server: ServerId) -> str:
-        """Return a server's address: the one in its Preamble, or else in the configuration."""
-        said = self._routes[server].announced if server in self._routes else ""
+        """Return a server's announced address, or else its address in the configuration."""
+        announced = self._routes[server].announced if server in self._routes else ""
         if self._identity is not None and server == self._me:
-            said = self._identity.address
-        return said or self._configuration.address(server)
+            announced = self._identity.address
+        return announced or self._configuration.address(server)
 
     def moves(self) -> list[Move]:
-        """Return which members listen elsewhere than the configuration says, this server included.
+        """Return a Move for each member, this one included, whose configured address is outdated.
 
-        The others were reached where they say that they are.
+        A peer's new address counts only once a link has reached the peer there.
         """
         now = {
             peer: link.address
@@ -169,7 +169,7 @@ class Links:
         ]
 
     def lost(self, peer: ServerId) -> None:
-        """Note that a peer's connection to us is gone."""
+        """Record that a peer's incoming connection has closed."""
         self._callers.discard(peer)
         self._open_and_close()
 
@@ -179,7 +179,7 @@ class Links:
         wanted = (self._members | self._callers | self._discovered) - {self._me}
         for peer in self._links.keys() - wanted:
             self._close(peer)
-            del self._routes[peer]  # If the server comes back, it may listen at another address.
+            del self._routes[peer]  # If the server returns, it may listen at another address.
         for peer in sorted(wanted):
             self._open(peer)
         if self._discovery is None and self._needs_discovery():
@@ -200,8 +200,8 @@ class Links:
             link.start()
         else:
             known = route.addresses
-            where = f"there is no address '{known[0]}'" if known else "nobody says where it is"
-            _log.warning("server %d cannot be called: %s", peer, printable(where, 200))
+            reason = f"invalid address '{known[0]}'" if known else "its address is unknown"
+            _log.warning("cannot dial server %d: %s", peer, printable(reason, 200))
             return
         link.preferred = route.preferred if route.preferred in addresses else ""
 

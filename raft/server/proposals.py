@@ -1,9 +1,9 @@
-"""The commands of clients: checks them, appends them together, and answers each one.
+"""Validates client commands, appends them in batches, and answers each one.
 
 A command is answered when it is applied. If its entry is removed from the log, the outcome is
 unknown: another server may still have the entry, win a later election and commit it (Figure 8, c
-and d). If the reply were "nothing was done", the client would send the command again, and it could
-take effect twice.
+and d). If the reply said that the command had no effect, the client would resend it, and it could
+be applied twice.
 """
 
 from __future__ import annotations
@@ -23,32 +23,32 @@ from raft.server.replies import Client, Replies
 from raft.wire.frames import OutcomeUnknown, Rejected
 
 MAX_BATCH = 1024
-"""The most commands in one entry."""
+"""The maximum number of commands in one entry."""
 
 MAX_BATCH_BYTES = 64 * 1024
-"""The most bytes of commands in one entry; less if an AppendEntries may carry less.
+"""The maximum bytes of commands in one entry, unless ``Config.max_append_bytes`` is lower.
 
-A longer command has an entry of its own.
+A larger command gets its own entry.
 """
 
 _Proposed = tuple[Client, Sequence[bytes]]
-"""Commands of one frame, and the client that waits for them."""
+"""A client, and the commands that it sent in one frame."""
 
 
 @value
 class _Entry:
-    """An entry of ``term``, and the clients that wait for its commands, in their order."""
+    """The term of a proposed entry, and the waiting clients in the order of its commands."""
 
     term: Term
     clients: Sequence[Client]
 
 
 class Proposals:
-    """The commands that the clients of one server proposed.
+    """The client commands that one server has accepted and not yet answered.
 
-    ``may_batch`` tells whether all servers know entries with several commands. ``go_on`` is called
-    when there are commands for ``append``. With ``frame_by_frame``, only commands of one frame
-    share an entry: which frames arrive together depends on the machine, and so would the log.
+    ``may_batch`` returns whether all members support batch entries. ``go_on`` must schedule a call
+    of ``append``. With ``frame_by_frame``, only commands of the same frame share an entry, so that
+    the log does not depend on which frames happen to arrive together.
     """
 
     def __init__(
@@ -65,36 +65,36 @@ class Proposals:
         self._machine = machine
         self._replies = replies
         self._may_batch = may_batch
-        self._go_on = go_on
+        self._schedule_turn = go_on
         self._frame_by_frame = frame_by_frame
         self._new: list[_Proposed] = []
         self._entries: dict[Index, _Entry] = {}
 
     def __bool__(self) -> bool:
-        """Tell whether any client waits for a command."""
+        """Return whether any client waits for a command."""
         return bool(self._new or self._entries)
 
     def begin(self, client: Client, commands: Sequence[bytes]) -> None:
-        """Accept new commands, and reject those that must not enter the log."""
-        if self._core.role is not Role.LEADER:  # its state may be too old to judge them by
+        """Queue commands for ``append``, and reject those that the state machine finds invalid."""
+        if self._core.role is not Role.LEADER:  # a follower's state may be too old to validate them
             self._replies.name_leader(client)
             return
         refusals = list(map(self._machine.check, commands))
         if refusals.count(None) < len(refusals):
             good = []
-            for place, refusal in enumerate(refusals):
+            for position, refusal in enumerate(refusals):
                 if refusal is None:
-                    good.append(place)
+                    good.append(position)
                 else:
-                    self._replies.send(client.part(place, place + 1), Rejected(refusal))
+                    self._replies.send(client.part(position, position + 1), Rejected(refusal))
             client = Client(client.connection, tuple(client.ids[at] for at in good), client.many)
             commands = [commands[at] for at in good]
         if commands:
             self._new.append((client, commands))
-            self._go_on()
+            self._schedule_turn()
 
     def append(self) -> None:
-        """Append all new commands; those that came together share entries."""
+        """Append the queued commands to the log, in batch entries if possible."""
         new, self._new = self._new, []
         if not new:
             return
@@ -114,7 +114,7 @@ class Proposals:
     def _propose(
         self, kind: EntryKind, datas: Sequence[bytes], clients: Sequence[Sequence[Client]]
     ) -> None:
-        """Append entries, and note the clients that wait for each."""
+        """Append entries, and record the clients that wait for each."""
         first_index = self._core.propose_all(datas, kind)
         if isinstance(first_index, Declined):
             for waiting in clients:
@@ -141,7 +141,7 @@ class Proposals:
                     results.append((client, each[begin:end]))
                     begin = end
                 else:
-                    # Another leader's entry took its place: this one will never be applied.
+                    # Another leader's entry replaced it, so it will never be applied.
                     self._replies.name_leader(client)
         self._replies.send_results(results)
 
@@ -152,7 +152,7 @@ class Proposals:
                 self._replies.send(client, reply)
 
     def close(self) -> None:
-        """Answer the clients whose commands were not appended."""
+        """Send NotLeader to the clients whose commands were not appended."""
         for client, _ in self._new:
             self._replies.name_leader(client)
 
@@ -174,7 +174,7 @@ def _entries(new: Sequence[_Proposed], limit: int) -> Iterator[tuple[list[Client
 
 
 def _pieces(commands: Sequence[bytes], limit: int) -> Iterator[tuple[int, int, int]]:
-    """Split a frame into pieces that fit into an entry; yield begin, end and size of each."""
+    """Split commands into runs that fit in one entry. Yield the start, end and size of each."""
     size = sum(map(len, commands))
     if size <= limit and len(commands) <= MAX_BATCH:
         yield 0, len(commands), size

@@ -1,6 +1,6 @@
-"""Why a server decides as it does: its rules, which tell observers what they ran on.
+"""Instruments ``Rules`` so that observers see which rule made a decision, and from which inputs.
 
-A server that nobody observes runs by the rules alone, and pays nothing for this.
+A server without observers uses the plain rules and has no overhead.
 """
 
 from __future__ import annotations
@@ -18,15 +18,15 @@ from raft.core.rules import Rules
 from raft.core.words import configuration_text, entries_text, message_line
 
 AT_ONCE, A_SECOND = 40, 2.0
-"""How often the same is told, and how often in the long run: under load one write is as another.
+"""The burst size and sustained rate of reports for each rule and result.
 
-By hand, and while time stands still, nobody comes that far."""
+Under load the reports repeat themselves. Interactive use and frozen time stay below the limit."""
 LONGEST = 200
-"""Characters of a value that are told."""
+"""The maximum length of a reported value, in characters."""
 
-_RIGHT = Rules()
+_CORRECT = Rules()
 _SERVERS = ("candidate", "voted_for")
-"""The arguments that are servers."""
+"""The parameters whose values are server ids."""
 
 DECISIVE: Mapping[str, Callable[..., bool]] = {
     "is_newer_term": lambda newer, *_: newer,
@@ -40,106 +40,109 @@ DECISIVE: Mapping[str, Callable[..., bool]] = {
     "may_commit": lambda *_: True,
     "follower_commit": lambda new, *known: new > known[-1],
 }
-"""The rules that decide on votes, entries and roles, and with which result, on what, they do.
+"""The rules that decide votes, entries and roles, each with a filter for the calls to report.
 
-The others say the same for every message. They are told of only where they are broken."""
+A filter receives the result and then the arguments. Other rules give the same result for every
+message, and are reported only when they are broken."""
 
 
 def reasoned(rules: Rules, tell: Callable[[RuleApplied], None], now: Callable[[], float]) -> Rules:
-    """Return rules that decide as these do, and ``tell`` of each decision before it takes effect.
+    """Return equivalent rules that pass each decision to ``tell`` before it takes effect.
 
-    ``now`` is the server's time in seconds.
+    ``now`` returns the server's time in seconds.
     """
-    reasons = _Reasons(type(rules), tell, now)
+    reasons = _Instrumenter(type(rules), tell, now)
     return reasons.rules()
 
 
-class _Reasons:
-    """Tells by which rules, and on what, a server decided. ``kept`` are the rules that it has."""
+class _Instrumenter:
+    """Builds a subclass of the server's rules, ``base``, whose methods emit RuleApplied."""
 
     def __init__(
-        self, kept: type[Rules], tell: Callable[[RuleApplied], None], now: Callable[[], float]
+        self, base: type[Rules], emit: Callable[[RuleApplied], None], now: Callable[[], float]
     ) -> None:
-        self._kept = kept
-        self._tell = tell
+        self._base = base
+        self._emit = emit
         self._now = now
-        self._allowed: dict[tuple[str, bool], tuple[float, float]] = {}
-        """How often each rule may be told of with each result, as it was at which time."""
+        self._tokens: dict[tuple[str, bool], tuple[float, float]] = {}
+        """A token bucket for each rule and result: the tokens left, and the time of that count."""
 
     def rules(self) -> Rules:
-        """Return the same rules, whose methods tell what they decide."""
-        methods = {name: self._telling(name, matters) for name, matters in DECISIVE.items()}
+        """Return an instance of the instrumented subclass."""
+        methods = {name: self._reporting(name, matters) for name, matters in DECISIVE.items()}
         for name in vars(Rules):
             if not name.startswith("_") and self._is_broken(name):
                 methods[name] = self._comparing(name, DECISIVE.get(name, lambda *_: False))
-        methods["first_new"] = self._taking(methods.get("first_new", self._kept.first_new))
-        rules: Rules = type("Reasoned", (self._kept,), methods)()
+        methods["first_new"] = self._reporting_matches(
+            methods.get("first_new", self._base.first_new)
+        )
+        rules: Rules = type("Reasoned", (self._base,), methods)()
         return rules
 
     def _is_broken(self, name: str) -> bool:
-        return getattr(self._kept, name) is not getattr(Rules, name)
+        return getattr(self._base, name) is not getattr(Rules, name)
 
-    def _telling(self, name: str, matters: Callable[..., bool]) -> Callable[..., Any]:
-        method = getattr(self._kept, name)
+    def _reporting(self, name: str, matters: Callable[..., bool]) -> Callable[..., Any]:
+        method = getattr(self._base, name)
 
-        def decide(rules: Rules, *given: Any) -> Any:
-            result = method(rules, *given)
-            if matters(result, *given):
-                self._explain(name, given, result, result)
+        def decide(rules: Rules, *args: Any) -> Any:
+            result = method(rules, *args)
+            if matters(result, *args):
+                self._explain(name, args, result, result)
             return result
 
         return decide
 
     def _comparing(self, name: str, matters: Callable[..., bool]) -> Callable[..., Any]:
-        """Return a broken method, which also tells whenever the rule would decide otherwise."""
-        method, right = getattr(self._kept, name), getattr(_RIGHT, name)
+        """Wrap a broken rule so that it also reports each incorrect result."""
+        method, correct = getattr(self._base, name), getattr(_CORRECT, name)
 
-        def decide(rules: Rules, *given: Any, **named: Any) -> Any:
-            # Nothing may go another way because somebody watches: chance, for one.
-            same = [copy(one) if isinstance(one, Random) else one for one in given]
-            wanted = right(*same, **named)
-            result = method(rules, *given, **named)
-            if result != wanted or matters(result, *given):
-                self._explain(name, (*given, *named.values()), result, wanted)
+        def decide(rules: Rules, *args: Any, **kwargs: Any) -> Any:
+            # Observing must not change the run, so the correct rule gets a copy of the generator.
+            same = [copy(one) if isinstance(one, Random) else one for one in args]
+            expected = correct(*same, **kwargs)
+            result = method(rules, *args, **kwargs)
+            if result != expected or matters(result, *args):
+                self._explain(name, (*args, *kwargs.values()), result, expected)
             return result
 
         return decide
 
-    def _taking(self, first_new: Callable[..., int]) -> Callable[..., int]:
-        """Return the method, which tells why new entries are taken: the one before them matches.
+    def _reporting_matches(self, first_new: Callable[..., int]) -> Callable[..., int]:
+        """Wrap ``first_new`` to report ``matches`` as the reason for accepting new entries.
 
-        ``matches`` itself cannot tell them from heartbeats, which bring none.
+        ``matches`` itself cannot distinguish a request with new entries from a heartbeat.
         """
 
         def decide(rules: Rules, log: Log, request: AppendEntries) -> int:
             first = first_new(rules, log, request)
             before = log, request.prev_log_index, request.prev_log_term
-            if first < len(request.entries) and _RIGHT.matches(*before):
+            if first < len(request.entries) and _CORRECT.matches(*before):
                 self._explain("matches", before, True, True)
             return first
 
         return decide
 
-    def _may_tell(self, what: tuple[str, bool]) -> bool:
+    def _take_token(self, what: tuple[str, bool]) -> bool:
         now = self._now()
-        allowed, since = self._allowed.get(what, (AT_ONCE, now))
-        allowed = min(allowed + (now - since) * A_SECOND, AT_ONCE)
-        if allowed < 1:
+        tokens, since = self._tokens.get(what, (AT_ONCE, now))
+        tokens = min(tokens + (now - since) * A_SECOND, AT_ONCE)
+        if tokens < 1:
             return False
-        self._allowed[what] = allowed - 1, now
+        self._tokens[what] = tokens - 1, now
         return True
 
-    def _explain(self, name: str, given: Sequence[Any], result: Any, wanted: Any) -> None:
-        if not self._may_tell((name, bool(result))):
+    def _explain(self, name: str, args: Sequence[Any], result: Any, expected: Any) -> None:
+        if not self._take_token((name, bool(result))):
             return
-        method, rule = getattr(self._kept, name), getattr(Rules, name)
+        method, rule = getattr(self._base, name), getattr(Rules, name)
         read = dict.fromkeys((*method.__code__.co_names, *rule.__code__.co_names))
-        values = tuple(_values(_parameters(rule), given, tuple(read)))
+        values = tuple(_values(_parameters(rule), args, tuple(read)))
         if method is rule:
-            self._tell(RuleApplied(name, values, _text(result)))
+            self._emit(RuleApplied(name, values, _text(result)))
         else:
             broken = method.__qualname__.partition(".")[0]
-            self._tell(RuleApplied(name, values, _text(result), broken, _text(wanted)))
+            self._emit(RuleApplied(name, values, _text(result), broken, _text(expected)))
 
 
 def _parameters(rule: Any) -> tuple[str, ...]:
@@ -149,10 +152,10 @@ def _parameters(rule: Any) -> tuple[str, ...]:
 
 
 def _values(
-    names: tuple[str, ...], given: Sequence[Any], read: tuple[str, ...]
+    names: tuple[str, ...], args: Sequence[Any], read: tuple[str, ...]
 ) -> Iterator[RuleValue]:
-    """Yield the arguments as the method's text names them; of a message or a log, what it reads."""
-    arguments = dict(zip(names, given, strict=True))
+    """Yield the arguments by name. For an object, yield the attributes that the rule reads."""
+    arguments = dict(zip(names, args, strict=True))
     for name, value in arguments.items():
         parts = {part: getattr(value, part) for part in read if hasattr(value, part)}
         plain = {part: what for part, what in parts.items() if not callable(what)}
@@ -165,7 +168,7 @@ def _values(
 
 
 def _text(value: Any) -> str:
-    """Return a value as Python shows it; what that would make long, in words."""
+    """Return the ``repr`` of a value, or a summary for types whose ``repr`` is long."""
     match value:
         case Log():
             text = f"{entries_text(value.last_index)}, the last of term {value.last_term}"
@@ -175,8 +178,8 @@ def _text(value: Any) -> str:
             text = message_line(value)
         case (Entry(), *_):
             text = entries_text(len(value))
-        case Random():  # Python shows where it lies, which differs from run to run
-            text = "the server's source of chance"
+        case Random():  # the repr has a memory address, which differs between runs
+            text = "the server's random generator"
         case set():
             text = " ".join(f"S{server}" for server in sorted(value))
         case Mapping():

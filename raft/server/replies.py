@@ -23,9 +23,9 @@ from raft.wire.frames import (
 
 @value
 class Client:
-    """A client, and the requests of one frame (or some of them) to which it waits for replies.
+    """A client connection, and the ids of requests from one frame that await replies.
 
-    ``many``: they came as Proposals or Queries, so their results are sent as Results.
+    ``many`` means that the frame was Proposals or Queries, so the answers are sent as Results.
     """
 
     connection: Connection
@@ -38,7 +38,7 @@ class Client:
 
 
 class Replies:
-    """Sends replies. ``address`` tells where a server listens, empty if nobody knows."""
+    """Sends replies. ``address`` returns a server's address, or "" if it is unknown."""
 
     def __init__(self, core: Core, address: Callable[[ServerId], str]) -> None:
         self._core = core
@@ -70,14 +70,14 @@ class Replies:
                 )
 
     def decline(self, client: Client, refused: Declined) -> None:
-        """Say that nothing was done, and why."""
+        """Reply that the request had no effect, and why."""
         if refused.reason is Refusal.NOT_LEADER:
             self.name_leader(client)
         else:
             self.send(client, refused)
 
     def name_leader(self, client: Client) -> None:
-        """Say that nothing was done, and which server leads, if that is known."""
+        """Reply NotLeader, with the leader's id and address if they are known."""
         leader = self._core.leader
         address = "" if leader is None else self._address(leader)
         self.send(client, NotLeader(leader, address))

@@ -1,6 +1,6 @@
-"""The requests of clients. Each gets exactly one reply.
+"""Handles client requests. Each request gets exactly one reply.
 
-Commands are in ``proposals``. A change of the members is answered when it is committed. If its
+``proposals`` handles commands. A configuration change is answered when it is committed. If its
 entry is lost, the outcome is unknown, as for a command.
 """
 
@@ -56,20 +56,20 @@ from raft.wire.frames import (
 )
 
 ANSWERS_AT_ONCE = 1024 * 1024
-"""Bytes of answers to queries after which a client must read before it gets more."""
+"""Bytes of query answers to send in one turn. The rest waits until the client has read them."""
 
 _LOST = OutcomeUnknown("another leader's entry took its place in this server's log")
-_SKIPPED = OutcomeUnknown("a leader's snapshot stands for it by now, without its answer")
-_REMOVED = OutcomeUnknown("this server was removed, and hears no more of what it appended")
+_SKIPPED = OutcomeUnknown("a snapshot from the leader covers the entry, but not its answer")
+_REMOVED = OutcomeUnknown("this server was removed before the entry was committed")
 _STOPPING = OutcomeUnknown("the server is shutting down")
 
 
 class Requests:
-    """The requests of one server's clients.
+    """The pending client requests of one server.
 
-    ``may_batch`` and ``frame_by_frame`` are as for ``Proposals``; ``take_snapshot`` asks for a
-    snapshot of what is applied; ``go_on`` is called when there is work to do; ``address`` tells
-    where a server listens, empty if nobody knows.
+    ``may_batch`` and ``frame_by_frame`` are as for ``Proposals``. ``take_snapshot`` requests a
+    snapshot of the applied state. ``go_on`` must schedule a turn. ``address`` returns a server's
+    address, or "" if it is unknown.
     """
 
     def __init__(
@@ -93,7 +93,7 @@ class Requests:
         self._machine = machine
         self._clock = clock
         self._take_snapshot = take_snapshot
-        self._go_on = go_on
+        self._schedule_turn = go_on
         self._address = address
         self._changes: dict[Index, Client] = {}
         self._transfers: list[tuple[ServerId | None, Client]] = []
@@ -107,7 +107,7 @@ class Requests:
         return bool(self.proposals or self._changes)
 
     def begin(self, connection: Connection, request: FromClient) -> None:
-        """Begin the requests in a frame; the replies are sent when they are known."""
+        """Start handling the requests in a frame. Each reply is sent once its outcome is known."""
         match request:
             case ClientRequest(number, body):
                 self._begin(Client(connection, (number,)), body)
@@ -136,19 +136,19 @@ class Requests:
                 self._snapshot(client)
             case ForgetLeader():
                 self._core.forget_leader()
-                self._go_on()
+                self._schedule_turn()
                 self._replies.send(client, self.status())
 
     # --- Reads -----------------------------------------------------------------------------------
 
     def _query(self, client: Client, queries: Sequence[bytes]) -> None:
-        """Answer queries from a state at least as new as all that was acknowledged."""
+        """Answer queries from a state that includes every acknowledged command."""
         if queries:
             size = sum(map(len, queries))
             self._wait(client, partial(self._answer, client, queries), size=size)
 
     def _answer(self, client: Client, queries: Sequence[bytes]) -> None:
-        """Answer queries from the present state: large answers only as fast as they are read."""
+        """Answer queries from the current state, no faster than the client reads the answers."""
         connection = client.connection
         answers: list[bytes] = []
         size = 0
@@ -161,11 +161,11 @@ class Requests:
             self._replies.send_results([(client.part(0, len(answers)), answers)])
             if len(answers) == len(queries):
                 return
-            self._go_on()
-        connection.writable = self._go_on
+            self._schedule_turn()
+        connection.writable = self._schedule_turn
         rest, left = client.part(len(answers), len(queries)), queries[len(answers) :]
         self.reads.begin_at(
-            Index(0),  # applied: a later state is as good
+            Index(0),  # the read index is applied already, and any later state is valid too
             WaitingRead(
                 connection,
                 partial(self._answer, rest, left),
@@ -180,8 +180,7 @@ class Requests:
             if self._core.last_applied:
                 answer()
             else:
-                # After a restart a server has entries, but must hear from a leader which are
-                # committed.
+                # A restarted server has entries, but learns the commit index only from a leader.
                 nothing = "nothing is known to be committed yet"
                 self._replies.send(client, Declined(Refusal.NO_COMMIT_YET, nothing))
             return
@@ -198,7 +197,7 @@ class Requests:
         index: Index | None = None,
         size: int = 0,
     ) -> None:
-        """Call ``answer`` once ``index`` is applied, or (None) the index that the leader names.
+        """Call ``answer`` once ``index`` is applied. With None, ask the leader for a read index.
 
         ``size`` is the number of bytes in the queries.
         """
@@ -212,7 +211,7 @@ class Requests:
             self.reads.begin(read)
         else:
             self.reads.begin_at(index, read)
-        self._go_on()
+        self._schedule_turn()
 
     # --- Members ---------------------------------------------------------------------------------
 
@@ -228,7 +227,7 @@ class Requests:
                 if isinstance(each, AddLearner | AddVoter) and each.address:
                     parse_address(each.address)
         except ValueError as error:
-            # All servers would use the address that the log has.
+            # An invalid address in the log would affect every server.
             self._replies.decline(client, Declined(Refusal.IMPOSSIBLE, str(error)))
             return
         index = self._core.propose_change(
@@ -237,7 +236,7 @@ class Requests:
             change.expected_index if change.compare else None,
             force=change.force,
         )
-        self._go_on()  # It may have refused in order to hand over first.
+        self._schedule_turn()  # Even a declined change may have started a leadership transfer.
         if isinstance(index, Declined):
             self._replies.decline(client, index)
         else:
@@ -256,14 +255,14 @@ class Requests:
     def _members(self) -> Members:
         core = self._core
         configuration = core.configuration
-        places = [(server, self._address(server)) for server in configuration.members]
+        addresses = [(server, self._address(server)) for server in configuration.members]
         return Members(
             index=core.configuration_index,
             committed=core.configuration_index <= core.commit_index,
             voters=configuration.voters,
             outgoing=configuration.outgoing,
             learners=configuration.learners,
-            addresses=tuple(Address(server, at) for server, at in places if at),
+            addresses=tuple(Address(server, at) for server, at in addresses if at),
             progress=tuple(
                 FollowerProgress(peer, known.next_index, known.match_index, known.recovery > 0)
                 for peer, known in core.progress.items()
@@ -284,10 +283,10 @@ class Requests:
             self._replies.decline(client, refused)
             return
         self._transfers.append((self._core.transferee, client))
-        self._go_on()
+        self._schedule_turn()
 
     def _end_transfers(self, leader: ServerId | None) -> None:
-        """Answer the requests for a transfer: ``leader`` leads now, or (None) it was given up."""
+        """Answer the transfer requests. ``leader`` is the new leader, or None after an abort."""
         transfers, self._transfers = self._transfers, []
         for target, client in transfers:
             if leader is not None and leader == target:
@@ -303,7 +302,7 @@ class Requests:
             self._replies.send(client, SnapshotTaken(self._stored))
             return
         self._snapshots.append((wanted, client))
-        if self._snapshot_index < wanted:  # else it is just being stored
+        if self._snapshot_index < wanted:  # otherwise the snapshot exists and is being written
             self._take_snapshot()
 
     @property
@@ -311,7 +310,7 @@ class Requests:
         return self._core.snapshot.index if self._core.snapshot else Index(0)
 
     def stored(self, snapshot: Snapshot) -> None:
-        """Answer the clients that wait for this snapshot, which is on disk now."""
+        """Answer the clients that wait for this snapshot, which is now on disk."""
         self._stored = snapshot.index
         waiting = []
         for wanted, client in self._snapshots:
@@ -322,7 +321,7 @@ class Requests:
         self._snapshots = waiting
 
     def status(self) -> Status:
-        """Return the server's state in numbers."""
+        """Return the server's role, term, log indexes and configuration."""
         core = self._core
         return Status(
             server=core.config.server,
@@ -371,16 +370,16 @@ class Requests:
             self._replies.send(self._changes.pop(index), reply)
 
     def forget(self, connection: Connection) -> None:
-        """Drop the reads, transfers and snapshot requests of a client whose connection is gone.
+        """Drop the reads, transfers and snapshot requests of a client that has disconnected.
 
-        Its commands stay: they may still be committed.
+        Its commands remain, because they may still be committed.
         """
         self.reads.forget(connection)
         self._transfers = [one for one in self._transfers if one[1].connection is not connection]
         self._snapshots = [one for one in self._snapshots if one[1].connection is not connection]
 
     def close(self) -> None:
-        """Answer all waiting clients, because the server stops."""
+        """Answer all waiting clients when the server stops."""
         self._lose(_STOPPING)
         self.proposals.close()
         self.reads.close()

@@ -1,10 +1,10 @@
-"""Loads what a server has stored, and repairs a term that is impossibly high.
+"""Loads a server's stored state, and repairs a term that is impossibly high.
 
-Old versions did not check the terms in messages (``raft.core.bounds``). So a server may have stored
-a term that no real elections can have reached, and other servers now refuse its messages. It goes
-on in a lower term, which is still higher than any in which it can have voted.
+Old versions did not validate the terms in messages (``raft.core.bounds``). A server may therefore
+have stored a term that no sequence of elections can reach, and its peers now reject its messages.
+The server continues in a lower term that still exceeds every term in which it can have voted.
 
-That is not possible if the log has entries of such a term: other servers may have them, too, and
+No repair is possible if the log has entries of such a term: other servers may have them too, and
 the order of terms in the log decides what is committed.
 """
 
@@ -23,9 +23,9 @@ _log = logging.getLogger(__name__)
 
 
 def load(store: LogStore) -> Recovered:
-    """Return what the store holds, with a term that the other servers accept.
+    """Return the stored state, with a term that the other servers accept.
 
-    Raises StorageError, also if the log itself has such terms or indexes.
+    Raises StorageError if loading fails, or the log has an impossibly high term or index.
     """
     recovered = store.load()
     limit = highest(time.time())
@@ -34,19 +34,19 @@ def load(store: LogStore) -> Recovered:
     last_index = (snapshot.index if snapshot else 0) + len(entries)
     if max(last_term, last_index) > limit:
         raise StorageError(
-            f"the log ends with entry {last_index} of term {last_term}, and no cluster can have "
-            "come so far: an older version believed a message that was forged or damaged. If the "
-            "others work, let a new server take the place of this one (raft add, raft remove); if "
-            "none does, begin a new cluster with what this one has (raft new-cluster --help)"
+            f"the log ends with entry {last_index} of term {last_term}, which no cluster can have "
+            "reached: an older version accepted a forged or damaged message. If the other servers "
+            "work, replace this one (raft add, raft remove); otherwise create a new cluster from "
+            "its data (raft new-cluster --help)"
         )
     if stored.term <= limit:
         return recovered
     state = HardState(Term(max(CERTAIN, last_term) + 1), None, stored.recovering)
     store.save(state, Index(0), ())
     _log.warning(
-        "term %d was stored, and no elections can have led to it: an older version believed a "
-        "message that was forged or damaged. This server goes on in term %d, and nothing is lost. "
-        "Restart the other servers with this version, too",
+        "the stored term %d cannot result from elections: an older version accepted a forged or "
+        "damaged message. This server continues in term %d, and nothing is lost. Restart the "
+        "other servers with this version too",
         stored.term,
         state.term,
     )

@@ -1,12 +1,11 @@
-"""Measures how long the other servers take to answer, and warns if that is too long (§5.6).
+"""Measures round-trip times to peers, and warns if they are too long (§5.6).
 
-Raft needs broadcastTime ≪ electionTimeout. If answers take nearly as long as the election timeout,
-leaders are replaced again and again. If they take longer, votes arrive after their election, and
-there is never a leader; without a warning nobody would know why. So candidates measure, too.
+Raft needs broadcastTime ≪ electionTimeout. If round trips take nearly an election timeout, leaders
+are replaced constantly. If they take longer, votes arrive after their election has ended and no
+leader is ever elected. Candidates therefore measure too, so that the log explains this case.
 
-Pre-votes are not measured: the same question may be sent several times, and a reply does not say
-which one it answers. Elections follow even if the replies to pre-votes are late, and those are
-measured.
+Pre-votes are not measured, because the same request may be sent several times and a reply does not
+identify which one it answers. Late pre-vote replies still lead to elections, which are measured.
 """
 
 from __future__ import annotations
@@ -32,32 +31,32 @@ from raft.core.messages import (
 from raft.core.quorum import majority
 
 SAMPLES = 20
-"""Answers of one server before it is judged. The median counts, because some are always late."""
+"""Round trips to one peer for each evaluation. The median is used, because some are always late."""
 ELECTIONS = 64
-"""The most requests for votes to one server that may still be answered."""
+"""The maximum number of unanswered vote requests that are tracked for one peer."""
 
 REQUESTS: Final = (AppendEntries, RequestVote)
-"""What is measured ..."""
+"""The requests whose round trips are measured."""
 REPLIES: Final = (AppendEntriesReply, RequestVoteReply)
-"""... and how it is answered."""
+"""The replies to REQUESTS."""
 
 
 @dataclass(slots=True)
 class _Peer:
-    """What was measured of one server."""
+    """The measurements for one peer."""
 
     append: tuple[Term, int, float] | None = None
     """The AppendEntries that is being measured: its term, its round, and when it was sent."""
     votes: dict[Term, float] = field(default_factory=dict)
-    """When the server was asked for its vote, by term; only the latest terms."""
+    """The send time of each unanswered RequestVote, by term; at most ``ELECTIONS``."""
     took: list[float] = field(default_factory=list)
     """Measured times in seconds, until there are ``SAMPLES``."""
     typical: float = float("inf")
-    """The median of the last ``SAMPLES``; infinite until there are so many."""
+    """The median of the last full set of samples; infinite before the first set is complete."""
 
 
 class RoundTrips:
-    """Measures one append to each follower at a time, and every request for a vote."""
+    """Measures every RequestVote, and one AppendEntries at a time for each follower."""
 
     def __init__(self, config: Config) -> None:
         self._config = config
@@ -65,7 +64,7 @@ class RoundTrips:
         self._warned = False
 
     def sent(self, request: Message, now: float) -> None:
-        """Note that one of the ``REQUESTS`` leaves at ``now`` (seconds)."""
+        """Record that one of the ``REQUESTS`` is sent at ``now``, in seconds."""
         peer = self._peers.get(request.dst)
         if peer is None:
             peer = self._peers[request.dst] = _Peer()
@@ -78,45 +77,45 @@ class RoundTrips:
                 del peer.votes[next(iter(peer.votes))]
 
     def answered(self, reply: Message, members: Configuration, now: float) -> str | None:
-        """Handle one of the ``REPLIES``; return a warning, but only once.
+        """Record one of the ``REPLIES``. Return a warning the first time that one is warranted.
 
-        Only the answer to the measured request counts. A vote counts even if it comes too late for
-        its election.
+        Only the reply to the measured request counts. A vote counts even if it arrives after its
+        election has ended.
         """
         peer = self._peers.get(reply.src)
         if peer is None:
             return None
-        left: float | None = None
+        sent_at: float | None = None
         match reply:
             case AppendEntriesReply():
-                left = self._append_left(peer, reply)
+                sent_at = self._append_sent_at(peer, reply)
             case RequestVoteReply(outcome=Granted() | AlreadyVoted() | LogBehind()):
                 # With other refusals, the voter may be in another term than the request.
-                left = peer.votes.pop(reply.term, None)
-        if left is None:
+                sent_at = peer.votes.pop(reply.term, None)
+        if sent_at is None:
             return None
-        self._note(reply.src, now - left)
+        self._add_sample(reply.src, now - sent_at)
         enough = not peer.took
-        return self._judge(members) if enough else None
+        return self._check_majority(members) if enough else None
 
-    def _append_left(self, peer: _Peer, reply: AppendEntriesReply) -> float | None:
+    def _append_sent_at(self, peer: _Peer, reply: AppendEntriesReply) -> float | None:
         asked, answered = peer.append, (reply.term, reply.round)
         if asked is None or answered < asked[:2]:
             return None
         peer.append = None
         return asked[2] if answered == asked[:2] else None
 
-    def _note(self, peer: ServerId, took: float) -> None:
+    def _add_sample(self, peer: ServerId, took: float) -> None:
         known = self._peers[peer]
         known.took.append(took)
         if len(known.took) == SAMPLES:
             known.typical = median(known.took)
             known.took.clear()
 
-    def _judge(self, members: Configuration) -> str | None:
-        """Return a warning if a majority of the voters takes too long: elections wait for them.
+    def _check_majority(self, members: Configuration) -> str | None:
+        """Return a warning if it takes too long to hear from a majority of the voters.
 
-        Slower servers, and those that are not voters, do not make elections fail.
+        A slow minority and slow learners do not make elections fail.
         """
         if self._warned:
             return None

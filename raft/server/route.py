@@ -12,7 +12,7 @@ has answered                               alone, until the peer announces a dif
 is one that the peer itself has announced  after the announced address
 =========================================  ======================================================
 
-An address counts as announced also if it resolved to the same place as the announced one while it
+An address also counts as announced if it resolved to the same socket as the announced one while it
 answered. So a peer that keeps its DNS name is followed, and cutting a relay cuts the link. A wrong
 address does no harm: the server there must authenticate.
 """
@@ -37,7 +37,7 @@ class Route:
     _relay: str = ""
     """The assigned address, once it has answered and unless the peer has announced it."""
     _direct: set[str] = field(default_factory=set)
-    """Assigned addresses that are no relays: the peer announced them, or an alias of them."""
+    """Assigned addresses that are not relays: the peer announced them, or an alias of them."""
 
     @property
     def preferred(self) -> str:
@@ -65,7 +65,7 @@ class Route:
             self._relay = address
 
     def resolved(self, alias: str, announced: str) -> None:
-        """Record that the assigned address ``alias`` leads to the same place as ``announced``."""
+        """Record that the assigned address ``alias`` names the same socket as ``announced``."""
         if (alias, announced) == (self._relay, self.announced):
             self._relay = ""
             self._direct.add(alias)

@@ -1,11 +1,11 @@
-"""Stores a server's state in a thread, so that the event loop need not wait for the disk.
+"""Writes a server's state to the log store in a thread, so that the event loop never blocks.
 
-A slow disk then delays only the messages that promise that something is stored. Heartbeats are sent
-in time, so a slow fsync does not end a leadership; and a leader sends entries to its followers
-while its own disk stores them (thesis §10.2.1).
+A slow disk delays only the messages that depend on stored state. Heartbeats are sent on time, so a
+slow fsync does not cost the leadership, and a leader replicates entries while its own disk writes
+them (thesis §10.2.1).
 
-There is one save at a time. Everything that comes meanwhile is stored together by the next one,
-with one fsync.
+Only one save runs at a time. Readys that arrive meanwhile are merged into the next save, with a
+single fsync (group commit).
 """
 
 from __future__ import annotations
@@ -44,9 +44,9 @@ class Save:
         return self.hard_state is None and not self.first_index and self.snapshot is None
 
     def then(self, later: Save) -> Save | None:
-        """Return one save that does the same as this one and then ``later``, None if none can.
+        """Merge this save with a ``later`` one. Return None if they cannot be merged.
 
-        That is so if ``later`` has a snapshot, because a snapshot removes stored entries.
+        A later snapshot prevents the merge, because it removes stored entries.
         """
         if self.is_empty:
             return later
@@ -63,10 +63,10 @@ class Save:
 
 
 class Saver:
-    """Stores the state in Readys, in their order.
+    """Stores the state from Readys, in order.
 
-    ``saved`` is called in the loop with the Readys that are on disk, oldest first. ``failed`` is
-    called with the first error; after it nothing more is stored.
+    ``saved`` is called on the event loop with the Readys that are on disk, oldest first. ``failed``
+    is called with the first error, after which nothing more is stored.
     """
 
     def __init__(
@@ -79,16 +79,16 @@ class Saver:
         self._saved = saved
         self._failed = failed
         self._waiting: deque[Ready] = deque()
-        self._under_way: list[Ready] = []
+        self._in_flight: list[Ready] = []
         self._queue: SimpleQueue[Save | None] = SimpleQueue()
         self._thread: Thread | None = None
         self.slow_until = 0.0
-        """When a slow disk will have done what it works on, by its server's clock; 0: at once."""
+        """When the current write to a slow disk ends, by the server's clock; otherwise 0."""
 
     @property
     def busy(self) -> bool:
-        """Whether something is not on disk yet."""
-        return bool(self._under_way)
+        """Whether a save is in progress."""
+        return bool(self._in_flight)
 
     def save(self, ready: Ready) -> None:
         """Store the state in ``ready``, after all earlier ones."""
@@ -104,32 +104,32 @@ class Saver:
             self._thread.join()
 
     def _begin(self) -> None:
-        """Begin to store as many waiting Readys as one save can hold."""
+        """Merge as many waiting Readys as possible into one save, and start it."""
         save = Save(None, Index(0), (), None)
         while self._waiting and (more := save.then(Save.of(self._waiting[0]))) is not None:
             save = more
-            self._under_way.append(self._waiting.popleft())
+            self._in_flight.append(self._waiting.popleft())
         if save.is_empty:
             self._done()
             return
-        if (machine := simulated_host()) is not None:
-            self._store_simulated(machine, save)
+        if (host := simulated_host()) is not None:
+            self._store_simulated(host, save)
             return
         if self._thread is None:
             loop = asyncio.get_running_loop()
-            # An executor's futures would cost a write more than the write itself.
+            # An executor's futures would cost more than the write itself.
             self._thread = Thread(target=self._work, args=(loop,), name="disk", daemon=True)
             self._thread.start()
         self._queue.put(save)
 
-    def _store_simulated(self, machine: SimulatedHost, save: Save) -> None:
+    def _store_simulated(self, host: SimulatedHost, save: Save) -> None:
         errors: list[BaseException | None] = []
-        self.slow_until = machine.run_in_background(
+        self.slow_until = host.run_in_background(
             lambda: errors.append(self._store_now(save)), lambda: self._ended(errors[0])
         )
 
     def _store_now(self, save: Save) -> BaseException | None:
-        """Store it; return the error, None if there is none."""
+        """Write ``save`` to the store. Return the error, or None on success."""
         try:
             self._store.save(save.hard_state, save.first_index, save.entries, save.snapshot)
         except BaseException as error:
@@ -137,7 +137,7 @@ class Saver:
         return None
 
     def _work(self, loop: asyncio.AbstractEventLoop) -> None:
-        """Store one save after the other. Runs in the thread of the disk."""
+        """Write the queued saves in order. Runs in the disk thread."""
         while (save := self._queue.get()) is not None:
             loop.call_soon_threadsafe(self._ended, self._store_now(save))
 
@@ -149,7 +149,7 @@ class Saver:
             self._done()
 
     def _done(self) -> None:
-        saved, self._under_way = self._under_way, []
+        saved, self._in_flight = self._in_flight, []
         self._saved(saved)
         if self._waiting and not self.busy:
             self._begin()

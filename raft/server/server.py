@@ -1,12 +1,12 @@
-"""One Raft server: the only place where core, store, transport and clock meet (design §3).
+"""A Raft server: connects the core to the log store, the transport and the clock.
 
-Everything runs on one event loop, without polling: messages, requests and one timer are the inputs
-of the core, and the inputs of one turn of the loop are worked off together. Only storing, and
-taking a snapshot, have threads of their own::
+The server runs on one event loop and never polls. Messages, client requests and one timer are the
+inputs of the core. A *turn* (``Server._turn``) processes all inputs of one loop iteration together.
+Only disk writes and snapshots run in other threads::
 
-    peers ──▶ core.step ──┐                ┌──▶ Links     what may leave at once
-    clients ▶ Requests ───┼──▶ core.ready ─┼──▶ Saver     the disk; then what promises it
-    timer ──▶ core.tick ──┘                └──▶ Applier   the state machine; then the clients
+    peers ──▶ core.step ──┐                ┌──▶ Links     messages that need not wait for the disk
+    clients ▶ Requests ───┼──▶ core.ready ─┼──▶ Saver     the disk; then votes and acknowledgements
+    timer ──▶ core.tick ──┘                └──▶ Applier   the state machine; then the replies
 """
 
 from __future__ import annotations
@@ -71,9 +71,9 @@ from raft.wire.frames import (
 )
 
 MAX_PAYLOAD = MAX_FRAME // 2
-"""The most bytes of entries, or of a snapshot, in one message.
+"""The maximum bytes of entries or snapshot data in one message.
 
-The other half of a frame has room for the other fields, even for the longest configuration.
+The other half of a frame is enough for the remaining fields, even with the largest configuration.
 """
 
 _log = logging.getLogger(__name__)
@@ -85,30 +85,30 @@ _log = logging.getLogger(__name__)
 class ServerConfig:
     """The settings of one server.
 
-    Raises ValueError without an address, for one that cannot be, and for messages that would be
-    too large.
+    Raises ValueError if the listen address is missing, an address is invalid, or the size limits
+    in ``core`` allow messages that do not fit in a frame.
     """
 
     core: Config
     cluster: str
     """The name of the cluster."""
     secret: bytes | Certificate = field(repr=False)
-    """The secret of servers, with which a server listens on loopback addresses only; or the
-    server's certificate, and all connections are encrypted."""
+    """The server secret, which restricts the server to loopback addresses; or the server's
+    certificate, which encrypts all connections."""
     listen: str = ""
-    """``host:port``; port 0 takes a free one. By default this server's address in ``core``."""
+    """``host:port``; port 0 picks a free port. Defaults to this server's address in ``core``."""
     peers: Mapping[ServerId, str] = field(default_factory=dict)
-    """Where to call other members, until they call and say where they listen (``host:port``)."""
+    """The ``host:port`` of other members. Used until a member announces a different address."""
     seed: int | None = None
-    """Makes the election timeouts the same in every run; None: they are random."""
+    """Makes the election timeouts reproducible. With None they are random."""
     held: bool = False
-    """An observer has the clock, the timers and the disk. Time stands still until it sets them."""
+    """Lets an observer control the clock, timers and disk. Time is frozen until it sets a clock."""
     advertise: str = ""
-    """Where others reach this server, if not where it listens (``host:port``)."""
+    """The ``host:port`` at which others reach this server, if it differs from ``listen``."""
     snapshots: SnapshotPolicy = field(default_factory=SnapshotPolicy)
 
     def __post_init__(self) -> None:
-        """Find the address to listen at, and check the settings."""
+        """Resolve the default of ``listen`` and validate the settings."""
         for name in ("max_append_bytes", "snapshot_chunk_bytes"):
             if (size := getattr(self.core, name)) > MAX_PAYLOAD:
                 raise ValueError(f"{name} must be at most {MAX_PAYLOAD}, not {size}")
@@ -118,8 +118,8 @@ class ServerConfig:
         listen = self.listen or dict(self.core.addresses).get(self.core.server, "")
         if not listen:
             raise ValueError(
-                f"where does server {self.core.server} listen? Say it here, or in the "
-                "addresses of its Config"
+                f"server {self.core.server} has no address to listen at: set ServerConfig.listen "
+                "or add it to Config.addresses"
             )
         for address in filter(None, (listen, self.advertise)):
             parse_address(address)
@@ -129,11 +129,11 @@ class ServerConfig:
 MAX_SECONDS = 2.0**32
 """The latest time and the longest delay that an observer may set: 136 years."""
 MAX_RATE = 1000.0
-"""How many times as fast as real time an observer may let time run."""
+"""The highest clock rate that an observer may set, as a multiple of real time."""
 
 
-def _is_possible(control: Control) -> bool:
-    """Tell whether the times in a control are within their limits."""
+def _is_within_limits(control: Control) -> bool:
+    """Return whether the times in a control frame are within their limits."""
     match control:
         case SetClock(virtual, monotonic, rate):
             return 0 <= rate <= MAX_RATE and max(abs(virtual), abs(monotonic)) <= MAX_SECONDS
@@ -144,14 +144,14 @@ def _is_possible(control: Control) -> bool:
 
 
 class Server:
-    """A member of a cluster, from its start to its end.
+    """One member of a cluster.
 
-    It adds client sessions to ``machine``, so that each command is carried out once. ``disk`` is
-    the disk of ``store``, if an observer may make it fail.
+    The server wraps ``machine`` in client sessions, so that each command is applied exactly once.
+    Pass the disk of ``store`` as ``disk`` to let an observer inject disk faults.
 
-    ``await start()`` opens the store and the port and returns the address; ``await run()``
-    returns when :meth:`stop` or :meth:`leave` is called, and raises what made the server unable
-    to go on: StorageError, InvariantViolation or StateMachineError.
+    ``await start()`` opens the port and returns the address. ``await run()`` returns after
+    :meth:`stop` or :meth:`leave`, or raises the fatal error: StorageError, InvariantViolation or
+    StateMachineError.
     """
 
     def __init__(
@@ -193,22 +193,22 @@ class Server:
             entries,
             self.clock,
             may_batch=lambda: entries.has_batches or self._links.all_know(BATCHES),
-            frame_by_frame=config.held,  # so that the same run gives the same log
+            frame_by_frame=config.held,  # keeps the log deterministic
             take_snapshot=self._applier.want_snapshot,
             go_on=self._schedule_turn,
             address=self._links.address,
         )
         self.watchers = Watchers()
-        """The readers of events in this process."""
+        """The event subscribers in this process."""
         self._observers = Observers(
             lambda: server_state(self.core, self._address, self._saver.slow_until)
         )
         self._address = ""
         self._timer: asyncio.TimerHandle | None = None
         self._armed_for: float | None = None
-        self._known_leader: tuple[Term, ServerId | None] = (Term(0), None)
-        self._known_to_forget = False
-        self._known_slow_until = 0.0
+        self._logged_leader: tuple[Term, ServerId | None] = (Term(0), None)
+        self._logged_disk_loss = False
+        self._published_slow_until = 0.0
         self._clock_was_set = False
         self._turn_scheduled = False
         self._leaving = False
@@ -233,63 +233,63 @@ class Server:
         )
 
     def status(self) -> Status:
-        """Return the server's state in numbers."""
+        """Return the server's role, term, log indexes and configuration."""
         return self._requests.status()
 
-    # --- Life ------------------------------------------------------------------------------
+    # --- Lifecycle -------------------------------------------------------------------------
 
     async def start(self) -> str:
-        """Listen, call the others, arm the timer; return ``host:port``. Raises OSError."""
+        """Listen, dial the peers and start the timer. Return ``host:port``. Raises OSError."""
         if (warning := self._config.core.heartbeat_warning) is not None:
             _log.warning("%s", warning)
         self._loop = asyncio.get_running_loop()
         self.clock.bind_to_host()
         self._ended: asyncio.Future[None] = self._loop.create_future()
         self._address = await self._listener.start(self._config.listen)
-        # A name stays one: it finds this server also when its numeric address has changed.
+        # Advertise a host name unresolved: it stays valid when the IP address changes.
         host, port = parse_address(self._config.listen)[0], parse_address(self._address)[1]
         advertised = self._config.advertise or format_address(host, port)
         if is_unspecified(parse_address(advertised)[0]):
-            advertised = ""  # Nobody can call there, and what others were told may be right.
+            advertised = ""  # Peers cannot dial 0.0.0.0; let them keep the address they have.
         self._follow_configuration()
         self._links.start(dataclasses.replace(self._identity, address=advertised))
         self._arm_timer()
         return self._address
 
     async def run(self) -> None:
-        """Serve until stopped; see the class for what it raises."""
+        """Serve until stopped. The class docstring lists the exceptions."""
         try:
             await self._ended
         finally:
             self._close()
 
     def stop(self) -> None:
-        """Let ``run`` return. Waiting clients are told that the outcome is unknown."""
+        """Make ``run`` return. Waiting clients receive OutcomeUnknown."""
         if not self._ended.done():
             self._ended.set_result(None)
 
     def leave(self) -> None:
-        """Stop, but if this server leads, hand over first (thesis §3.10).
+        """Stop gracefully: a leader first transfers its leadership (thesis §3.10).
 
-        That is tried for two election timeouts. A second call stops at once.
+        The transfer may take two election timeouts. A second call stops the server at once.
         """
-        if self._leaving or not self._hands_over():
+        if self._leaving or not self._start_transfer():
             self.stop()
             return
         self._leaving = True
-        _log.info("leadership goes to server %d before this one stops", self.core.transferee)
+        _log.info("transferring leadership to server %d before stopping", self.core.transferee)
         self._loop.call_later(2 * self._config.core.election_timeout_max, self.stop)
         self._schedule_turn()
 
-    def _hands_over(self) -> bool:
-        """Begin to hand over, if that has not begun; tell whether another server will take over."""
+    def _start_transfer(self) -> bool:
+        """Start a leadership transfer if none is running. Return whether one is running now."""
         core = self.core
         return core.transferee is not None or (
             core.transfer_leadership(None, self.clock.now()) is None
         )
 
     def _stop_if_left(self) -> None:
-        """Stop once another server leads, and the results of all clients' commands are known."""
+        """After ``leave``, stop once another server leads and no client waits for an entry."""
         core = self.core
         replaced = core.role is not Role.LEADER and core.leader is not None
         if self._leaving and replaced and not self._requests.busy:
@@ -309,7 +309,7 @@ class Server:
         self._saver.close()
         self._store.close()
 
-    # --- The turn: everything that came in since the last one -----------------------------------
+    # --- The turn: process all input since the previous turn ------------------------------------
 
     def _schedule_turn(self) -> None:
         if not self._turn_scheduled:
@@ -317,9 +317,9 @@ class Server:
             self._loop.call_soon(self._guarded, self._turn)
 
     def _guarded(self, work: Callable[[], None]) -> None:
-        """Do ``work``. An error in it ends the server, because Raft must not go on after a failure.
+        """Call ``work``, and stop the server if it raises: Raft assumes fail-stop servers.
 
-        Raises ImpossibleMessage, which is the fault of another server.
+        ImpossibleMessage propagates instead, because it is the sender's fault.
         """
         if self._ended.done():
             return
@@ -331,53 +331,53 @@ class Server:
             self._fail(error)
 
     def _turn(self) -> None:
-        self._turn_scheduled = True  # what comes up meanwhile is worked off in this very turn
+        self._turn_scheduled = True  # this turn also handles the work that it generates
         now = self.clock.now()
         self._requests.proposals.append()
         self._requests.reads.ask(now)
         events: list[CoreEvent] = []
         while (ready := self.core.ready(now)) is not None:
-            # Observers hear of the events before the messages that follow from them.
+            # Observers must receive an event before the messages that it causes.
             events += self._publish()
-            self._work_off(ready)
+            self._handle_ready(ready)
         self._turn_scheduled = False
         self._applier.work()
         events += self._publish()
-        self._tell_of_disk()
+        self._publish_disk_state()
         self._requests.settle(events)
         self._requests.reads.answer()
         self._arm_timer()
         self._log_leader()
-        self._note_forgetting()
+        self._log_disk_loss()
         self._stop_if_left()
 
     def _log_leader(self) -> None:
         known = self.core.term, self.core.leader
-        if known == self._known_leader:
+        if known == self._logged_leader:
             return
-        self._known_leader = term, leader = known
+        self._logged_leader = term, leader = known
         if leader is not None:
             me = self.core.config.server
             _log.info("term %d: %s", term, "we lead" if leader == me else f"server {leader} leads")
 
-    def _note_forgetting(self) -> None:
-        """Log that this server has lost its disk, and when it has recovered from that."""
-        if self.core.has_forgotten == self._known_to_forget:
+    def _log_disk_loss(self) -> None:
+        """Log when this server detects that it lost its disk, and when it has recovered."""
+        if self.core.has_forgotten == self._logged_disk_loss:
             return
-        self._known_to_forget = self.core.has_forgotten
-        if self._known_to_forget:
+        self._logged_disk_loss = self.core.has_forgotten
+        if self._logged_disk_loss:
             _log.warning(
-                "this server has lost its disk, and with it its votes and what it acknowledged. It "
-                "gets the log from the others, but it neither votes nor counts until they have "
-                "committed an entry without it. If too few of them are left for that, remove "
-                "this server, and add a new one with a new number (raft remove, raft add)"
+                "this server has lost its disk, including its votes and the entries it "
+                "acknowledged. It receives the log again, but neither votes nor counts toward a "
+                "quorum until the other servers have committed an entry without it. If too few of "
+                "them remain, remove this server and add one with a new id (raft remove, raft add)"
             )
         else:
             self._disks.complete_it()
-            _log.info("this server has the log again: it votes and counts")
+            _log.info("this server has recovered its log: it votes and counts again")
 
     def _publish(self) -> list[CoreEvent]:
-        """Tell observers what happened in the core since the last time, and return it."""
+        """Take the core's new events, send them to observers and watchers, and return them."""
         events = self.core.take_events()
         if events:
             if self._observers:
@@ -385,17 +385,17 @@ class Server:
             self.watchers.publish(events)
         return events
 
-    def _tell_of_disk(self) -> None:
-        """Tell observers when a slow disk will be done, or that it is."""
-        if (until := self._saver.slow_until) != self._known_slow_until:
-            self._known_slow_until = until
+    def _publish_disk_state(self) -> None:
+        """Send observers DiskBusy when a slow write starts or ends."""
+        if (until := self._saver.slow_until) != self._published_slow_until:
+            self._published_slow_until = until
             self._observers.publish((DiskBusy(until),), self.clock.now())
 
-    def _work_off(self, ready: Ready) -> None:
+    def _handle_ready(self, ready: Ready) -> None:
         self._follow_configuration()
         # A leader's appends need not wait for its own disk (thesis §10.2.1) ...
         self._send(ready.messages)
-        # ... but votes and acknowledgements promise what is on it: see ``_saved``.
+        # ... but votes and acknowledgements must: ``_saved`` sends them.
         if ready.to_store or ready.messages_after_persist:
             self._saver.save(ready)
         self._applier.take(ready)
@@ -413,7 +413,8 @@ class Server:
         if not messages:
             return
         now = self.clock.now()
-        # So the others can work while this server applies. But observers must hear of events first.
+        # Writing at once lets peers work while this server applies entries. With observers, the
+        # write is deferred so that events arrive before the messages that they cause.
         at_once = not self._observers
         for message in messages:
             if isinstance(message, REQUESTS):
@@ -438,12 +439,12 @@ class Server:
 
     def _fire_timer(self) -> None:
         self._timer = None
-        # A heartbeat may just have been read, after a pause: then the deadline has moved.
+        # After a pause, a heartbeat may have been read just before this, and moved the deadline.
         if self._armed_for == self.core.deadline:
-            # The loop may wake a clock's tick too early; the timer is due all the same.
+            # The loop may fire up to one clock tick early; the timer is due anyway.
             self.core.tick(max(self.clock.now(), self.core.deadline))
         if self.core.role is Role.LEADER and (moves := self._links.moves()):
-            # If this is refused (because the members change, say), the next heartbeat tries again.
+            # If the core declines (during another change, say), the next heartbeat retries.
             self.core.propose_change(moves, self.clock.now())
         self._schedule_turn()
 
@@ -451,9 +452,10 @@ class Server:
 
     @old_arguments()
     def peer_attached(self, preamble: Preamble) -> None:
-        """Call back a peer that has just connected, because it is alive.
+        """Dial a peer that has just connected, since it is known to be alive.
 
-        Its Preamble says by which disk it knows this server, before its first message arrives.
+        The Preamble holds the disk id that the peer remembers for this server. That reveals a lost
+        disk before the peer's first message is handled.
         """
         self._disks.meet(preamble.src, preamble.disk)
         if self._disks.has_lost(preamble.known):
@@ -462,11 +464,11 @@ class Server:
         self._links.attached(preamble.src, preamble.address)
 
     def peer_lost(self, peer: ServerId) -> None:
-        """Stop calling the peer if it is not a member."""
+        """Close the link to a disconnected peer, unless the peer is a member."""
         self._links.lost(peer)
 
     def peer_message(self, message: Message) -> None:
-        """Handle a message of another server. Raises ImpossibleMessage."""
+        """Handle a message from a peer. Raises ImpossibleMessage."""
         now = self.clock.now()
         self._guarded(lambda: self.core.step(message, now))
         self._schedule_turn()
@@ -478,31 +480,31 @@ class Server:
     # --- Clients (called by the Listener) ---------------------------------------------------------
 
     def client_request(self, connection: Connection, request: FromClient) -> None:
-        """Begin a request; the reply is sent when it is known."""
+        """Start handling a request. The reply is sent once the outcome is known."""
         self._guarded(lambda: self._requests.begin(connection, request))
 
     # --- Observers (called by the Listener) -----------------------------------------------------
 
     def observer_attached(self, connection: Connection) -> None:
-        """Send a new observer the whole state, and from then on all events."""
+        """Send a new observer the current state, followed by all later events."""
         if not self._observers:
-            self.core.decide_by(lambda tell: reasoned(self._rules, tell, self.clock.now))
+            self.core.decide_by(lambda emit: reasoned(self._rules, emit, self.clock.now))
         self._observers.add(connection, self.clock.now())
 
     def control(self, connection: Connection, control: Control) -> None:
-        """Do what an observer asks. Only a held server does."""
+        """Execute an observer's control frame. Requires ``ServerConfig.held``."""
         if not self._config.held:
-            connection.close("no laboratory holds this server: nobody sets its clock")
+            connection.close("this server accepts no control frames: it runs without --held")
             return
-        if not _is_possible(control):
+        if not _is_within_limits(control):
             connection.close(f"{control} is out of bounds")
             return
         match control:
             case SetClock(virtual, monotonic, rate):
                 self.clock.set(virtual, monotonic, rate)
                 if not self._clock_was_set:
-                    # Otherwise the first timeout of a server that starts late would be over
-                    # already.
+                    # Reset the timer: for a server that starts late, the first election timeout
+                    # would already have expired.
                     self._clock_was_set = True
                     self.core.wait_anew(self.clock.now())
                     self._schedule_turn()
@@ -514,17 +516,17 @@ class Server:
                 self._guarded(lambda: self.core.tick(max(self.clock.now(), self.core.deadline)))
                 self._schedule_turn()
             case EndSync():
-                if (machine := simulated_host()) is not None:
-                    machine.reschedule_background(over=True)
+                if (host := simulated_host()) is not None:
+                    host.reschedule_background(over=True)
             case Campaign():
                 self._guarded(self._campaign)
                 self._schedule_turn()
             case SetDisk() | CutPower():
-                self._befall(connection, control)
+                self._inject_disk_fault(connection, control)
 
-    def _befall(self, connection: Connection, control: SetDisk | CutPower) -> None:
+    def _inject_disk_fault(self, connection: Connection, control: SetDisk | CutPower) -> None:
         if self._disk is None:
-            connection.close("this server's disk does not fail on command")
+            connection.close("this server's disk does not support fault injection")
         elif isinstance(control, SetDisk):
             self._disk.rig(control.delay, control.full, control.fail_sync, control.tear)
         else:
@@ -534,7 +536,7 @@ class Server:
         self.core.campaign(self.clock.now())
 
     def connection_lost(self, connection: Connection) -> None:
-        """Forget the client or observer at the other end."""
+        """Release the state of a client or observer that has disconnected."""
         self._observers.remove(connection)
         if not self._observers:
             self.core.decide_by(lambda _: self._rules)

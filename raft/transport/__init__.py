@@ -1,19 +1,19 @@
-"""TCP between servers, and from clients and observers to servers.
+"""How do frames travel over TCP between servers, clients and observers?
 
-Nothing here waits for a slow reader. Each connection buffers a limited number of bytes; beyond
-that, whole frames are dropped (a client's connection is closed), and the other connections go on. A
-paused process keeps its connections open, and even accepts new ones: only messages from a peer
-prove that it is alive.
+No sender waits for a slow reader. Each connection buffers a limited number of bytes. Beyond that
+it drops whole frames, or closes if it belongs to a client; other connections are unaffected. A
+paused process keeps its connections open and even accepts new ones, so only a message from a peer
+proves that the peer is alive.
 
-If bytes cannot be decoded, or a caller sends a frame that it may not send, that one connection is
-closed, and the reason is logged.
+Undecodable bytes, or a frame that the caller may not send, close that one connection. The reason is
+logged.
 
 ====================  =============================================================
 ``addresses``         ``HOST:PORT``
 ``connection``        one end of a connection that carries frames
-``listener``          the server's side: handshakes, limits, who may send which frames
-``dial``              the caller's side
-``peer_link``         a server's connection to a peer, opened again whenever it is lost
+``listener``          the accepting side: handshakes, limits, which caller may send which frames
+``dial``              the dialing side
+``peer_link``         a server's connection to a peer, with automatic reconnection
 ====================  =============================================================
 """
 

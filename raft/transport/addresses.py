@@ -1,4 +1,4 @@
-"""Where a server listens, as text."""
+"""Parses and formats ``HOST:PORT`` addresses."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import socket
 
 HIGHEST_PORT = 65535
 MAX_HOST = 255
-"""Characters of the longest host name, as in the DNS (RFC 1035)."""
+"""The maximum length of a host name, as in the DNS (RFC 1035)."""
 
 
 _LABEL = "[A-Za-z0-9_-]{1,63}"
@@ -17,7 +17,7 @@ _BRACKETED = re.compile(r"\[([0-9A-Fa-f:.]+(%[A-Za-z0-9_.-]+)?)\]")
 
 
 def parse_address(text: str) -> tuple[str, int]:
-    """Split ``HOST:PORT`` or ``[IPv6]:PORT``. Raises ValueError with what is wrong.
+    """Split ``HOST:PORT`` or ``[IPv6]:PORT``. Raises ValueError with the reason.
 
     HOST is an IPv4 address or a name: letters, digits, ``-``, ``_`` and dots, in labels of up to 63
     characters; other letters are allowed if IDNA can encode them.
@@ -56,24 +56,24 @@ def _is_name(host: str) -> bool:
 
 
 def is_unspecified(host: str) -> bool:
-    """Tell whether a host means all addresses of a machine: others cannot connect to it."""
+    """Return whether ``host`` is a wildcard address such as 0.0.0.0, which others cannot dial."""
     if ":" in host:
         return ipaddress.IPv6Address(host).is_unspecified
     try:
-        return not any(socket.inet_aton(host))  # 0 and 0.0 are what 0.0.0.0 is
+        return not any(socket.inet_aton(host))  # "0" and "0.0" also mean 0.0.0.0
     except OSError:
         return False
 
 
 def format_address(host: str, port: int) -> str:
-    """Return what ``parse_address`` reads."""
+    """Return ``HOST:PORT`` or ``[IPv6]:PORT``: the inverse of ``parse_address``."""
     return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
 def require_loopback(host: str) -> str:
-    """Return the loopback address that ``host`` means. Raises ValueError for any other host.
+    """Return the loopback IP address for ``host``. Raises ValueError for any other host.
 
-    Without TLS, everybody on the network between two machines could read and forge messages.
+    Without TLS, anyone on the network between two hosts could read and forge messages.
     """
     if host == "localhost":
         return "127.0.0.1"
@@ -83,6 +83,6 @@ def require_loopback(host: str) -> str:
     except ValueError:
         pass
     raise ValueError(
-        f"{host!r} is not on this machine: connections are not encrypted, so only loopback "
-        "addresses are allowed (127.0.0.1 or ::1)"
+        f"{host!r} is not a loopback address: without a certificate, connections are not "
+        "encrypted, so only 127.0.0.1 or ::1 is allowed"
     )

@@ -1,4 +1,4 @@
-"""One end of a connection: sends and receives frames, and limits how many bytes may wait."""
+"""One end of a connection: sends and receives frames, with a bounded send buffer."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ HANDSHAKE_SECONDS = 3.0
 """Real seconds for the whole handshake, for caller and server."""
 
 HANDSHAKE_FRAME = 4096
-"""Bytes of the largest frame that is read before the handshake is complete."""
+"""The size limit for a frame before the handshake is complete, in bytes."""
 
 MAX_UNSENT = 8 * 1024 * 1024
-"""Bytes that may wait until the other end of a connection reads them."""
+"""The default size limit for the send buffer, in bytes."""
 
-_ROOM = 64 * 1024  # bytes that are read at once, and that may always wait
+_CHUNK = 64 * 1024  # the read size, and the unsent bytes that need no backpressure
 
 GOODBYE = "the other end closed the connection"
 """The reason when a connection was closed without an error."""
@@ -31,21 +31,21 @@ GOODBYE = "the other end closed the connection"
 class Connection(asyncio.BufferedProtocol):
     """One end of a TCP connection that carries frames.
 
-    ``receive`` is called with every frame that arrives, ``lost`` once with the reason when the
-    connection is gone. Frames that are sent within one iteration of the loop leave together; with
-    ``tls``, not before both ends have proved who they are.
+    ``receive`` is called with every incoming frame. ``lost`` is called once, with the reason, when
+    the connection has closed. Frames sent in the same loop iteration are written together. With
+    ``tls``, nothing is written until both ends have authenticated.
     """
 
     caller: Caller | None = None
-    """What the caller is, once that is proved."""
+    """The role of the dialing end, once it has authenticated."""
     peer: ServerId | None = None
-    """The server at the other end, once that is proved."""
+    """The server at the other end, once it has authenticated."""
     revision = 0
-    """The newest revision of the protocol that the server at the other end knows."""
+    """The newest protocol revision that the server at the other end supports."""
     subject: Subject | None = None
-    """The subject of the other end's certificate, once TLS has proved it."""
+    """The subject of the other end's certificate, once TLS has verified it."""
     incompatible = False
-    """The connection failed because of TLS: one end does not use it, or trust the other."""
+    """Whether the connection failed because one end lacks TLS or does not trust the other."""
 
     def __init__(
         self,
@@ -58,18 +58,18 @@ class Connection(asyncio.BufferedProtocol):
         self.splitter = FrameSplitter(HANDSHAKE_FRAME)
         self.send_limit = MAX_FRAME
         self.unsent_limit = MAX_UNSENT
-        """Bytes that may wait for the other end to read them; frames beyond that are lost."""
+        """The size limit for the send buffer, in bytes. Frames beyond it are dropped."""
         self.writable: Callable[[], None] | None = None
         """Called when ``paused`` ends."""
         self.paused = False
-        """The other end reads too slowly for now."""
+        """Whether the send buffer is above the transport's high-water mark."""
         self.make_room: Callable[[], None] | None = None
-        """Called when many bytes wait for the other end. It may close this connection."""
+        """Called when the send buffer is large. The callback may close this connection."""
         self._lost = lost
         self._made = made
         self._tls = tls
-        self._silent = True
-        self._room = bytearray()
+        self._first_read = True
+        self._buffer = bytearray()
         self._transport: asyncio.Transport | None = None
         self._batch: list[bytes] = []
         self._batch_size = 0
@@ -79,11 +79,11 @@ class Connection(asyncio.BufferedProtocol):
         """The other end: ``address`` is host and port, ``host`` only the host."""
 
     def send(self, frame: Frame | bytes, *, at_once: bool = False) -> bool:
-        """Send a frame, encoded or not. Returns False if it is lost.
+        """Send a frame, encoded or not. Return False if it is dropped.
 
-        It is lost when the connection is closing, or when more than ``unsent_limit`` bytes wait.
-        Raises ValueError if the frame is too large for the other end. With ``at_once`` all frames
-        are written now, and not in the next iteration of the loop.
+        A frame is dropped when the connection is closing, or more than ``unsent_limit`` bytes are
+        buffered. With ``at_once``, all buffered frames are written now instead of in the next loop
+        iteration. Raises ValueError if the frame is too large for the other end.
         """
         if self._transport is None or self.closing or self.unsent > self.unsent_limit:
             return False
@@ -94,14 +94,14 @@ class Connection(asyncio.BufferedProtocol):
             asyncio.get_running_loop().call_soon(self._flush)
         self._batch.append(data)
         self._batch_size += len(data)
-        if at_once or self._batch_size > _ROOM:
-            self._flush()  # so that ``paused`` tells at once whether it is read
-        if self.make_room is not None and self.unsent > _ROOM:
+        if at_once or self._batch_size > _CHUNK:
+            self._flush()  # keeps ``paused`` up to date for the sender
+        if self.make_room is not None and self.unsent > _CHUNK:
             self.make_room()
         return not self.closing
 
     def write(self, frames: Iterable[bytes]) -> None:
-        """Hand frames to the operating system at once, even if the other end does not read."""
+        """Write encoded frames to the transport now, ignoring ``unsent_limit``."""
         if self._transport is None or self.closing:
             return
         if self._tls is None:
@@ -110,7 +110,7 @@ class Connection(asyncio.BufferedProtocol):
             self._transport.write(self._tls.encrypt(b"".join(frames)))
 
     def close(self, reason: str) -> None:
-        """Close the connection. Bytes that the system cannot take now are lost."""
+        """Close the connection. Bytes that the kernel cannot accept now are dropped."""
         if self.closing:
             return
         self._flush()
@@ -122,12 +122,12 @@ class Connection(asyncio.BufferedProtocol):
 
     @property
     def closing(self) -> bool:
-        """The connection is closed, or about to be."""
+        """Whether the connection is closed or about to be."""
         return self._reason is not None
 
     @property
     def unsent(self) -> int:
-        """Bytes that the operating system has not taken yet."""
+        """The number of buffered bytes that the kernel has not accepted yet."""
         waiting = self._transport.get_write_buffer_size() if self._transport else 0
         return waiting + self._batch_size
 
@@ -138,11 +138,11 @@ class Connection(asyncio.BufferedProtocol):
         if batch:
             self.write(batch)
 
-    # What asyncio calls
+    # --- asyncio callbacks -----------------------------------------------------------------------
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Note the transport, and start TLS."""
-        # Those of other event loops are no subclass, only alike.
+        """Store the transport and start the TLS handshake."""
+        # The transports of other event loops have the same interface, but are not subclasses.
         self._transport = transport = cast(asyncio.Transport, transport)
         name = transport.get_extra_info("peername")
         self.host, self.address = (name[0], format_address(*name[:2])) if name else ("?", "?")
@@ -154,23 +154,23 @@ class Connection(asyncio.BufferedProtocol):
     def get_buffer(self, sizehint: int) -> bytearray:
         """Return one buffer for all reads; otherwise asyncio allocates a new one for each.
 
-        Where it is known how much arrives, in memory, it is as large as that: large clusters
-        have thousands of connections there.
+        An in-memory transport passes the exact size as ``sizehint``. The buffer is then no larger
+        than that, because a large simulated cluster has thousands of connections.
         """
-        size = sizehint if sizehint > 0 else _ROOM
-        if len(self._room) < size:
-            self._room = bytearray(size)
-        return self._room
+        size = sizehint if sizehint > 0 else _CHUNK
+        if len(self._buffer) < size:
+            self._buffer = bytearray(size)
+        return self._buffer
 
     def buffer_updated(self, nbytes: int) -> None:
-        """Hand on every frame that these bytes complete."""
-        data: bytes | memoryview = memoryview(self._room)[:nbytes]
+        """Pass each frame that the new bytes complete to ``receive``."""
+        data: bytes | memoryview = memoryview(self._buffer)[:nbytes]
         if self._tls is not None:
             data = self._decrypt(self._tls, data)
-        elif self._silent and looks_like_tls(data):
+        elif self._first_read and looks_like_tls(data):
             self._refuse_tls()
             return
-        self._silent = False
+        self._first_read = False
         self.splitter.push(data)
         while not self.closing:
             try:
@@ -184,7 +184,7 @@ class Connection(asyncio.BufferedProtocol):
             self.receive(message)
 
     def _decrypt(self, tls: Tls, data: bytes | memoryview) -> bytes:
-        """Return the decrypted bytes, and send what TLS itself has to answer."""
+        """Return the decrypted bytes, and send any TLS handshake or alert records."""
         assert self._transport is not None
         plain = b""
         try:
@@ -207,20 +207,20 @@ class Connection(asyncio.BufferedProtocol):
         self.close("the other end speaks TLS, so this one needs a certificate, too")
 
     def pause_writing(self) -> None:
-        """Note that the other end reads too slowly."""
+        """Set ``paused``: the other end reads too slowly."""
         self.paused = True
 
     def resume_writing(self) -> None:
-        """Go on."""
+        """Clear ``paused`` and call ``writable``."""
         self.paused = False
         if self.writable is not None:
             self.writable()
 
     def connection_lost(self, error: Exception | None) -> None:
-        """Tell the owner why the connection is gone."""
+        """Call ``lost`` with the reason why the connection closed."""
         if self._reason is None:
-            words = error.strerror if isinstance(error, OSError) else None
-            self._reason = words or (str(error) if error else GOODBYE)
+            strerror = error.strerror if isinstance(error, OSError) else None
+            self._reason = strerror or (str(error) if error else GOODBYE)
         # TLS holds much memory that the garbage collector does not count: release it now.
         self._transport = self._tls = None
         self._lost(self._reason)

@@ -1,4 +1,4 @@
-"""The caller's side of connections: connect, and go through the handshake."""
+"""The dialing side of a connection: connects and performs the handshake."""
 
 from __future__ import annotations
 
@@ -34,15 +34,15 @@ async def connect(
     on_frame: Callable[[Frame], None],
     on_closed: Callable[[str], None],
 ) -> Connection:
-    """Open a connection to server ``dst`` and go through the handshake.
+    """Open a connection to server ``dst`` and perform the handshake.
 
     ``on_frame`` is called with the frames of the server: ClientReply and Results for a client,
     Observations for an observer, none for a peer. If the connection was opened, ``on_closed`` is
-    called once with the reason for its end.
+    called once with the reason when it closes.
 
-    Raises HandshakeError if the server refused or could not prove itself, or if it is on another
-    machine and there is no certificate; OSError, with address and reason, if it cannot be reached
-    (TimeoutError after 3 s); ValueError for a malformed address.
+    Raises HandshakeError if the server refuses the caller or fails to authenticate, or if it is not
+    on loopback and there is no certificate. Raises OSError, with the address and the reason, if the
+    server is unreachable (TimeoutError after 3 s), and ValueError for a malformed address.
     """
     host, port = parse_address(address)
     if not isinstance(identity.secret, Certificate):
@@ -68,26 +68,27 @@ async def _open(connection: Connection, address: str, host: str, port: int) -> N
     try:
         await asyncio.get_running_loop().create_connection(lambda: connection, host, port)
     except OSError as error:
-        raise OSError(f"{address}: {_in_words(error)}") from None
-    except UnicodeError:  # a name that the resolver cannot write as it must be
-        raise OSError(f"{address}: there can be no such host") from None
+        raise OSError(f"{address}: {_describe_failure(error)}") from None
+    except UnicodeError:  # the resolver cannot encode the name in IDNA
+        raise OSError(f"{address}: invalid host name") from None
 
 
-def _in_words(error: OSError) -> str:
-    """Say why a connection failed.
+def _describe_failure(error: OSError) -> str:
+    """Return why a connection attempt failed.
 
-    The message of ``asyncio`` says where it tried to connect, but not why that failed. For a name
-    with several addresses (localhost) it quotes the errors of all of them.
+    asyncio's message names the address, but not the cause. For a name with several addresses, such
+    as localhost, it concatenates the errors of all of them.
     """
     if isinstance(error, socket.gaierror):
         return str(error.strerror)
     codes = {error.errno} if error.errno else set(map(int, re.findall(r"Errno (\d+)", str(error))))
-    nobody = codes == {errno.ECONNREFUSED}
-    return "nobody listens" if nobody else ", ".join(map(os.strerror, sorted(codes))) or str(error)
+    if codes == {errno.ECONNREFUSED}:
+        return "connection refused"
+    return ", ".join(map(os.strerror, sorted(codes))) or str(error)
 
 
 class _Call:
-    """Handles the frames on a connection, as its caller."""
+    """The state of one outgoing connection: the handshake, then the server's frames."""
 
     def __init__(
         self,
@@ -99,7 +100,7 @@ class _Call:
         on_closed: Callable[[str], None],
     ) -> None:
         tls = identity.new_tls(server_side=False)
-        self.connection = Connection(self._answer, self._lost, tls=tls)
+        self.connection = Connection(self._receive_handshake, self._lost, tls=tls)
         self._handshake = CallerHandshake(identity, caller, dst)
         self._done: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._address = address
@@ -109,19 +110,19 @@ class _Call:
         self._on_closed = on_closed
 
     async def handshake_done(self) -> None:
-        """Go through the handshake. Raises HandshakeError or ConnectionError."""
+        """Send the Preamble and await the result. Raises HandshakeError or ConnectionError."""
         self.connection.send(self._handshake.preamble)
         await self._done
 
     def give_up(self) -> None:
-        """Close the connection without a call of ``on_closed``."""
+        """Close the connection without calling ``on_closed``."""
         self._done.cancel()
         self._on_closed = lambda reason: None
         self.connection.close("the caller gave up")
 
-    def _answer(self, frame: Frame) -> None:
+    def _receive_handshake(self, frame: Frame) -> None:
         if self._done.cancelled():
-            return  # The caller gives up in this same iteration of the loop.
+            return  # ``give_up`` follows in this loop iteration.
         connection = self.connection
         try:
             proof = self._handshake.receive(frame, connection.subject)
@@ -134,12 +135,12 @@ class _Call:
         if proof is not None:
             connection.send(proof)
         connection.caller, connection.peer = self._caller, self._dst
-        connection.receive = self._take
+        connection.receive = self._receive
         observes = self._caller is Caller.OBSERVER
         connection.splitter.limit = MAX_OBSERVATION if observes else MAX_FRAME
         self._done.set_result(None)
 
-    def _take(self, frame: Frame) -> None:
+    def _receive(self, frame: Frame) -> None:
         if isinstance(frame, _ANSWERS[self._caller]):
             self._on_frame(frame)
         elif isinstance(frame, Refused):

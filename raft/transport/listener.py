@@ -1,4 +1,4 @@
-"""The server's side of connections: handshakes, limits, and who may send which frames."""
+"""The accepting side of connections: handshakes, limits, and the frames each caller may send."""
 
 from __future__ import annotations
 
@@ -29,23 +29,23 @@ from raft.wire.frames import (
 )
 
 MAX_UNPROVEN = 32
-"""The most connections in the handshake; for each further one, another is closed.
+"""The maximum number of unauthenticated connections. Each further one evicts another.
 
-More only if the cluster has more members: they may all call at the same moment.
+The limit rises to the number of members, because all of them may dial at the same moment.
 """
 
 MAX_CALLERS = 64
-"""The most clients, the most observers, and the most peers that are connected at once.
+"""The maximum number of connected clients, of observers, and of peers, counted separately.
 
-More peers only if the cluster has more members.
+The limit for peers rises to the number of members.
 """
 
 MAX_UNREAD = 64 * 1024 * 1024
-"""Bytes that may wait until clients and observers read them, for all of them together."""
+"""The maximum bytes in the send buffers of all clients and observers together."""
 
 MOST_LINES = 20
 WINDOW_SECONDS = 10.0
-"""At most MOST_LINES log lines on unproven callers in WINDOW_SECONDS real seconds.
+"""At most MOST_LINES log lines about unauthenticated callers in WINDOW_SECONDS real seconds.
 
 Otherwise a flood of connections would fill the disk with log lines.
 """
@@ -59,25 +59,25 @@ _log = logging.getLogger(__name__)
 
 
 class Handlers(Protocol):
-    """What a server does with the frames that arrive.
+    """The callbacks through which a Listener passes connections and frames to the server.
 
     An exception from one of these methods is a bug: it closes that one connection, and is reported
     to the loop's exception handler.
     """
 
     def peer_attached(self, preamble: Preamble) -> None:
-        """Note that a peer opened its connection to this server, so it is alive.
+        """Handle a new connection from a peer, which shows that the peer is alive.
 
-        Only ``src`` and ``cluster`` of its ``preamble`` are proved.
+        Of the ``preamble``, only ``src`` and ``cluster`` are authenticated.
         """
 
     def peer_lost(self, peer: ServerId) -> None:
-        """Note that a peer's connection to us is gone."""
+        """Handle the end of a peer's incoming connection."""
 
     def peer_message(self, message: Message) -> None:
-        """Handle a message to this server; its ``src`` is proved.
+        """Handle a message to this server. Its ``src`` is authenticated.
 
-        Raises ImpossibleMessage if no correct server can send it: then the connection is closed.
+        Raise ImpossibleMessage if no correct server can send it; that closes the connection.
         """
 
     def client_request(self, connection: Connection, request: FromClient) -> None:
@@ -87,22 +87,22 @@ class Handlers(Protocol):
         """Send a ServerState now, and Observations from then on."""
 
     def control(self, connection: Connection, control: Control) -> None:
-        """Carry out a command of an observer."""
+        """Execute an observer's control frame."""
 
     def connection_lost(self, connection: Connection) -> None:
-        """Forget a client or an observer whose connection is gone."""
+        """Release the state of a client or observer that has disconnected."""
 
 
 async def require_free(address: str, secret: bytes | Certificate) -> None:
     """Check that a server can listen at ``host:port``. Raises as ``Listener.start`` does."""
     loop = asyncio.get_running_loop()
     probe = await loop.create_server(
-        asyncio.Protocol, *_place(address, secret), start_serving=False
+        asyncio.Protocol, *_bind_address(address, secret), start_serving=False
     )
     probe.close()
 
 
-def _place(address: str, secret: bytes | Certificate) -> tuple[str, int]:
+def _bind_address(address: str, secret: bytes | Certificate) -> tuple[str, int]:
     host, port = parse_address(address)
     return host if isinstance(secret, Certificate) else require_loopback(host), port
 
@@ -121,9 +121,9 @@ def _has_old_handlers(*args: object, **kwargs: object) -> bool:
 @old_arguments(when=_has_old_handlers)
 @old_attributes
 class Listener:
-    """The one TCP port of a server: handshakes, limits, and who may send which frames.
+    """A server's TCP port: authenticates callers, enforces limits and dispatches frames.
 
-    ``members`` is how many the cluster has.
+    ``members`` is the size of the cluster, which raises the connection limits if necessary.
     """
 
     def __init__(self, identity: Identity, handlers: Handlers, members: int = 0) -> None:
@@ -139,12 +139,12 @@ class Listener:
         self._peer_connections: dict[ServerId, Connection] = {}
 
     async def start(self, address: str) -> str:
-        """Listen at ``host:port``, and return that; port 0 is replaced by a free one.
+        """Listen at ``host:port`` and return the bound address. Port 0 picks a free port.
 
-        Raises ValueError if the address is not a loopback one and there is no certificate, and
-        OSError if the server cannot listen there.
+        Raises ValueError for a non-loopback address without a certificate, and OSError if the
+        address cannot be bound.
         """
-        host, port = _place(address, self._identity.secret)
+        host, port = _bind_address(address, self._identity.secret)
         if isinstance(self._identity.secret, Certificate):
             self._identity.secret.remind()
         loop = asyncio.get_running_loop()
@@ -158,7 +158,7 @@ class Listener:
         return format_address(name[0], name[1])
 
     def close(self) -> None:
-        """Stop listening and close every connection, after all that was sent has left."""
+        """Stop listening, flush every connection and close it."""
         self._closed = True
         if self._server is not None:
             self._server.close()
@@ -182,18 +182,18 @@ class Listener:
             return
         if len(self._unproven) >= max(MAX_UNPROVEN, self._members):
             # Removed here at once, because many may arrive in one iteration of the loop.
-            victim = self._least_trusted()
+            victim = self._eviction_candidate()
             self._unproven.pop(victim).cancel()
-            victim.close("too many callers that have proved nothing")
+            victim.close("too many unauthenticated connections")
         self._unproven[connection] = asyncio.get_running_loop().call_later(
             HANDSHAKE_SECONDS, connection.close, f"no handshake within {HANDSHAKE_SECONDS:g} s"
         )
 
-    def _least_trusted(self) -> Connection:
-        """Return the oldest unproven connection from the host that has most of them.
+    def _eviction_candidate(self) -> Connection:
+        """Return the oldest unauthenticated connection from the host that has the most.
 
-        A normal handshake takes milliseconds. So if one host floods the server with connections,
-        its own are closed, and not those of others.
+        A normal handshake takes milliseconds, so a host that floods the server evicts only its own
+        connections.
         """
         hosts = Counter(connection.host for connection in self._unproven)
         ((busiest, _),) = hosts.most_common(1)
@@ -203,7 +203,7 @@ class Listener:
         try:
             welcome = handshake.receive(frame, connection.subject)
             assert handshake.preamble is not None
-            self._require_room(handshake.preamble)
+            self._require_capacity(handshake.preamble)
         except HandshakeError as refusal:
             connection.send(Refused(refusal.reason, refusal.detail))
             connection.close(f"refused: {refusal.detail}")
@@ -213,7 +213,7 @@ class Listener:
         if handshake.complete:
             self._admit(connection, handshake.preamble)
 
-    def _require_room(self, preamble: Preamble) -> None:
+    def _require_capacity(self, preamble: Preamble) -> None:
         caller, most = preamble.caller, MAX_CALLERS
         if caller is Caller.PEER:
             connected = len(self._peer_connections.keys() - {preamble.src})
@@ -235,7 +235,7 @@ class Listener:
         self._callers.add(connection)
         connection.make_room = self._make_room
         if caller is Caller.CLIENT:
-            # A client waits for each reply: it loses one only together with its connection.
+            # A client waits for every reply, so never drop one: ``_make_room`` closes instead.
             connection.unsent_limit = MAX_UNREAD
             connection.receive = partial(self._from_client, connection)
         else:
@@ -244,15 +244,17 @@ class Listener:
             self._handlers.observer_attached(connection)
 
     def _make_room(self) -> None:
-        """If too many bytes wait in all, close the connection for which most of them wait."""
+        """Close the connection with the largest send buffer if the total exceeds MAX_UNREAD."""
         unread = {caller: caller.unsent for caller in self._callers if not caller.closing}
         if sum(unread.values()) > MAX_UNREAD:
             slowest = max(unread, key=unread.__getitem__)
-            slowest.close(f"too much waits for callers, and {unread[slowest]} bytes for this one")
+            slowest.close(
+                f"the send buffers are full; this caller has {unread[slowest]} unread bytes"
+            )
 
     def _admit_peer(self, connection: Connection, preamble: Preamble) -> None:
         src = preamble.src
-        # The peer itself may never close its old connection, if it was cut off, say.
+        # After a partition, for example, the peer may never close its old connection.
         if src in self._peer_connections:
             self._peer_connections[src].close(f"server {src} opened a new connection")
         connection.peer = src
@@ -311,22 +313,22 @@ class Listener:
 
 
 class UnprovenLog:
-    """Logs why callers that proved nothing were closed: at most MOST_LINES in WINDOW_SECONDS."""
+    """A rate-limited log of connections that closed before they authenticated."""
 
     def __init__(self) -> None:
         self._window_began = float("-inf")
-        self._told = 0
-        self._untold = 0
+        self._logged = 0
+        self._suppressed = 0
 
     def closed(self, who: str, reason: str) -> None:
-        """Log the end of a connection, if there is room for it."""
+        """Log a closed connection, unless MOST_LINES were logged in the current window."""
         now = host_time()
         if now >= self._window_began + WINDOW_SECONDS:
-            if self._untold:
-                _log.info("%d more connections of unproven callers were closed", self._untold)
-            self._window_began, self._told, self._untold = now, 0, 0
-        if self._told < MOST_LINES:
-            self._told += 1
-            _log.info("unproven caller %s: connection closed: %s", who, reason)
+            if self._suppressed:
+                _log.info("%d more unauthenticated connections were closed", self._suppressed)
+            self._window_began, self._logged, self._suppressed = now, 0, 0
+        if self._logged < MOST_LINES:
+            self._logged += 1
+            _log.info("unauthenticated caller %s: connection closed: %s", who, reason)
         else:
-            self._untold += 1
+            self._suppressed += 1

@@ -1,4 +1,4 @@
-"""A server's connection to one peer, opened again whenever it is lost."""
+"""A server's outgoing connection to one peer, with automatic reconnection."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from raft.wire.frames import Caller
 
 BACKOFF_MIN = 0.050
 BACKOFF_MAX = 1.0
-"""Real seconds between attempts to reach a peer: doubled each time, then 50 to 100 % of that."""
+"""Real seconds between attempts to reach a peer: exponential backoff, with 50 to 100 % jitter."""
 
 PROBE_SECONDS = 1.0
 """Real seconds between attempts to return to the preferred address."""
@@ -33,16 +33,16 @@ _log = logging.getLogger(__name__)
 @old_arguments()
 @old_attributes
 class PeerLink:
-    """The connection to one peer, opened again whenever it is lost, until ``close``.
+    """The connection to one peer. It reconnects after every failure, until ``close``.
 
-    The peer may be at any of the ``addresses``, which may change. They are tried in turn, first the
-    one where it was reached last. While the link is connected elsewhere than at ``preferred``, it
-    probes that address every second, and switches to it when the peer answers there.
+    The peer may be at any of the ``addresses``, which may change. They are tried in turn, starting
+    with the one that worked last. While the link is connected to an address other than
+    ``preferred``, it probes ``preferred`` every second, and switches when the peer answers there.
 
-    While the link is being opened, or the peer reads too slowly, up to 8 MiB of messages wait; then
-    the oldest are dropped. When an attempt fails, and between attempts, all messages are dropped:
-    Raft repeats everything that still matters (§5.3), and a server that comes back gets no old
-    messages. Raises ValueError for a malformed address.
+    While the link is connecting, or the peer reads too slowly, up to 8 MiB of messages are queued;
+    beyond that the oldest are dropped. When an attempt fails, and between attempts, all messages
+    are dropped: Raft resends whatever still matters (§5.3), and a restarted server receives no
+    stale messages. Raises ValueError for a malformed address.
     """
 
     def __init__(self, identity: Identity, dst: ServerId, *addresses: str) -> None:
@@ -57,7 +57,7 @@ class PeerLink:
         self._last = ""
         self._connection: Connection | None = None
         self.revision = 0
-        """The newest revision of the protocol that the peer is known to know."""
+        """The newest protocol revision that the peer is known to support."""
         self._opening = True
         self._queue: deque[bytes] = deque()
         self._queue_size = 0
@@ -67,30 +67,30 @@ class PeerLink:
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
-        """Begin to call the peer."""
+        """Start dialing the peer."""
         self._task = asyncio.get_running_loop().create_task(self._keep_open())
         self._task.add_done_callback(report_bug)
 
     def close(self) -> None:
-        """Close the link for good."""
+        """Close the link permanently."""
         if self._task is not None:
             self._task.cancel()
 
     @property
     def connected(self) -> bool:
-        """The peer has proved itself on an open connection."""
+        """Whether a connection is open and the peer has authenticated."""
         return self._connection is not None
 
     @property
     def address(self) -> str:
-        """Where the peer is connected; empty if it is not."""
+        """The address of the open connection, or "" if there is none."""
         return self._last if self.connected else ""
 
     def send(self, message: Message | bytes, *, at_once: bool = False) -> bool:
-        """Send a message, encoded or not. Returns False if there is no connection, and it is lost.
+        """Send a message, encoded or not. Return False if the link is down and drops it.
 
-        ``at_once`` it is written now, with all before it, and not when the loop comes round.
-        Raises ValueError if the message is too large for the peer.
+        With ``at_once``, the message and all earlier ones are written now instead of in the next
+        loop iteration. Raises ValueError if the message is too large for the peer.
         """
         if self._connection is None and not self._opening:
             return False
@@ -109,36 +109,36 @@ class PeerLink:
         return True
 
     def wake(self) -> None:
-        """Try to connect now, because the peer is alive."""
+        """Skip the current backoff, because the peer is known to be alive."""
         if self._connection is None:
             self._awake.set()
 
     async def _keep_open(self) -> None:
-        backoff, complaint = BACKOFF_MIN, ""
+        backoff, logged = BACKOFF_MIN, ""
         now = asyncio.get_running_loop().time
         while True:
             self._opening = True
             began = now()
             try:
-                reason = await self._be_connected()
-                # A connection that ends soon is a failure, too: the peer refuses the messages.
+                reason = await self._run_connection()
+                # A short-lived connection counts as a failure: the peer rejects the messages.
                 backoff = BACKOFF_MIN if now() - began > BACKOFF_MAX else 2 * backoff
             except (OSError, HandshakeError) as error:
                 reason = str(error)
                 backoff = 2 * backoff
             finally:
-                # Also when the link is closed: nobody would send them any more.
+                # This also runs on ``close``, after which the queue would never be sent.
                 self._opening = False
                 self._queue.clear()
                 self._queue_size = 0
             backoff = min(backoff, BACKOFF_MAX)
-            if reason != complaint:
+            if reason != logged:
                 _log.info("link to server %s: %s", self._dst, reason)
-                complaint = reason
-            await self._rest(backoff * host_rng().uniform(0.5, 1.0))
+                logged = reason
+            await self._back_off(backoff * host_rng().uniform(0.5, 1.0))
 
-    async def _be_connected(self) -> str:
-        """Open the connection, and return why it was lost. Raises as ``connect`` does."""
+    async def _run_connection(self) -> str:
+        """Connect, wait until the connection is lost, and return why. Raises as ``connect``."""
         lost: asyncio.Future[str] = asyncio.get_running_loop().create_future()
 
         def on_closed(reason: str) -> None:
@@ -182,9 +182,9 @@ class PeerLink:
         )
 
     async def _connect(self, on_closed: Callable[[str], None]) -> Connection:
-        """Return a connection to where the peer is. Raises OSError if it is nowhere."""
+        """Try each address in turn and return the connection. Raises OSError if all fail."""
         reasons = []
-        for address in sorted(self.addresses, key=lambda place: place != self._last):
+        for address in sorted(self.addresses, key=lambda known: known != self._last):
             try:
                 connection = await self._dial(address, on_closed)
             except (OSError, HandshakeError) as error:
@@ -194,7 +194,7 @@ class PeerLink:
                 return connection
         raise OSError("; ".join(reasons))
 
-    async def _rest(self, seconds: float) -> None:
+    async def _back_off(self, seconds: float) -> None:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(seconds):
                 await self._awake.wait()

@@ -93,9 +93,9 @@ async def test_no_request_hangs_on_what_servers_do(call: str, servers: str) -> N
 
 
 @pytest.mark.parametrize("call", CALLS)
-async def test_where_nobody_is_nothing_was_done(call: str) -> None:
+async def test_a_request_to_unreachable_servers_has_no_effect(call: str) -> None:
     async with nobody() as raft:
-        with pytest.raises(RaftError, match="nobody listens") as failure:
+        with pytest.raises(RaftError, match="connection refused") as failure:
             async with asyncio.timeout(20):
                 await CALLS[call](raft)
     assert not isinstance(failure.value, OutcomeUnknownError)
@@ -105,7 +105,7 @@ async def test_where_nobody_is_nothing_was_done(call: str) -> None:
 # --- Closing ----------------------------------------------------------------------------------
 
 
-async def test_closing_ends_what_is_under_way(mute: str) -> None:
+async def test_closing_ends_the_requests_in_flight(mute: str) -> None:
     one = Scripted(ONE, silent)
     async with cluster(one) as raft:
         command = asyncio.create_task(raft.propose(b"c", timeout=None))
@@ -136,7 +136,7 @@ async def test_closing_ends_what_waits_on_a_connection_that_was_given_up(impatie
                 await command
 
 
-async def test_closing_before_the_first_step_to_connect_is_nobodys_cancellation() -> None:
+async def test_closing_before_connecting_cancels_no_caller() -> None:
     async with cluster(Scripted(ONE, silent)) as raft:
         asking = asyncio.create_task(raft.read(b"q"))
         await asyncio.sleep(0)
@@ -167,7 +167,7 @@ async def test_closing_ends_the_events() -> None:
 
 
 @pytest.mark.parametrize("server", [None, ONE])
-async def test_a_closed_client_watches_nobody(server: ServerId | None) -> None:
+async def test_a_closed_client_observes_no_server(server: ServerId | None) -> None:
     one = Scripted(ONE, silent)
     async with cluster(one) as raft:
         connecting = asyncio.create_task(anext(raft.events(server)))
@@ -180,7 +180,7 @@ async def test_a_closed_client_watches_nobody(server: ServerId | None) -> None:
 
 
 @pytest.mark.parametrize("call", ["propose", "read"])
-def test_when_all_have_given_up_nobody_is_asked_any_more(call: str) -> None:
+def test_retries_stop_when_all_callers_have_given_up(call: str) -> None:
     async def main() -> None:
         async with Raft({ONE: "127.0.0.1:9"}, CLUSTER, SECRET) as raft:
             with pytest.raises(NoLeaderError):

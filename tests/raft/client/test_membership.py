@@ -60,7 +60,7 @@ from tests.raft.client.scripted import (
 
 
 def members(index: int = 0, *, committed: bool = True, **where: str) -> Members:
-    """Members 1 and 2, and whoever is somewhere: ``_3="127.0.0.1:1"``."""
+    """Members 1 and 2, and further servers by address: ``_3="127.0.0.1:1"``."""
     addresses = tuple(Address(ServerId(int(who[1:])), at) for who, at in where.items())
     voters = tuple(sorted({ONE, TWO, *(known.server for known in addresses)}))
     return Members(Index(index), committed, voters, (), (), addresses, (), Index(9), ONE)
@@ -82,7 +82,7 @@ def declines(reason: Refusal, times: int, then: Reply) -> Script:
 
 @pytest.mark.parametrize("reason", [Refusal.BUSY, Refusal.TRANSFERRING])
 async def test_what_passes_is_waited_for(reason: Refusal) -> None:
-    """Back-pressure: the client slows down, and its command is carried out once."""
+    """Back-pressure: the client slows down, and its command is applied once."""
     one = Scripted(ONE, declines(reason, 3, Result(b"done")))
     async with cluster(one) as raft:
         assert await raft.propose(b"c") == b"done"
@@ -90,7 +90,7 @@ async def test_what_passes_is_waited_for(reason: Refusal) -> None:
 
 
 @pytest.mark.usefixtures("ends_in_a_pause")
-async def test_what_does_not_pass_in_time_is_told_with_its_reason_and_advice() -> None:
+async def test_a_temporary_refusal_that_outlasts_the_timeout_has_reason_and_advice() -> None:
     one = Scripted(ONE, says(Declined(Refusal.BUSY, "9 bytes wait to be committed")))
     async with cluster(one) as raft:
         with pytest.raises(BusyError, match=r"server 1: 9 bytes wait") as busy:
@@ -119,7 +119,7 @@ async def test_a_refusal_that_has_passed_is_not_the_reason() -> None:
         (Refusal.GIVEN_UP, GivenUpError),
     ],
 )
-async def test_what_does_not_pass_is_told_at_once(
+async def test_a_permanent_refusal_is_raised_at_once(
     reason: Refusal, kind: type[DeclinedError]
 ) -> None:
     one, two = Scripted(ONE, says(Declined(reason, "why"))), Scripted(TWO, says(members()))
@@ -150,7 +150,7 @@ async def test_a_hint_that_leads_nowhere(address: str) -> None:
         assert THREE not in raft.servers
 
 
-async def test_members_are_learned_when_a_reply_tells_of_a_newer_configuration() -> None:
+async def test_members_are_fetched_when_a_reply_shows_a_newer_configuration() -> None:
     """All whom the client knew may leave, one by one, and it never asks in vain."""
     three = Scripted(THREE, says(Result(b"from three")))
     told = members(7, _3=await three.start())
@@ -197,7 +197,7 @@ async def test_a_configuration_that_is_not_certain_is_asked_about_again() -> Non
 # --- Changes ---------------------------------------------------------------------------------
 
 
-async def test_a_change_whose_answer_is_lost_is_looked_for_before_it_is_asked_for_again() -> None:
+async def test_a_change_whose_answer_is_lost_is_checked_before_it_is_retried() -> None:
     seen: list[type] = []
 
     def script(request: ClientRequest, connection: Connection) -> Reply | None:
@@ -237,7 +237,7 @@ async def test_a_change_that_never_commits_is_unknown() -> None:
             await raft.add_learner(THREE, "127.0.0.1:1", timeout=0.2)
 
 
-async def test_a_change_that_nobody_tells_of_is_unknown() -> None:
+async def test_an_unanswered_change_has_an_unknown_outcome() -> None:
     """No leader is found any more: that would mean that nothing was done."""
 
     def script(request: ClientRequest, connection: Connection) -> Reply | None:
@@ -328,7 +328,7 @@ async def test_a_learner_that_gets_no_further_is_one_all_the_same(
             await raft.add(THREE, "127.0.0.1:1", timeout=0.5)
 
 
-async def test_nothing_was_done_for_a_voter_of_which_nobody_tells() -> None:
+async def test_unanswered_queries_about_a_voter_have_no_effect() -> None:
     def script(request: ClientRequest, connection: Connection) -> Reply:
         one.script = silent
         return members(4)
@@ -353,7 +353,7 @@ async def test_a_learner_that_does_not_catch_up_stays_one(
             await raft.add(THREE, "127.0.0.1:1", timeout=0.3)
 
 
-async def test_a_learner_that_has_all_at_the_first_look_keeps_up_on_the_slowest_network(
+async def test_a_learner_that_is_complete_at_the_first_poll_counts_as_caught_up(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(membership, "ROUND_SECONDS", 0.0)  # every answer takes longer

@@ -65,10 +65,10 @@ async def in_vain(asked: Awaitable[bytes]) -> RaftError:
 
 @pytest.mark.parametrize("sessions", [True, False])
 @BOTH
-async def test_nobody_starves_however_many_there_are(
+async def test_no_request_starves_however_many_there_are(
     ask: Ask, sessions: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Twice as many as may be under way: those who were just answered go behind the others."""
+    """Twice as many as may be in flight: callers that were just answered queue behind the others."""
     monkeypatch.setattr(queue, "MAX_UNDER_WAY", 50)
     monkeypatch.setattr(session, "MAX_UNANSWERED", 50)
     callers, rounds = 100, 5
@@ -89,7 +89,7 @@ async def test_nobody_starves_however_many_there_are(
 
 
 @BOTH
-async def test_whoever_asks_first_is_sent_first(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_requests_are_sent_in_order(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(queue, "MAX_UNDER_WAY", 7)
     one = Scripted(ONE, echo)
     async with cluster(one) as raft:
@@ -171,7 +171,7 @@ async def test_large_commands_that_wait_end_with_their_handle(
     assert len(await asked) == 3
 
 
-async def test_nothing_is_kept_of_those_who_gave_up_while_nobody_answers() -> None:
+async def test_abandoned_requests_are_freed_while_no_server_answers() -> None:
     async with cluster(Scripted(ONE, lambda *_: None), sessions=True) as raft:
         patient = asyncio.create_task(raft.propose(b"patient", None))
         await asyncio.gather(*(in_vain(raft.propose(b"hasty", 0.001)) for _ in range(10)))
@@ -193,7 +193,7 @@ async def test_a_command_whose_limit_is_in_use_is_not_sent() -> None:
 # --- Each has its own outcome --------------------------------------------------------------------
 
 
-async def test_a_refused_command_refuses_nobody_else() -> None:
+async def test_a_rejected_command_does_not_affect_the_others() -> None:
     def script(request: ClientRequest, connection: Connection) -> Reply:
         data = data_of(request)
         if data == b"bad":
@@ -206,7 +206,7 @@ async def test_a_refused_command_refuses_nobody_else() -> None:
     assert (a, b, c) == (b"a", b"b", b"c")
     assert isinstance(bad, InvalidRequestError)
     assert isinstance(long, OutcomeUnknownError)
-    assert "was carried out, but the answer has 7 bytes" in str(long)
+    assert "was applied, but the answer has 7 bytes" in str(long)
 
 
 @pytest.mark.parametrize("sessions", [True, False])
@@ -247,7 +247,7 @@ async def test_without_a_session_an_unknown_outcome_is_that_of_one_command() -> 
 
 @pytest.mark.parametrize("commands", [(b"done", b"other"), (b"other", b"done")])
 @pytest.mark.parametrize("then", ["no leader", "no session", "refused"])
-async def test_what_may_be_done_stays_unknown_whatever_else_is_said(
+async def test_an_unknown_outcome_stays_unknown_after_later_refusals(
     commands: tuple[bytes, bytes], then: str
 ) -> None:
     machine = Machine(1)
@@ -276,7 +276,7 @@ async def test_what_may_be_done_stays_unknown_whatever_else_is_said(
 
 @pytest.mark.parametrize("connected", [True, False])
 @pytest.mark.parametrize("sessions", [True, False])
-async def test_nobody_waits_for_the_reply_to_another(sessions: bool, connected: bool) -> None:
+async def test_no_request_waits_for_the_reply_to_another(sessions: bool, connected: bool) -> None:
     answers = Machine().answers if sessions else echo
 
     def script(request: ClientRequest, connection: Connection) -> Reply | None:
@@ -293,7 +293,7 @@ async def test_nobody_waits_for_the_reply_to_another(sessions: bool, connected: 
         assert slow.cancel(), "it still waits"
 
 
-async def test_who_waits_for_a_new_session_behind_another_keeps_the_own_patience() -> None:
+async def test_a_request_that_waits_for_a_new_session_keeps_its_timeout() -> None:
     machine = Machine(1)
 
     def script(request: ClientRequest, connection: Connection) -> Reply:
@@ -336,7 +336,7 @@ def test_answers_that_keep_coming_are_waited_for() -> None:
 
 
 @BOTH
-async def test_who_gives_up_takes_nobody_along(ask: Ask) -> None:
+async def test_a_caller_that_gives_up_does_not_affect_the_others(ask: Ask) -> None:
     held: list[tuple[ClientRequest, Connection]] = []
     one = Scripted(ONE, lambda request, connection: held.append((request, connection)))
     async with cluster(one) as raft:
@@ -350,7 +350,7 @@ async def test_who_gives_up_takes_nobody_along(ask: Ask) -> None:
         assert (await waiting[0], await waiting[2]) == (b"0", b"2")
 
 
-async def test_the_impatient_are_told_what_is_certain_and_the_others_wait_on() -> None:
+async def test_short_timeouts_get_an_accurate_error_and_longer_ones_keep_waiting() -> None:
     held: list[tuple[ClientRequest, Connection]] = []
     one = Scripted(ONE, lambda request, connection: held.append((request, connection)))
     async with cluster(one) as raft:
@@ -386,7 +386,7 @@ async def test_what_was_given_up_before_it_was_sent_never_is(sessions: bool) -> 
     assert set(carried_out[:1]) == {b"a"}
 
 
-async def test_who_had_no_turn_in_time_is_told_that_the_leader_is_busy(
+async def test_a_request_that_times_out_in_the_queue_raises_busy(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """It leads, and it answers others: that nobody leads would be a lie."""
@@ -411,7 +411,7 @@ async def test_who_had_no_turn_in_time_is_told_that_the_leader_is_busy(
 
 @pytest.mark.parametrize("sessions", [True, False])
 @BOTH
-async def test_nothing_goes_on_for_those_who_have_gone(ask: Ask, sessions: bool) -> None:
+async def test_no_work_continues_for_callers_that_are_gone(ask: Ask, sessions: bool) -> None:
     one = Scripted(ONE, says(NotLeader(None)))
     async with cluster(one, sessions=sessions) as raft:
         for _ in range(2):

@@ -71,7 +71,7 @@ async def test_a_hint_is_followed_by_id(ask: Ask) -> None:
 
 
 @BOTH
-async def test_while_nobody_leads_it_waits(ask: Ask) -> None:
+async def test_it_waits_while_there_is_no_leader(ask: Ask) -> None:
     def elected_at_last(request: ClientRequest, connection: Connection) -> Reply:
         return NotLeader(None) if len(one.requests) < 4 else Result(b"done")
 
@@ -112,7 +112,7 @@ async def test_a_deposed_leader_is_left(ask: Ask) -> None:
 
 
 @BOTH
-async def test_a_server_that_accepts_but_says_nothing_is_passed_over(
+async def test_a_server_that_accepts_but_stays_silent_is_skipped(
     ask: Ask, mute: str, impatient: None
 ) -> None:
     two = Scripted(TWO, says(Result(b"done")))
@@ -152,7 +152,7 @@ async def test_between_two_pauses_a_server_is_asked_once(
 
 
 @pytest.mark.usefixtures("ends_in_a_pause")
-async def test_without_a_leader_it_says_what_each_server_said() -> None:
+async def test_without_a_leader_the_error_lists_each_servers_reply() -> None:
     one, two = Scripted(ONE, says(NotLeader(None))), Scripted(TWO, says(NotLeader(ONE)))
     async with cluster(one, two) as raft:
         with pytest.raises(NoLeaderError) as caught:
@@ -208,7 +208,7 @@ async def test_a_command_that_never_left_is_not_unknown(monkeypatch: pytest.Monk
     )
     one = Scripted(ONE, says(Result(b"")))
     async with cluster(one) as raft:
-        with pytest.raises(NoLeaderError, match="it does not read what it is sent"):
+        with pytest.raises(NoLeaderError, match="it is not reading from the connection"):
             await raft.propose(b"c", timeout=0.2)
     assert one.requests == []
 
@@ -249,7 +249,7 @@ async def test_what_is_too_long_is_refused_here() -> None:
         with pytest.raises(InvalidRequestError, match="over the limit"):
             await raft.read(bytes(2 << 20))
         assert not one.requests
-        assert await raft.propose(bytes(MAX_COMMAND_BYTES)) == b"", "the connection goes on"
+        assert await raft.propose(bytes(MAX_COMMAND_BYTES)) == b"", "the connection stays usable"
 
 
 @pytest.mark.parametrize("data", [bytearray(b"c"), memoryview(b"c")])
@@ -275,7 +275,7 @@ async def test_what_is_no_bytes_fails_alone(sessions: bool, data: bytes) -> None
     assert neighbour == b"done"
 
 
-async def test_a_server_that_is_said_to_lead_is_asked_first() -> None:
+async def test_the_hinted_leader_is_asked_first() -> None:
     one, two = Scripted(ONE, silent), Scripted(TWO, says(Result(b"done")))
     async with cluster(one, two) as raft:
         raft.prefer(TWO)
@@ -351,9 +351,7 @@ async def test_a_server_that_moves_while_it_is_called_is_called_at_its_new_addre
 
 
 @pytest.mark.parametrize("silent", [False, True])
-async def test_a_leader_that_has_moved_is_found_through_what_another_server_says(
-    silent: bool, mute: str
-) -> None:
+async def test_a_leader_that_has_moved_is_found_through_a_hint(silent: bool, mute: str) -> None:
     """Whether nobody listens where it was, or nobody answers there."""
     one = Scripted(ONE, says(Result(b"led")))
     address = await one.start()
@@ -366,7 +364,7 @@ async def test_a_leader_that_has_moved_is_found_through_what_another_server_says
     two.stop()
 
 
-async def test_an_address_that_works_is_kept_whatever_the_others_say() -> None:
+async def test_an_address_that_works_is_kept_despite_hints() -> None:
     """The client may have a way of its own to a server, as through a tunnel."""
     one = Scripted(ONE, says(Result(b"led")))
     address = await one.start()
@@ -429,7 +427,7 @@ async def test_what_is_no_servers_number(number: int) -> None:
 # --- Who talks to whom -----------------------------------------------------------------------
 
 
-async def test_who_is_no_server_of_ours_is_named_once() -> None:
+async def test_a_foreign_server_is_named_once() -> None:
     async def say_hello(reader: object, writer: asyncio.StreamWriter) -> None:
         writer.write(b"220 mail.example.org ESMTP\r\n")
         writer.close()
@@ -441,10 +439,10 @@ async def test_who_is_no_server_of_ours_is_named_once() -> None:
             await raft.status(ONE)
 
 
-async def test_without_a_certificate_nobody_is_called_on_another_machine() -> None:
-    """Whoever is on the way could read and forge all that is said."""
+async def test_without_a_certificate_no_remote_host_is_dialed() -> None:
+    """Anyone on the network path could read and forge messages."""
     async with Raft({ONE: "192.0.2.1:7001"}, CLUSTER, SECRET) as raft:
-        with pytest.raises(AccessDeniedError, match=r"'192.0.2.1' is not on this machine"):
+        with pytest.raises(AccessDeniedError, match=r"'192.0.2.1' is not a loopback address"):
             await raft.propose(b"c")
 
 
@@ -466,8 +464,8 @@ async def test_bug_52_another_secret_or_cluster_is_refused_with_the_reason(ask: 
 
 
 @BOTH
-async def test_one_stranger_among_the_addresses_does_not_stop_it(ask: Ask) -> None:
-    """A dead server's port may be somebody else's by now."""
+async def test_one_foreign_server_among_the_addresses_does_not_stop_it(ask: Ask) -> None:
+    """A dead server's port may belong to another program by now."""
     stranger = Scripted(ONE, says(Result(b"forged")), secret=b"x" * 32)
     two = Scripted(TWO, lambda *_: Result(b"done") if len(two.requests) > 1 else NotLeader(ONE))
     async with cluster(stranger, two) as raft:
@@ -525,7 +523,7 @@ async def test_a_cancelled_request_leaves_the_others_alone() -> None:
         assert len(one.connections) == 1
 
 
-async def test_a_second_reply_is_nobodys() -> None:
+async def test_a_duplicate_reply_is_ignored() -> None:
     def twice(request: ClientRequest, connection: Connection) -> Reply:
         connection.send(ClientReply(request.id, Result(b"first")))
         return Result(b"second")
@@ -547,7 +545,7 @@ async def test_after_a_silence_the_server_is_asked_over_a_new_connection() -> No
     assert len(one.connections) == 2
 
 
-async def test_a_silent_server_does_not_hold_up_who_waits_on_it(
+async def test_a_silent_server_does_not_block_its_callers(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """One query gives up a server; what waits on the old connection still gets its answer."""
@@ -567,7 +565,7 @@ async def test_a_silent_server_does_not_hold_up_who_waits_on_it(
         assert await command == b"one"
 
 
-async def test_who_is_cancelled_while_connecting_leaves_the_attempt_to_the_others() -> None:
+async def test_a_cancelled_caller_leaves_the_connection_attempt_to_the_others() -> None:
     one = Scripted(ONE, says(Result(b"done")))
     async with cluster(one) as raft:
         given_up, waiting = (asyncio.create_task(raft.read(b"q")) for _ in range(2))

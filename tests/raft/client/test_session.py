@@ -57,12 +57,12 @@ class Machine:
         connection.close("crashed")
 
     def open_another(self) -> None:
-        """Let somebody else open a session; with room for one, all others expire."""
+        """Open a session from another client; with room for one, all others expire."""
         self.index += 1
         self.sessions.apply(self.index, encode_request(OpenSession()))
 
 
-async def test_bug_44_a_command_whose_answer_is_lost_is_sent_again_and_carried_out_once() -> None:
+async def test_bug_44_a_command_whose_answer_is_lost_is_retried_and_applied_once() -> None:
     """Retry applied twice; without sessions the client does not retry at all."""
     machine = Machine()
     one, two = Scripted(ONE, machine.answers), Scripted(TWO, machine.answers)
@@ -75,7 +75,7 @@ async def test_bug_44_a_command_whose_answer_is_lost_is_sent_again_and_carried_o
 
 
 @pytest.mark.parametrize("reply", [OutcomeUnknown("deposed"), NotLeader(TWO), None])
-async def test_whatever_a_server_says_the_command_goes_to_the_next(
+async def test_any_failure_sends_the_command_to_the_next_server(
     reply: Reply | None, impatient: None
 ) -> None:
     machine = Machine()
@@ -107,7 +107,7 @@ async def test_a_session_is_closed_with_the_handle() -> None:
     assert len(one.requests) == 3, "once"
 
 
-async def test_closing_waits_for_nobody_and_opens_nothing() -> None:
+async def test_closing_does_not_wait_and_opens_nothing() -> None:
     machine = Machine()
     one = Scripted(ONE, machine.answers)
     async with cluster(one, sessions=True) as raft:
@@ -122,7 +122,7 @@ async def test_closing_waits_for_nobody_and_opens_nothing() -> None:
     assert machine.sessions.open_sessions == 1, "nobody leads who could be told: it expires"
 
 
-async def test_no_more_commands_are_under_way_than_a_session_takes(
+async def test_no_more_commands_are_in_flight_than_a_session_allows(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("raft.client.session.MAX_UNANSWERED", 4)
@@ -171,7 +171,7 @@ async def test_an_expired_session_is_replaced_when_that_is_safe() -> None:
     assert machine.journal == [b"a", b"b"]
 
 
-async def test_who_waits_for_room_in_a_session_that_expires_gets_it_in_another(
+async def test_a_queued_command_moves_to_a_new_session_when_one_expires(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("raft.client.session.MAX_UNANSWERED", 1)
@@ -194,7 +194,7 @@ async def test_who_waits_for_room_in_a_session_that_expires_gets_it_in_another(
     assert sorted(machine.journal) == [b"a", b"b", b"c"]
 
 
-async def test_who_waits_for_room_when_the_client_is_closed_is_told(
+async def test_a_queued_command_fails_when_the_client_is_closed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr("raft.client.session.MAX_UNANSWERED", 1)
@@ -243,7 +243,7 @@ async def test_out_of_time_it_is_unknown_only_if_it_was_sent() -> None:
         with pytest.raises(NoLeaderError):
             await raft.propose(b"b", timeout=0.2)
         one.script = hangs_up
-        with pytest.raises(OutcomeUnknownError, match=r"may have been carried out; within 0.2 s"):
+        with pytest.raises(OutcomeUnknownError, match=r"may have been applied; within 0.2 s"):
             await raft.propose(b"c", timeout=0.2)
 
 
@@ -260,7 +260,7 @@ async def test_what_is_certain_when_the_client_is_closed() -> None:
             await asking
 
 
-async def test_a_session_is_opened_again_when_nobody_answered() -> None:
+async def test_a_session_is_opened_again_after_no_server_answered() -> None:
     machine = Machine()
     one = Scripted(ONE, machine.answer_is_lost)
     async with cluster(one, sessions=True) as raft:

@@ -174,7 +174,7 @@ class TestWhoComesIn:
         site.observers[0].send(Observation(1.0, 2.0, TermChanged(3)))
         async with asyncio.timeout(10):
             assert await seen.get() == Observation(1.0, 2.0, TermChanged(3))
-        ends = [connection._tls._end for connection in site.connections]
+        ends = [connection._tls._ssl for connection in site.connections]
         assert {end.version() for end in ends} == {"TLSv1.3"}
 
     async def test_an_application_beside_a_server_is_a_client_and_an_observer(
@@ -261,13 +261,13 @@ class TestWhoDoesNot:
     @pytest.mark.parametrize(
         ("how", "logged", "told"),
         [
-            ("expired", "does not count: certificate has expired", "our certificate has expired"),
-            ("not valid yet", "certificate is not yet valid", "is not valid yet, or never"),
+            ("expired", "is not valid: certificate has expired", "our certificate has expired"),
+            ("not valid yet", "certificate is not yet valid", "is invalid or not valid yet"),
             ("another cluster of that name", "is not of this cluster", "not of its cluster"),
             ("self-signed", "is not of this cluster", "not of its cluster"),
             ("signed by a client", "is not of this cluster", "not of its cluster"),
-            ("two names", "and no member of a cluster", None),
-            ("no name", "names https://example.org/, and no member of a cluster", None),
+            ("two names", "which is not a member of a cluster", None),
+            ("no name", "names https://example.org/, which is not a member of a cluster", None),
             ("the CA itself", "unsuitable certificate purpose", "for another purpose"),
         ],
     )
@@ -287,20 +287,20 @@ class TestWhoDoesNot:
     async def test_no_certificate(self, site, dial, log):
         end = await dial(site, calling())
         await end.until(lambda: end.closed)
-        assert "it shows no certificate" in log.text
-        assert end.error == "the other end refuses the connection: it wants a certificate"
+        assert "it presents no certificate" in log.text
+        assert end.error == "the other end refuses the connection: it requires a certificate"
 
     @pytest.mark.parametrize(
         ("role", "name", "change", "claim"),
         [
-            (Holder.SERVER, 3, {}, "server 3 of cluster 'test', and calls as server 2"),
-            (Holder.CLIENT, 2, {}, "client 2 of cluster 'test', and calls as server 2"),
-            (Holder.CLIENT, "a", {"caller": Caller.OBSERVER, "src": 0}, "and calls as observer"),
-            (Holder.OBSERVER, "a", {"caller": Caller.CLIENT, "src": 0}, "and calls as client"),
-            (Holder.OBSERVER, 2, {}, "observer 2 of cluster 'test', and calls as server 2"),
+            (Holder.SERVER, 3, {}, "server 3 of cluster 'test', but connects as server 2"),
+            (Holder.CLIENT, 2, {}, "client 2 of cluster 'test', but connects as server 2"),
+            (Holder.CLIENT, "a", {"caller": Caller.OBSERVER, "src": 0}, "but connects as observer"),
+            (Holder.OBSERVER, "a", {"caller": Caller.CLIENT, "src": 0}, "but connects as client"),
+            (Holder.OBSERVER, 2, {}, "observer 2 of cluster 'test', but connects as server 2"),
         ],
     )
-    async def test_whoever_claims_more_than_his_certificate(
+    async def test_a_caller_that_claims_more_than_its_certificate(
         self, site, certs, dial, role, name, change, claim
     ):
         end = await (await dial(site, calling(certs.file(role, name)))).established()
@@ -316,7 +316,7 @@ class TestWhoDoesNot:
         path.write_bytes(certs.authority.issue(Subject("other", Holder.SERVER, "2")))
         end = await (await dial(site, calling(path))).established()
         end.say(dataclasses.replace(PREAMBLE, caller=caller))
-        assert "server 2 of cluster 'other', and calls as" in (await end.refusal()).detail
+        assert "server 2 of cluster 'other', but connects as" in (await end.refusal()).detail
 
     @pytest.mark.parametrize(
         ("first", "reason"),
@@ -343,7 +343,7 @@ class TestWhoDoesNot:
         assert "it does not speak our version of TLS" in end.error
         assert "unsupported protocol" in log.text
 
-    async def test_whoever_has_no_tls(self, site, log):
+    async def test_a_caller_without_tls(self, site, log):
         with pytest.raises(HandshakeError, match="the other end speaks TLS, so this one needs"):
             await connect(
                 site.address, Identity(CLUSTER, None, bytes(32)), Caller.CLIENT, 1, print, print
@@ -371,7 +371,7 @@ class TestWhomACallerBelieves:
     async def test_another_server_of_the_cluster(self, site, certs):
         words = await self.refused(site, certs.client(), dst=2)
         assert words == (
-            "the certificate is that of server 1 of cluster 'test', "
+            "the certificate belongs to server 1 of cluster 'test', "
             "not of server 2 of cluster 'test'"
         )
 
@@ -381,7 +381,7 @@ class TestWhomACallerBelieves:
 
     @pytest.fixture
     def listen(self, cleanup):
-        """Somebody at an address who shows this certificate and welcomes everybody."""
+        """A listener that presents this certificate and welcomes every caller."""
 
         async def listen(path):
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -406,7 +406,7 @@ class TestWhomACallerBelieves:
             ("self-signed", "is not of this cluster"),
             ("another cluster of that name", "is not of this cluster"),
             ("signed by a client", "is not of this cluster"),
-            ("no name", "no member of a cluster"),
+            ("no name", "not a member of a cluster"),
         ],
     )
     async def test_a_certificate_that_proves_nothing(self, listen, certs, forge, how, words):
@@ -568,7 +568,7 @@ class TestHostileBytes:
         end.transport.write(b"\x16\x03\x01\x40\x00" + b"\xff" * 0x4000)
         await self.gone(site, certs, end, log, "TLS failed")
 
-    async def test_a_cut_is_told_like_any_end(self, site, certs, dial):
+    async def test_a_cut_is_reported_like_any_close(self, site, certs, dial):
         """Frames are whole or not at all, so TLS's own goodbye would say nothing more."""
         end = await (await dial(site, calling(certs.file(Holder.SERVER, 2)))).established()
         end.say(PREAMBLE, HEARTBEAT, encode(HEARTBEAT)[:-1])
@@ -628,7 +628,7 @@ class TestManyBytes:
         assert rounds == sorted(set(rounds))
         assert len(rounds) < 400
 
-    async def test_what_was_said_before_the_end_is_heard(self, site, peer):
+    async def test_frames_sent_before_the_close_arrive(self, site, peer):
         peer.send(HEARTBEAT)
         await asyncio.sleep(0)
         peer.close()
@@ -650,7 +650,7 @@ class TestRenewal:
         assert mine.until == before, "not yet: nobody has called"
         assert await is_served(site, client)
         assert mine.until - before > 100 * DAY
-        assert "the certificate is now one until" in log.text
+        assert "reloaded the certificate, valid until" in log.text
         assert not old.closing, "it was made with the old one, and stays"
 
     async def test_a_callers_too(self, site, certs):
@@ -664,11 +664,14 @@ class TestRenewal:
         ("spoil", "words"),
         [
             (lambda path, certs: path.unlink(), "No such file"),
-            (lambda path, certs: path.write_text("half a fi"), "there should be a certificate"),
-            (lambda path, certs: path.chmod(0o640) or path.touch(), "others may use this file"),
+            (lambda path, certs: path.write_text("half a fi"), "expected a certificate"),
+            (
+                lambda path, certs: path.chmod(0o640) or path.touch(),
+                "other users have access to this file",
+            ),
             (
                 lambda path, certs: path.write_bytes(certs.file(Holder.SERVER, 2).read_bytes()),
-                "the certificate is that of server 2 of cluster 'test'",
+                "the certificate belongs to server 2 of cluster 'test'",
             ),
             (
                 lambda path, certs: certs.file(Holder.SERVER, 1, days=1, begins=now() - 2 * DAY),
@@ -683,27 +686,27 @@ class TestRenewal:
         spoil(path, certs)
         for _ in range(2):
             assert await is_served(site, client)
-        complaints = [r for r in log.records if "stays as it is" in r.getMessage()]
+        complaints = [r for r in log.records if "keeping the current certificate" in r.getMessage()]
         assert len(complaints) == 1, "said once, not at every call"
         assert words in complaints[0].getMessage()
         certs.file(Holder.SERVER, 1, days=200)
         assert await is_served(site, client)
-        assert "the certificate is now one until" in log.text
+        assert "reloaded the certificate, valid until" in log.text
 
-    async def test_the_end_that_comes_near_is_told_once_a_day(
+    async def test_an_approaching_expiry_is_logged_once_a_day(
         self, certs, cleanup, log, monkeypatch
     ):
         site = Site(certs.server(1, days=29))
         cleanup.callback(site.listener.close)
         await site.start()
         client = certs.client()
-        assert log.text.count("the certificate ends on") == 1
+        assert log.text.count("the certificate expires on") == 1
         assert await is_served(site, client)
-        assert log.text.count("the certificate ends on") == 1
+        assert log.text.count("the certificate expires on") == 1
         site.listener._identity.secret._reminded -= 86401
         assert await is_served(site, client)
-        assert log.text.count("the certificate ends on") == 2
+        assert log.text.count("the certificate expires on") == 2
 
-    async def test_a_long_life_is_no_news(self, site, certs, log):
+    async def test_a_distant_expiry_is_not_logged(self, site, certs, log):
         assert await is_served(site, certs.client())
-        assert "the certificate ends" not in log.text
+        assert "the certificate expires" not in log.text

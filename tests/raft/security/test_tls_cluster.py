@@ -53,7 +53,7 @@ class EncryptedCluster(RealCluster):
         return ["--certificate", str(self.certs / f"server-{server}.pem")]
 
 
-async def test_it_elects_replicates_and_grows_and_strangers_are_told_why_not(
+async def test_it_elects_replicates_grows_and_refuses_foreign_callers(
     tmp_path: Path,
 ) -> None:
     async with await EncryptedCluster.make(tmp_path) as cluster:
@@ -91,7 +91,7 @@ async def refuses_strangers(cluster: EncryptedCluster) -> None:
     assert "the other end speaks TLS, so this one needs a certificate" in plain.err
     other = await cluster.command("get", "x", "--cluster", "other")
     assert other.status == 2
-    assert "client alice of cluster 'test', and this is a client of cluster 'ot" in other.err
+    assert "client alice of cluster 'test', but this is a client of cluster 'ot" in other.err
 
 
 async def test_embedded_servers(tmp_path: Path) -> None:
@@ -161,12 +161,12 @@ async def test_it_survives_the_renewal_of_all_certificates(tmp_path: Path) -> No
         await cluster.start(leader)
         assert (await cluster.command("get", "x")).out == b"2"
         for server in set(cluster.addresses) - {leader}:
-            assert "the certificate is now one until" in cluster.log(server)
+            assert "reloaded the certificate, valid until" in cluster.log(server)
         alice = str(cluster.certs / "client-alice.pem")
         assert (await run("certs", "renew", str(cluster.certs), alice, "--days", "20")).status == 0
         warned = await cluster.command("get", "x")
         assert (warned.status, warned.out) == (0, b"2")
-        assert warned.err.startswith(f"{alice}: the certificate ends on 20")
+        assert warned.err.startswith(f"{alice}: the certificate expires on 20")
 
 
 @pytest.fixture

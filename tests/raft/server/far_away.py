@@ -15,10 +15,10 @@ FURTHER = 0.040
 
 
 class FarAway(RoundTrips):
-    """Judges what was measured as if the other servers were far away."""
+    """Evaluates the measurements as if the other servers were far away."""
 
-    def _note(self, peer: ServerId, took: float) -> None:
-        super()._note(peer, took + FURTHER)
+    def _add_sample(self, peer: ServerId, took: float) -> None:
+        super()._add_sample(peer, took + FURTHER)
 
 
 if __name__ == "__main__":

@@ -1,6 +1,6 @@
 """``raft`` with a state machine that remembers every command, in order and however often.
 
-Run as ``python -m tests.raft.server.journal serve …``: what is carried out twice can be seen. One
+Run as ``python -m tests.raft.server.journal serve …``: what is applied twice can be seen. One
 command, ``poison``, it cannot stand.
 """
 

@@ -26,7 +26,7 @@ class Committed:
         self.last_applied = index
 
 
-def test_a_slow_machine_lets_others_in_between_the_commands_of_a_batch(
+def test_a_slow_state_machine_yields_between_the_commands_of_a_batch(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Heartbeats leave in time, however many commands came together."""
@@ -37,7 +37,7 @@ def test_a_slow_machine_lets_others_in_between_the_commands_of_a_batch(
         now += applier.SLICE / 2.5
         return now
 
-    monkeypatch.setattr(applier, "machine_clock", lambda: clock)
+    monkeypatch.setattr(applier, "host_clock", lambda: clock)
     core, machine, turns = Committed(), EntryMachine(Numbered()), 0
     answered: list[Answers] = []
 

@@ -88,7 +88,7 @@ async def test_snapshots_are_taken_by_themselves_and_outlive_the_process(tmp_pat
         after = await cluster.leader()
         assert after.snapshot_index >= 40
         assert await cluster.get(b"x") == b"49"
-        assert "entries behind a snapshot up to" in cluster.log(ServerId(1))
+        assert "entries after a snapshot up to" in cluster.log(ServerId(1))
 
 
 # --- Members ---------------------------------------------------------------------------------
@@ -126,7 +126,7 @@ class Writers:
                 await self._moved.wait()
 
     async def stop(self) -> None:
-        """Let them end; what was under way is unknown."""
+        """Stop them; the outcome of commands in flight is unknown."""
         for task in self._tasks:
             task.cancel()
         for result in await asyncio.gather(*self._tasks, return_exceptions=True):
@@ -134,7 +134,7 @@ class Writers:
 
 
 async def test_all_servers_are_replaced_one_by_one_under_load(tmp_path: Path) -> None:
-    """No acknowledged write is lost, and none is carried out twice."""
+    """No acknowledged write is lost, and none is applied twice."""
     options = ["--snapshot-entries", "200"]
     async with RealCluster(tmp_path, 5, options, program=JOURNAL) as cluster:
         await cluster.leader()
@@ -160,7 +160,7 @@ async def test_all_servers_are_replaced_one_by_one_under_load(tmp_path: Path) ->
         assert len(writers.acknowledged) > 100
 
 
-async def test_a_leader_is_removed_and_the_others_go_on(cluster: RealCluster) -> None:
+async def test_a_leader_is_removed_and_the_others_continue(cluster: RealCluster) -> None:
     await cluster.put(b"x", b"1")
     leader = (await cluster.leader()).server
     members = await cluster.raft.remove(leader)
@@ -172,7 +172,7 @@ async def test_a_leader_is_removed_and_the_others_go_on(cluster: RealCluster) ->
         await cluster.raft.add(leader, cluster.addresses[leader])
 
 
-async def test_changes_that_make_no_sense_say_why(cluster: RealCluster) -> None:
+async def test_impossible_changes_are_declined_with_a_reason(cluster: RealCluster) -> None:
     leader = (await cluster.leader()).server
     with pytest.raises(ImpossibleError, match="it is not a member of the cluster"):
         await cluster.raft.promote(ServerId(9))
@@ -197,12 +197,12 @@ async def test_the_command_grows_and_shrinks_a_cluster(cluster: RealCluster) -> 
     said = added.out.decode().splitlines()
     assert said[:3] == [
         "server 4 is a learner",
-        "waiting until it has the log",
+        "waiting for it to catch up",
         "server 4 is a voter",
     ]
     assert re.search(rf"^4 +{address} +voter +\d+ of \d+$", said[-1])
     again = await cluster.command("add", "4", address)
-    assert again.out.decode().startswith("server 4 is a voter already\n")
+    assert again.out.decode().startswith("server 4 is already a voter\n")
     assert (await cluster.command("transfer", "4")).out == b"server 4 leads\n"
     members = (await cluster.command("members")).out.decode()
     assert re.search(r"^4 .* voter, leads +\d+$", members, re.MULTILINE)
@@ -211,7 +211,7 @@ async def test_the_command_grows_and_shrinks_a_cluster(cluster: RealCluster) -> 
     assert re.search(r"^1 .* voter ", (await cluster.command("promote", "1")).out.decode(), re.M)
     removed = await cluster.command("remove", "2")
     assert removed.out.decode().startswith(
-        "server 2 is not a member any more; its process may be stopped\n"
+        "server 2 is no longer a member; its process may be stopped\n"
     )
     assert not re.search(r"^2 ", removed.out.decode(), re.MULTILINE)
     again = await cluster.command("remove", "2")
@@ -219,10 +219,10 @@ async def test_the_command_grows_and_shrinks_a_cluster(cluster: RealCluster) -> 
     assert again.err.endswith("server 2 is not a member: there is nothing to remove\n")
     elsewhere = await cluster.command("add", "4", "127.0.0.1:9")
     assert elsewhere.status == 1
-    assert f"server 4 is a member already, at {address}" in elsewhere.err
+    assert f"server 4 is already a member, at {address}" in elsewhere.err
     there = await cluster.command("add", "5", address)
     assert there.status == 1
-    assert f"server 4 is at {address} already: a new one listens elsewhere" in there.err
+    assert f"server 4 is already at {address}: a new server needs its own address" in there.err
     status = (await cluster.command("status")).out.decode()
     assert re.search(rf"^4 +{address} +(leader|follower) .* 1 3 4$", status, re.MULTILINE), status
     assert (await cluster.command("add", "7", *free_addresses(1), "--learner")).status == 0
@@ -231,7 +231,7 @@ async def test_the_command_grows_and_shrinks_a_cluster(cluster: RealCluster) -> 
     forced = await cluster.command("promote", "7", "--force")
     assert re.search(r"^7 .* voter ", forced.out.decode(), re.MULTILINE), forced.err
     taken = await cluster.command("snapshot", "4")
-    assert taken.out.startswith(b"the snapshot stands for the log up to "), taken.err
+    assert taken.out.startswith(b"the snapshot covers the log up to "), taken.err
     stranger = await cluster.command("snapshot", "9")
     assert (stranger.status, stranger.err) == (
         1,
@@ -328,7 +328,7 @@ async def test_leadership_goes_where_it_is_sent(steady: RealCluster) -> None:
     assert best != target
 
 
-async def test_a_leader_that_is_told_to_stop_hands_over_first(steady: RealCluster) -> None:
+async def test_a_leader_transfers_leadership_before_it_stops(steady: RealCluster) -> None:
     await steady.put(b"x", b"1")
     before = await steady.leader()
     writing = asyncio.ensure_future(steady.put(b"x", b"2"))
@@ -336,11 +336,11 @@ async def test_a_leader_that_is_told_to_stop_hands_over_first(steady: RealCluste
     await writing
     after = await steady.leader()
     assert after.term == before.term + 1, "the others did not have to find out by themselves"
-    assert f"leadership goes to server {after.server}" in steady.log(before.server)
+    assert f"transferring leadership to server {after.server}" in steady.log(before.server)
     assert await steady.get(b"x") == b"2"
 
 
-async def test_a_last_server_that_is_told_to_stop_just_stops(cluster: RealCluster) -> None:
+async def test_the_last_server_stops_without_a_transfer(cluster: RealCluster) -> None:
     leader = await cluster.leader()
     for server in others(cluster, leader.server):
         await cluster.kill(server)
@@ -417,7 +417,7 @@ async def test_each_of_many_commands_counts_once_however_often_the_leader_dies(
         async def enough() -> bool:
             return len(sums) >= goal
 
-        await eventually(enough, "commands are carried out")
+        await eventually(enough, "commands are applied")
 
     adding = [asyncio.create_task(add()) for _ in range(100)]
     for _ in range(2):
@@ -483,7 +483,7 @@ async def follows(cluster: RealCluster, server: ServerId, leader: ServerId) -> S
     return status if status is not None and status.leader == leader else None
 
 
-async def test_a_lease_is_the_leaders_and_stale_is_anybodys(cluster: RealCluster) -> None:
+async def test_lease_reads_need_the_leader_and_stale_reads_do_not(cluster: RealCluster) -> None:
     await cluster.put(b"x", b"1")
     leader = (await cluster.leader()).server
     follower = others(cluster, leader)[0]

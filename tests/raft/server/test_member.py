@@ -227,17 +227,17 @@ async def test_an_answer_that_is_too_long_ends_a_request_and_no_server(sessions:
             assert len(await raft.read(most, TIMEOUT, consistency=consistency)) == int(most)
             with pytest.raises(InvalidRequestError, match=said):
                 await raft.read(too_long, TIMEOUT, consistency=consistency)
-        with pytest.raises(OutcomeUnknownError, match=f"was carried out, but .* {said}"):
+        with pytest.raises(OutcomeUnknownError, match=f"was applied, but .* {said}"):
             await raft.propose(too_long, TIMEOUT)
         assert len(await raft.propose(most, TIMEOUT)) == int(most)
-        assert await raft.read(b"") == too_long + b"," + most, "and carried out once"
+        assert await raft.read(b"") == too_long + b"," + most, "and applied once"
 
 
 # --- A state machine that fails --------------------------------------------------------------
 
 
 class Cancelled(Journal):
-    """Looks at a future, say, that somebody has cancelled."""
+    """Reads the result of a cancelled future, for example."""
 
     def apply(self, index: int, command: bytes) -> bytes:
         raise asyncio.CancelledError
@@ -277,7 +277,7 @@ async def test_a_failing_state_machine_ends_the_block_and_is_named(
     assert (failure.value.index, failure.value.size) == (4, 6)
     assert caplog.record_tuples[-1] == (
         *("raft.member", logging.CRITICAL),
-        f"server 1 cannot go on: {failure.value}",
+        f"server 1 cannot continue: {failure.value}",
     )
     with pytest.raises(StateMachineError, match=said):
         async with alone(Wal(tmp_path, "test", ONE)) as raft:
@@ -292,7 +292,7 @@ async def test_a_failing_state_machine_ends_the_block_and_is_named(
 
 
 async def test_one_failing_machine_fails_on_every_server_in_its_turn() -> None:
-    """The leader, then whoever takes over; the last one has no majority left to commit it."""
+    """The leader, then its successor; the last one has no majority left to commit it."""
     addresses = dict(zip((ONE, TWO, THREE), free_addresses(3), strict=True))
     core = Config(ONE, tuple(addresses), addresses=tuple(addresses.items()))
 
@@ -342,7 +342,7 @@ async def test_a_snapshot_that_cannot_be_restored_ends_it_before_it_begins(tmp_p
         assert await raft.read(b"", TIMEOUT) == b"good"
 
 
-async def test_a_snapshot_that_fails_when_the_server_has_stopped_troubles_nobody() -> None:
+async def test_a_snapshot_that_fails_after_the_server_has_stopped_is_ignored() -> None:
     begun, stopped = threading.Event(), threading.Event()
 
     class Late(Journal):
@@ -357,7 +357,7 @@ async def test_a_snapshot_that_fails_when_the_server_has_stopped_troubles_nobody
         await raft.propose(b"x", TIMEOUT)
         asking = asyncio.create_task(raft.snapshot(ONE, TIMEOUT))
         assert await asyncio.to_thread(begun.wait, TIMEOUT)
-        taking = raft._server._applier._taking
+        taking = raft._server._applier._snapshot_task
     assert taking is not None
     stopped.set()
     with pytest.raises(RaftError):
@@ -409,7 +409,7 @@ async def test_a_cancelled_block_ends_as_one_that_is_over() -> None:
         await running
 
 
-async def test_a_server_that_cannot_go_on_cancels_the_block_and_no_more() -> None:
+async def test_a_failed_server_cancels_only_its_block() -> None:
     class Full(MemoryStore):
         closed = False
 
@@ -439,7 +439,7 @@ async def test_an_address_that_is_taken_is_an_error_and_the_store_is_closed(tmp_
 
 
 @pytest.mark.parametrize("turns", range(1, 6))
-async def test_a_beginning_that_is_cancelled_gives_the_port_back(turns: int) -> None:
+async def test_a_cancelled_start_releases_the_port(turns: int) -> None:
     (address,) = free_addresses(1)
     config = ServerConfig(Config(ONE, (ONE,)), "test", SECRET, listen=address)
     member = Member(config, MemoryStore(), Journal())
@@ -465,18 +465,18 @@ async def test_a_member_serves_in_its_block_and_in_no_other() -> None:
     async with member:
         with pytest.raises(RaftError, match="server 1 has its block: make a new Member"):
             await member.__aenter__()
-        await member.propose(b"it goes on")
+        await member.propose(b"it continues")
     with pytest.raises(RaftError, match="server 1 has its block: make a new Member"):
         await member.__aenter__()
 
 
 def test_a_member_must_know_where_to_listen() -> None:
-    with pytest.raises(ValueError, match=r"where does server 1 listen\?"):
+    with pytest.raises(ValueError, match=r"server 1 has no address to listen at"):
         ServerConfig(Config(ONE, (ONE,)), "test", SECRET)
 
 
 @pytest.mark.parametrize("where", ["listen", "advertise"])
-def test_an_address_that_cannot_be_is_refused_before_anything_begins(where: str) -> None:
+def test_an_invalid_address_is_refused_before_anything_starts(where: str) -> None:
     addresses = {"listen": "127.0.0.1:0", where: "nonsense"}
     with pytest.raises(ValueError, match="'nonsense' is not an address"):
         ServerConfig(Config(ONE, (ONE,)), "test", SECRET, **addresses)  # type: ignore[arg-type]
@@ -522,7 +522,7 @@ def test_all_servers_may_start_again_at_other_addresses() -> None:
 # --- Events and waiting ----------------------------------------------------------------------
 
 
-async def test_events_tell_what_happens_from_the_call_on() -> None:
+async def test_events_start_at_the_call() -> None:
     async with alone() as raft:
         events = raft.events()
         await raft.propose(b"x", TIMEOUT)
@@ -564,7 +564,7 @@ async def test_events_of_another_server_over_the_network() -> None:
                     pass
 
 
-async def test_a_slow_reader_of_events_is_told_what_it_missed() -> None:
+async def test_a_slow_reader_learns_how_many_events_it_missed() -> None:
     events = Events()
     events.push([CommitAdvanced(Index(n)) for n in range(EVENTS_KEPT + 5)])
     assert await anext(events) == ObservationsLost(5)
@@ -574,7 +574,7 @@ async def test_a_slow_reader_of_events_is_told_what_it_missed() -> None:
     assert await anext(events) == CommitAdvanced(Index(6))
 
 
-async def test_events_that_nobody_holds_are_not_kept() -> None:
+async def test_events_without_a_reader_are_not_kept() -> None:
     async with alone() as raft:
         events = raft.events()
         assert len(raft._server.watchers._all) == 1
@@ -582,7 +582,7 @@ async def test_events_that_nobody_holds_are_not_kept() -> None:
         assert len(raft._server.watchers._all) == 0
 
 
-async def test_waiting_in_vain_says_what_was_seen() -> None:
+async def test_a_wait_that_times_out_reports_the_last_status() -> None:
     async with alone() as raft, Raft({ONE: raft.address}, "test", SECRET) as outside:
         await raft.wait(leads, TIMEOUT)
         for handle in (raft, outside):
@@ -592,10 +592,10 @@ async def test_waiting_in_vain_says_what_was_seen() -> None:
             assert late.value.status.server == ONE
 
 
-async def test_waiting_for_a_server_that_is_not_there_says_so() -> None:
+async def test_waiting_for_an_unreachable_server_reports_that() -> None:
     (nowhere,) = free_addresses(1)
     async with Raft({ONE: nowhere}, "test", SECRET) as raft:
-        with pytest.raises(NotInTimeError, match="nobody listens") as late:
+        with pytest.raises(NotInTimeError, match="connection refused") as late:
             await raft.wait(leads, timeout=1.0, server=ONE)
         assert late.value.status is None
 
@@ -613,7 +613,7 @@ async def test_waiting_ends_with_the_server() -> None:
 # --- What is logged --------------------------------------------------------------------------
 
 
-async def test_who_leads_is_logged_once_a_term(caplog: pytest.LogCaptureFixture) -> None:
+async def test_the_leader_is_logged_once_a_term(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO, "raft.server.server")
     async with members() as cluster:
         for member in cluster.values():

@@ -89,7 +89,7 @@ def called() -> dict[int, str]:
     return {peer: link.addresses[0] for peer, link in sorted(Link.open.items())}
 
 
-def test_nobody_is_called_before_the_start() -> None:
+def test_no_peer_is_dialed_before_the_start() -> None:
     Links(ServerId(1), {}).follow(members(1, 2), committed=True)
     assert called() == {}
 
@@ -120,7 +120,7 @@ def test_a_change_that_is_taken_back_changes_nothing() -> None:
     assert Link.open == before
 
 
-def test_what_its_owner_said_counts_more_until_the_server_leaves() -> None:
+def test_a_given_address_takes_precedence_until_the_server_leaves() -> None:
     made = begun(2)
     assert called()[2] == "127.0.0.1:9002"
     made.follow(members(1, 3), committed=True)
@@ -174,7 +174,7 @@ def test_a_peer_that_announces_no_address_is_followed_through_the_configuration(
     assert called()[2] == "127.0.0.1:8002"
 
 
-def test_a_member_has_moved_when_it_was_reached_where_it_says_it_is_now() -> None:
+def test_a_member_has_moved_once_it_is_reached_at_its_announced_address() -> None:
     made = begun(2)
     for peer in (2, 3):
         made.attached(ServerId(peer), f"127.0.0.1:800{peer}")
@@ -192,7 +192,7 @@ def test_a_leader_that_has_moved_writes_itself_down_too() -> None:
     assert made.moves() == [Move(ServerId(1), "127.0.0.1:8001")]
 
 
-def test_a_call_that_is_under_way_goes_on_if_it_goes_to_the_right_place() -> None:
+def test_a_dial_in_progress_continues_if_its_address_is_right() -> None:
     made = begun()
     before = Link.open.copy()
     made.attached(ServerId(2), "127.0.0.1:7002")
@@ -213,7 +213,7 @@ def test_a_caller_is_answered_while_it_calls() -> None:
     assert 6 not in called()
 
 
-def test_a_stranger_that_has_gone_is_called_no_more() -> None:
+def test_a_non_member_that_has_disconnected_is_no_longer_dialed() -> None:
     made = begun()
     made.attached(ServerId(6), "127.0.0.1:8006")
     made.lost(ServerId(6))
@@ -221,13 +221,13 @@ def test_a_stranger_that_has_gone_is_called_no_more() -> None:
 
 
 @pytest.mark.parametrize("said", ["", "nowhere", "\x1b[2J"])
-def test_whoever_does_not_say_where_it_is_cannot_be_called(
+def test_a_peer_without_an_address_cannot_be_dialed(
     said: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     made = begun()
     made.attached(ServerId(6), said)
     assert sorted(called()) == [2, 3]
-    assert "server 6 cannot be called" in caplog.text
+    assert "cannot dial server 6" in caplog.text
     assert "\x1b" not in caplog.text
     made.send(message(6))
     made.follow(members(1, 2, 3, 6), committed=False)
@@ -235,7 +235,7 @@ def test_whoever_does_not_say_where_it_is_cannot_be_called(
 
 
 @pytest.mark.parametrize("odd", ["a..b:7004", "h" * 300 + ":7004", "no port"])
-async def test_a_member_at_what_is_no_address_any_more_hinders_nobody(
+async def test_a_member_with_an_invalid_address_does_not_block_the_others(
     odd: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     made = begun()
@@ -245,7 +245,7 @@ async def test_a_member_at_what_is_no_address_any_more_hinders_nobody(
         Configuration(known.voters, learners=(ServerId(4),), addresses=addresses), committed=True
     )
     assert sorted(called()) == [2, 3]
-    assert "server 4 cannot be called" in caplog.text
+    assert "cannot dial server 4" in caplog.text
     made.close()
 
 
@@ -258,7 +258,7 @@ def test_a_member_that_calls_is_called_back_at_once() -> None:
 # --- Servers of different ages ------------------------------------------------------------------
 
 
-def test_all_know_a_revision_when_every_other_member_says_so() -> None:
+def test_a_revision_is_supported_when_every_other_member_announces_it() -> None:
     made = begun()
     assert not made.all_know(1)
     Link.open[2].revision = 2
@@ -293,10 +293,10 @@ def test_an_older_server_is_not_sent_what_it_cannot_read(caplog: pytest.LogCaptu
         made.send(InstallSnapshot(*facts, b"", 1, 0, 0, machine.snapshot()))
         assert len(link.sent) == (3 if peer == 2 else 5)
     (said,) = caplog.messages
-    assert said == "server 2 runs an older program, which cannot read this log: replace it"
+    assert said == "server 2 runs an older version that cannot read this log: upgrade it"
 
 
-def test_no_batch_waits_for_a_server_that_has_not_said_yet_what_it_can_read() -> None:
+def test_no_batch_is_queued_for_a_server_of_unknown_revision() -> None:
     made = begun()
     link = Link.open[2]
     link.revision = 1  # of the program that ran there before

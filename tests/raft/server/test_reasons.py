@@ -8,7 +8,7 @@ from raft.core.rules import Rules
 from raft.server.reasons import A_SECOND, AT_ONCE, reasoned
 
 
-def test_under_load_a_rule_is_told_of_seldom_and_a_refusal_still_is() -> None:
+def test_under_load_reports_are_rate_limited_for_each_result() -> None:
     told: list[RuleApplied] = []
     now = 0.0
     rules = reasoned(Rules(), told.append, lambda: now)

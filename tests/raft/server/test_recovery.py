@@ -31,7 +31,7 @@ async def test_a_damaged_log_is_got_back_from_the_others(cluster: RealCluster) -
     assert "follower, recovering" in (await cluster.command("status")).out.decode()
     await cluster.kill(leader.server)
     await cluster.start(leader.server)
-    assert "the log is still being got back" in cluster.log(leader.server)
+    assert "still recovering the log" in cluster.log(leader.server)
     await cluster.start(helper)
     await cluster.put(b"after", b"y")
 
@@ -45,7 +45,7 @@ async def test_a_damaged_log_is_got_back_from_the_others(cluster: RealCluster) -
     assert list(cluster.data(leader.server).glob("damaged-log-*")) != []
 
 
-async def test_a_server_without_its_disk_elects_nobody_and_then_counts_again(
+async def test_a_server_without_its_disk_does_not_vote_until_it_has_recovered(
     cluster: RealCluster,
 ) -> None:
     """All are down when one disk is lost: only the server that was behind can tell of it."""
@@ -66,7 +66,7 @@ async def test_a_server_without_its_disk_elects_nobody_and_then_counts_again(
     await eventually(told, "it hears that it lost its disk")
     listed = (await cluster.command("status")).out.decode()
     assert "follower, does not count" in listed
-    assert f"remove it (raft remove {emptied}), and add a new server" in listed
+    assert f"remove it (raft remove {emptied}) and add a server" in listed
     await cluster.start(leader)
     assert await cluster.get(b"key") == b"value"
 

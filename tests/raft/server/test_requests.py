@@ -105,7 +105,7 @@ def overtaken() -> tuple[Network, Client]:
     return network, client
 
 
-def test_bug_46_who_proposed_what_was_truncated_is_told() -> None:
+def test_bug_46_a_truncated_proposal_is_answered() -> None:
     network, client = overtaken()
     network.heal()
     heartbeat(network, 2)
@@ -116,7 +116,7 @@ def test_bug_46_who_proposed_what_was_truncated_is_told() -> None:
     assert "took its place" in reply.detail
 
 
-def test_bug_46_who_proposed_what_a_snapshot_skipped_is_told() -> None:
+def test_bug_46_a_proposal_that_a_snapshot_skipped_is_answered() -> None:
     network, client = overtaken()
     network.compact(2)
     network.heal()
@@ -125,10 +125,10 @@ def test_bug_46_who_proposed_what_a_snapshot_skipped_is_told() -> None:
     client.settle()
     (reply,) = client.replies
     assert isinstance(reply, OutcomeUnknown)
-    assert "snapshot stands for it" in reply.detail
+    assert "snapshot from the leader covers" in reply.detail
 
 
-def test_bug_46_who_proposed_what_was_replaced_at_its_index_is_told() -> None:
+def test_bug_46_a_proposal_that_was_replaced_at_its_index_is_answered() -> None:
     network, client = led_by_s1()
     client.ask(Propose(b"x"))
     core = network.core(1)
@@ -138,7 +138,7 @@ def test_bug_46_who_proposed_what_was_replaced_at_its_index_is_told() -> None:
     assert isinstance(reply, NotLeader)
 
 
-def test_bug_46_who_asked_for_a_transfer_that_anothers_election_ended_is_told() -> None:
+def test_bug_46_a_transfer_that_another_election_ended_is_answered() -> None:
     network, client = led_by_s1()
     client.ask(TransferLeadership(ServerId(2)))
     network.isolate(2)
@@ -151,7 +151,7 @@ def test_bug_46_who_asked_for_a_transfer_that_anothers_election_ended_is_told() 
     assert reply.detail == "S2 did not take over but S3 was elected"
 
 
-def test_bug_46_who_proposed_what_follows_the_removal_of_its_leader_is_told() -> None:
+def test_bug_46_a_proposal_after_the_leaders_removal_is_answered() -> None:
     """The others may commit it, but nobody tells a server that is no member any more."""
     network = cluster(Rules(), [], [], [], one_entry_a_message=True)
     lead(network, 1, 2, 3)
@@ -186,7 +186,7 @@ def test_reads_with_long_queries_may_not_fill_the_memory() -> None:
 
 
 @pytest.mark.parametrize("frame_by_frame", [False, True])
-def test_commands_of_different_clients_share_an_entry_but_not_in_a_laboratory(
+def test_commands_of_different_clients_share_an_entry_but_not_in_a_lab(
     frame_by_frame: bool,
 ) -> None:
     """There the log must not depend on what the machine has read by when."""
@@ -232,7 +232,7 @@ class Wordless(Tally):
         return ""
 
 
-def test_a_machine_may_refuse_a_command_without_a_word() -> None:
+def test_a_state_machine_may_reject_a_command_with_an_empty_reason() -> None:
     network, _ = led_by_s1()
     client = Client(network, Wordless())
     last_index = network.core(1).log.last_index

@@ -57,7 +57,7 @@ def test_quick_answers_are_no_news() -> None:
     assert talk(RoundTrips(CONFIG), 2, 0.002, 100) == []
 
 
-def test_slow_answers_are_told_of_once() -> None:
+def test_slow_answers_cause_one_warning() -> None:
     trips = RoundTrips(CONFIG)
     [warning] = talk(trips, 2, 0.050, 100)
     assert warning.startswith("election timeouts from 150 ms are too short for a broadcast time")
@@ -75,7 +75,7 @@ def test_the_majority_counts() -> None:
     assert "a broadcast time of 50 ms" in talk(five, 3, 0.050, members=members)[0]
 
 
-def test_learners_and_those_who_were_removed_do_not_count() -> None:
+def test_learners_and_removed_servers_do_not_count() -> None:
     trips = RoundTrips(CONFIG)
     members = Configuration((ServerId(1), ServerId(2)), learners=(ServerId(3),))
     assert talk(trips, 3, 0.050, members=members) == []
@@ -143,7 +143,7 @@ def far_apart(network: Network, one_way: float, seconds: float) -> dict[ServerId
 
 
 @pytest.mark.parametrize("careful", [False, True], ids=["plain", "pre-vote and check-quorum"])
-def test_a_cluster_that_is_too_far_apart_to_have_a_leader_is_told_why(careful: bool) -> None:
+def test_a_cluster_too_slow_to_elect_a_leader_gets_a_warning(careful: bool) -> None:
     network = Network(3, pre_vote=careful, check_quorum=careful)
     warnings = far_apart(network, 0.200, 60.0)
     roles = {h.what.role for h in network.take_trace() if isinstance(h.what, RoleChanged)}
@@ -155,7 +155,7 @@ def test_a_cluster_that_is_too_far_apart_to_have_a_leader_is_told_why(careful: b
         assert "at least ten times as much (4000 ms)" in warning
 
 
-def test_a_cluster_that_is_near_enough_is_told_nothing() -> None:
+def test_a_cluster_with_short_round_trips_gets_no_warning() -> None:
     assert not any(far_apart(Network(3), 0.004, 10.0).values())
 
 
@@ -183,11 +183,11 @@ def test_the_answer_to_another_request_does_not_count() -> None:
     assert talk(trips, 2, 0.002, 100, term=2) == []
 
 
-def test_another_term_counts_its_rounds_anew() -> None:
+def test_rounds_restart_in_a_new_term() -> None:
     trips = RoundTrips(CONFIG)
     trips.sent(request(2, 1000), 0.0)
     assert len(talk(trips, 2, 0.050, 100, term=2)) == 1
 
 
-def test_an_answer_that_nobody_waits_for() -> None:
+def test_an_unexpected_reply() -> None:
     assert RoundTrips(CONFIG).answered(reply(2, 1), MEMBERS, 1.0) is None

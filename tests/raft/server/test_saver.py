@@ -159,7 +159,7 @@ async def test_what_comes_up_during_a_save_is_stored_together_after_it() -> None
     told.saver.close()
 
 
-async def test_with_nothing_to_store_and_nothing_before_it_is_told_at_once() -> None:
+async def test_an_empty_save_on_an_idle_saver_completes_at_once() -> None:
     told = Told(SlowStore())
     told.saver.save(ready(1))
     assert told.saved == [[1]]
@@ -167,7 +167,7 @@ async def test_with_nothing_to_store_and_nothing_before_it_is_told_at_once() -> 
 
 
 async def test_with_nothing_to_store_it_still_waits_for_what_is_before_it() -> None:
-    """An acknowledgement without entries may promise those of the save that is under way."""
+    """An acknowledgement without entries may cover those of the save in progress."""
     store = SlowStore()
     told = Told(store)
     told.saver.save(ready(1, 1, entry(1)))
@@ -192,7 +192,7 @@ async def test_nothing_is_moved_across_a_snapshot() -> None:
     told.saver.close()
 
 
-async def test_an_error_is_told_and_nothing_is_stored_after_it() -> None:
+async def test_an_error_is_reported_and_nothing_is_stored_after_it() -> None:
     store = SlowStore()
     store.error = StorageError("the disk is full")
     told = Told(store)
@@ -217,7 +217,7 @@ async def test_closing_waits_for_the_disk() -> None:
 
 
 @pytest.mark.parametrize("count", [1, 5])
-async def test_every_save_is_told_once_and_in_order(count: int) -> None:
+async def test_every_save_is_reported_once_and_in_order(count: int) -> None:
     store = SlowStore()
     store.may_go_on.release(100)
     told = Told(store)

@@ -273,9 +273,7 @@ async def test_a_command_over_the_limit_is_refused_before_it_enters_the_log() ->
     ],
     ids=["host", "no port", "many"],
 )
-async def test_what_no_message_could_carry_never_enters_the_log(
-    changes: list[AddLearner], why: str
-) -> None:
+async def test_an_oversized_entry_never_enters_the_log(changes: list[AddLearner], why: str) -> None:
     async with seat() as one:
         await one.until(is_leader)
         await one.until(lambda e: isinstance(e, CommitAdvanced))
@@ -294,7 +292,7 @@ def test_the_longest_configuration_fits_into_a_message_with_a_piece_of_a_snapsho
     assert len(encode(message)) < MAX_FRAME
 
 
-def test_a_server_does_not_begin_with_what_no_message_could_carry() -> None:
+def test_a_server_refuses_settings_that_allow_oversized_messages() -> None:
     core = Config(ONE, (ONE,), addresses=((ONE, "h" * MAX_CONFIGURATION_BYTES),))
     with pytest.raises(ValueError, match=f"at most {MAX_CONFIGURATION_BYTES} are taken"):
         ServerConfig(core, CLUSTER, SECRET)
@@ -367,7 +365,7 @@ async def test_a_follower_sends_clients_to_the_leader_it_knows() -> None:
         assert await one.ask(Read(b"")) == NotLeader(None)
 
 
-async def test_a_held_server_stands_still_until_its_clock_is_set() -> None:
+async def test_a_held_server_is_frozen_until_its_clock_is_set() -> None:
     async with seat(held=True) as one:
         state = await one.until(lambda e: isinstance(e, ServerState))
         assert isinstance(state, ServerState)
@@ -468,7 +466,7 @@ async def said_by_a_peer(one: Seat, message: Message) -> str:
         ),
     ],
 )
-async def test_what_no_server_can_say_costs_its_sender_the_connection_and_changes_nothing(
+async def test_an_impossible_message_closes_the_connection_and_changes_nothing(
     message: Message, reason: str, caplog: pytest.LogCaptureFixture
 ) -> None:
     caplog.set_level("INFO")
@@ -501,7 +499,7 @@ async def test_times_that_cannot_be_meant_cost_an_observer_its_connection(contro
         assert one.server.clock.rate == 0
 
 
-async def test_a_server_that_once_stored_an_absurd_term_goes_on_in_one_that_others_believe(
+async def test_a_server_that_stored_an_impossible_term_continues_in_a_valid_one(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
     store = MemoryStore(HardState(Term(2**64 - 1), TWO), (Entry(Term(3), data=b"x"),))

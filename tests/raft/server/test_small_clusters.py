@@ -274,7 +274,7 @@ async def test_bug_50_a_stalled_disk_costs_a_leader_neither_leadership_nor_progr
         assert leader.server._saver.busy, "its own disk has not answered once"
 
 
-async def test_a_followers_stalled_disk_holds_up_nobody_else() -> None:
+async def test_a_followers_stalled_disk_delays_no_other_server() -> None:
     async with small() as cluster:
         leader, slow = cluster.leader, cluster.followers[0]
         await leader.until(lambda: leader.server.core.progress[slow.id].match_index == 2)
@@ -457,7 +457,7 @@ async def test_the_reads_of_a_client_that_has_gone_are_forgotten() -> None:
 async def test_a_heartbeat_that_was_read_after_a_pause_counts_before_the_timer_that_is_over() -> (
     None
 ):
-    """Bug 54: both are there when the process goes on."""
+    """Bug 54: both are there when the process resumes."""
     async with small() as cluster:
         leader, follower = cluster.leader, cluster.followers[0]
         term = follower.server.core.term
@@ -500,7 +500,7 @@ async def test_a_leader_that_leaves_hands_over_and_answers_its_clients_first(pau
         writes = [asyncio.ensure_future(cluster.raft.propose(b"%d" % n)) for n in range(20)]
         await leader.until(lambda: leader.server.core.log.last_index > 2)
         leader.server.leave()
-        time.sleep(pause)  # The whole process stands still: see ``tests.pauses``.
+        time.sleep(pause)  # The whole process is blocked: see ``tests.pauses``.
         await asyncio.wait_for(leader.running, 20)
         assert all(isinstance(answer, bytes) for answer in await asyncio.gather(*writes))
         told = [event for follower in followers for event in follower.seen]
@@ -511,7 +511,7 @@ async def test_a_leader_that_leaves_hands_over_and_answers_its_clients_first(pau
         assert len(set(cluster.leader.machine.commands)) == len(cluster.leader.machine.commands)
 
 
-async def test_a_leader_leaves_when_nobody_takes_over_all_the_same() -> None:
+async def test_a_leader_leaves_even_if_the_transfer_fails() -> None:
     async with small() as cluster:
         leader, followers = cluster.leader, cluster.followers
         for follower in followers:
@@ -524,7 +524,7 @@ async def test_a_leader_leaves_when_nobody_takes_over_all_the_same() -> None:
         assert not any(isinstance(e, RoleChanged) and e.role is Role.LEADER for e in told)
 
 
-async def test_a_leader_leaves_by_the_transfer_that_is_under_way() -> None:
+async def test_a_leader_leaves_by_the_transfer_in_progress() -> None:
     async with small() as cluster:
         leader, target = cluster.leader, max(cluster.followers, key=lambda seat: seat.id)
         target.store.gate.shut()  # so that the other one would be the better choice
@@ -538,7 +538,7 @@ async def test_a_leader_leaves_by_the_transfer_that_is_under_way() -> None:
         await target.until(lambda: cluster.leader is target)
 
 
-async def test_told_to_leave_twice_a_server_stops_at_once() -> None:
+async def test_a_second_leave_stops_the_server_at_once() -> None:
     async with small() as cluster:
         leader = cluster.leader
         leader.server.leave()
@@ -547,7 +547,7 @@ async def test_told_to_leave_twice_a_server_stops_at_once() -> None:
         await asyncio.wait_for(leader.running, 20)
 
 
-async def test_a_change_is_made_only_to_the_members_that_were_looked_at() -> None:
+async def test_a_change_applies_only_to_the_expected_configuration() -> None:
     async with small() as cluster:
         address = cluster.raft.servers[ONE]
         before = await cluster.raft.members()
@@ -616,7 +616,7 @@ async def test_a_learner_that_does_not_answer_gets_a_vote_by_force_alone() -> No
         assert nobody in (await cluster.raft.promote(nobody, force=True)).voters
 
 
-async def test_a_server_that_is_told_to_forget_its_leader() -> None:
+async def test_a_server_forgets_its_leader_on_request() -> None:
     async with small() as cluster:
         follower = cluster.followers[0]
         status = await cluster.raft.forget_leader(follower.id)
@@ -633,7 +633,7 @@ async def test_only_the_leader_refuses_a_command() -> None:
         assert await cluster.raft.propose(b"second", timeout=20) == b"2"
 
 
-async def test_only_the_leader_says_who_the_members_are_and_changes_them() -> None:
+async def test_only_the_leader_reports_and_changes_the_configuration() -> None:
     async with small() as cluster:
         follower = cluster.followers[0]
         router = cluster.raft._router
@@ -664,7 +664,7 @@ async def test_round_trips_that_are_too_long_are_logged(caplog: pytest.LogCaptur
 # --- Those who watch -------------------------------------------------------------------------
 
 
-async def test_a_state_that_is_too_large_to_tell_costs_an_observer_not_the_server() -> None:
+async def test_an_oversized_state_disconnects_the_observer_but_does_not_stop_the_server() -> None:
     async with small(1) as cluster:
         seat = cluster.seats[ONE]
         for connection in seat.server._observers._lost:

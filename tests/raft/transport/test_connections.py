@@ -177,7 +177,7 @@ class TestHandshake:
         refusal = await end.refusal()
         assert refusal.reason is reason
         assert words in refusal.detail
-        assert len(end.frames) == 1, "somebody refused learns no proof"
+        assert len(end.frames) == 1, "a refused caller learns no proof"
         assert await is_served(site)
 
     @pytest.mark.parametrize(
@@ -251,7 +251,7 @@ class TestHandshake:
         assert (site.attached, site.messages) == ([2], [HEARTBEAT])
 
     @pytest.mark.parametrize("said", [b"", b"\0", encode(PREAMBLE)[:-1], encode(PREAMBLE)], ids=len)
-    async def test_whoever_does_not_prove_himself_in_time_is_closed(
+    async def test_a_caller_that_does_not_authenticate_in_time_is_closed(
         self, site, dial, said, monkeypatch, caplog
     ):
         caplog.set_level(logging.INFO)
@@ -275,7 +275,7 @@ class TestHandshake:
                 await asyncio.sleep(0.001)  # or a quick machine has sent the whole frame in time
         assert "no handshake within" in caplog.text
 
-    async def test_whoever_was_accepted_as_the_server_stopped_is_not_heard(self, monkeypatch):
+    async def test_a_connection_accepted_as_the_server_stopped_is_ignored(self, monkeypatch):
         """The loop accepts a connection first, and a turn later it tells of it."""
         site = Site()
         accept = site.listener._accept
@@ -290,7 +290,9 @@ class TestHandshake:
             await connect(site.address, identity(2), Caller.PEER, 1, print, print)
         assert site.attached == []
 
-    async def test_nobody_unproven_makes_the_server_keep_a_large_frame(self, site, dial, caplog):
+    async def test_an_unauthenticated_caller_cannot_make_the_server_buffer_a_large_frame(
+        self, site, dial, caplog
+    ):
         caplog.set_level(logging.INFO)
         end = await dial(site)
         size = HANDSHAKE_FRAME // 8
@@ -326,7 +328,7 @@ class TestHandshake:
         assert "no handshake within" not in caplog.text
         assert await is_served(site)
 
-    async def test_whoever_floods_closes_his_own_connections(self, site, dial):
+    async def test_a_flooding_host_evicts_its_own_connections(self, site, dial):
         loop = asyncio.get_running_loop()
         host, port = parse_address(site.address)
         _, honest = await loop.create_connection(End, host, port, local_addr=("127.0.0.2", 0))
@@ -341,24 +343,22 @@ class TestHandshake:
         assert not honest.closed
         honest.transport.close()
 
-    async def test_whoever_floods_does_not_fill_the_log(self, site, dial, caplog, monkeypatch):
+    async def test_a_flood_does_not_fill_the_log(self, site, dial, caplog, monkeypatch):
         caplog.set_level(logging.INFO)
         monkeypatch.setattr("raft.transport.listener.MOST_LINES", 3)
         for _ in range(8):
             end = await dial(site)
             end.say(bytes(8 * 5))
             await end.until(lambda end=end: end.closed)
-        assert caplog.text.count("unproven caller 127.0.0.1") == 3
+        assert caplog.text.count("unauthenticated caller 127.0.0.1") == 3
         monkeypatch.setattr("raft.transport.listener.WINDOW_SECONDS", 0.0)
         end = await dial(site)
         end.say(bytes(8 * 5))
         await end.until(lambda: end.closed)
-        assert "5 more connections of unproven callers were closed" in caplog.text
-        assert caplog.text.count("unproven caller 127.0.0.1") == 4
+        assert "5 more unauthenticated connections were closed" in caplog.text
+        assert caplog.text.count("unauthenticated caller 127.0.0.1") == 4
 
-    async def test_too_many_clients_are_told_that_the_server_is_busy(
-        self, site, dial, cleanup, monkeypatch
-    ):
+    async def test_excess_clients_are_refused_as_busy(self, site, dial, cleanup, monkeypatch):
         monkeypatch.setattr("raft.transport.listener.MAX_CALLERS", 2)
         for caller in (Caller.CLIENT, Caller.OBSERVER):
             for _ in range(2):
@@ -393,7 +393,7 @@ class TestHandshake:
         honest.say(Preamble(1, CLUSTER, caller, src, 1, bytes(32), client_secret=True))
         refusal = await honest.refusal()
         assert refusal.reason is RefusalReason.PROOF
-        assert f"has the secret of clients, and calls as {caller.name.lower()}" in refusal.detail
+        assert f"has the client secret, but connects as {caller.name.lower()}" in refusal.detail
         sly = await dial(site)
         preamble = Preamble(1, CLUSTER, caller, src, 1, bytes(32))
         sly.say(preamble)
@@ -403,7 +403,7 @@ class TestHandshake:
         assert (site.attached, site.observers) == ([], [])
 
     def test_a_server_needs_the_secret_of_servers(self):
-        with pytest.raises(ValueError, match="a server needs the one of servers"):
+        with pytest.raises(ValueError, match="a server needs the server secret"):
             identity(1, secret=CLIENT.secret)
 
     def test_an_identity_that_cannot_be_one(self):
@@ -441,14 +441,14 @@ class TestCalling:
         error = await self.refused(site, identity(), dst=2)
         assert error.reason is RefusalReason.WRONG_SERVER
 
-    async def test_what_a_stranger_writes_is_made_printable(self, stranger):
+    async def test_unauthenticated_text_is_sanitized(self, stranger):
         stranger.answer = encode(Refused(RefusalReason.BUSY, "\x1b]0;owned\x07"))
         error = await self.refused(stranger, identity())
         assert str(error) == r"\x1b]0;owned\x07"
 
     @pytest.fixture
     async def stranger(self, cleanup):
-        """Somebody at the address who is no server of ours."""
+        """A listener at the address that is not a server of this cluster."""
 
         class Stranger(End):
             answer = b""
@@ -507,10 +507,10 @@ class TestCalling:
 
         await stranger.news.until(lambda: stranger.left)
 
-    async def test_nobody_there(self):
+    async def test_a_refused_connection(self):
         with socket.create_server(("127.0.0.1", 0)) as taken:
             address = format_address(*taken.getsockname())
-        with pytest.raises(OSError, match=f"^{address}: nobody listens$"):
+        with pytest.raises(OSError, match=f"^{address}: connection refused$"):
             await connect(address, identity(), Caller.CLIENT, 1, print, print)
 
     @pytest.mark.parametrize(
@@ -519,7 +519,7 @@ class TestCalling:
             (
                 OSError("Multiple exceptions: [Errno 111] Connect call failed ('::1', 1, 0, 0), "
                         "[Errno 111] Connect call failed ('127.0.0.1', 1)"),
-                "nobody listens",
+                "connection refused",
             ),
             (OSError(113, "Connect call failed ('192.0.2.1', 1)"), "No route to host"),
             (
@@ -530,7 +530,7 @@ class TestCalling:
             (socket.gaierror(-2, "Name or service not known"), "Name or service not known"),
         ],
     )  # fmt: skip
-    async def test_what_the_system_says_is_told_in_words(self, monkeypatch, error, words):
+    async def test_an_os_error_is_described(self, monkeypatch, error, words):
         async def fail(*_):
             raise error
 
@@ -538,7 +538,7 @@ class TestCalling:
         with pytest.raises(OSError, match=f"^127.0.0.1:1: {words}$"):
             await connect("127.0.0.1:1", identity(), Caller.CLIENT, 1, print, print)
 
-    async def test_a_connection_that_was_reset_says_so_in_words(self):
+    async def test_a_connection_reset_is_described(self):
         reasons = []
         Connection(print, reasons.append).connection_lost(ConnectionResetError(104, "Reset"))
         assert reasons == ["Reset"]
@@ -611,7 +611,7 @@ class TestAddresses:
             raise UnicodeEncodeError("idna", "h", 0, 1, "label too long")
 
         monkeypatch.setattr(asyncio.get_running_loop(), "getaddrinfo", refuse)
-        with pytest.raises(OSError, match=r"localhost\.example:1: there can be no such host"):
+        with pytest.raises(OSError, match=r"localhost\.example:1: invalid host name"):
             await _open(
                 Connection(lambda frame: None, lambda reason: None),
                 *("localhost.example:1", "h", 1),
@@ -631,13 +631,13 @@ class TestAddresses:
         "address", ["0.0.0.0:0", "[::]:0", "192.0.2.1:0", "example.org:0", "[2001:db8::1]:0"]
     )
     async def test_only_loopback_is_listened_on(self, address):
-        with pytest.raises(ValueError, match="only loopback addresses"):
+        with pytest.raises(ValueError, match="not a loopback address"):
             await Site().start(address)
 
     @pytest.mark.parametrize("address", ["192.0.2.1:7001", "example.org:7001"])
     async def test_only_loopback_is_called(self, address):
         me = Identity("c", None, SECRET)
-        with pytest.raises(HandshakeError, match="only loopback addresses"):
+        with pytest.raises(HandshakeError, match="not a loopback address"):
             await connect(address, me, Caller.CLIENT, 1, on_frame=print, on_closed=print)
 
     @pytest.mark.parametrize("address", ["127.0.0.1:0", "localhost:0", "127.1.2.3:0"])
@@ -743,7 +743,7 @@ class TestWhatCallersMaySay:
         async with asyncio.timeout(10):
             assert await closed == "a server may not send AppendEntries here"
 
-    async def test_a_peer_that_calls_anew_replaces_its_old_connection(self, site, dial):
+    async def test_a_peer_that_reconnects_replaces_its_old_connection(self, site, dial):
         old = await (await dial(site)).prove(src=2)
         new = await (await dial(site)).prove(src=2, then=[HEARTBEAT])
         await old.until(lambda: old.closed)
@@ -772,7 +772,7 @@ class TestObserver:
         async with asyncio.timeout(10):
             assert await seen.get() == observation
 
-    async def test_one_that_reads_nothing_is_told_no_more_and_holds_a_bounded_memory(
+    async def test_one_that_does_not_read_gets_no_more_frames_and_uses_bounded_memory(
         self, site, dial
     ):
         end = await (await dial(site)).prove(Caller.OBSERVER, src=None)
@@ -825,7 +825,7 @@ class TestObserver:
         async with asyncio.timeout(10):
             assert await seen.get() == large
 
-    async def test_its_end_is_told(self, site, dial):
+    async def test_its_close_is_reported(self, site, dial):
         end = await (await dial(site)).prove(Caller.OBSERVER, src=None)
         await site.until(lambda: site.observers)
         end.transport.close()
@@ -844,7 +844,9 @@ class TestPeerLink:
         assert site.messages == messages
         assert site.attached == [2]
 
-    async def test_any_server_of_the_cluster_is_heard_and_says_where_it_is(self, site, cleanup):
+    async def test_any_server_of_the_cluster_is_accepted_and_announces_its_address(
+        self, site, cleanup
+    ):
         """A server may lag behind the configuration in which a caller joined (thesis §4.1)."""
         stranger = dataclasses.replace(identity(77), address="127.0.0.1:7077")
         two = PeerLink(stranger, 1, site.address)
@@ -853,11 +855,11 @@ class TestPeerLink:
         await site.until(lambda: site.attached)
         assert site.addresses == {77: "127.0.0.1:7077"}
 
-    async def test_nobody_but_a_peer_says_where_it_is(self):
+    async def test_only_a_peer_announces_an_address(self):
         someone = dataclasses.replace(identity(), address="127.0.0.1:7077")
         assert CallerHandshake(someone, Caller.CLIENT, 1).preamble.address == ""
 
-    async def test_the_end_of_a_peers_connection_is_told_unless_it_has_a_newer_one(
+    async def test_a_peers_disconnect_is_reported_unless_it_has_a_newer_connection(
         self, site, dial
     ):
         first = await (await dial(site)).prove()
@@ -912,7 +914,7 @@ class TestPeerLink:
         two.send(HEARTBEAT, at_once=True)
         assert written == [encode(HEARTBEAT)] * 2
 
-    async def test_it_comes_back_after_the_other_end_restarted(self, site, link, cleanup):
+    async def test_it_reconnects_after_the_other_end_restarted(self, site, link, cleanup):
         two = link(site)
         two.send(HEARTBEAT)
         await site.until(lambda: site.messages)
@@ -963,9 +965,9 @@ class TestPeerLink:
         async def be_refused():
             return "the other end closed the connection"
 
-        monkeypatch.setattr(link, "_rest", rest)
+        monkeypatch.setattr(link, "_back_off", rest)
         if accepted:
-            monkeypatch.setattr(link, "_be_connected", be_refused)
+            monkeypatch.setattr(link, "_run_connection", be_refused)
         link.start()
         with contextlib.suppress(asyncio.CancelledError):
             await link._task
@@ -1173,7 +1175,7 @@ asyncio.run(main())
 """
 
 
-def test_running_out_of_open_files_stops_nobody_for_good():
+def test_running_out_of_open_files_is_only_temporary():
     """EMFILE on accept: once files are free again, callers are served."""
     done = subprocess.run(
         [sys.executable, "-c", OUT_OF_FILES], capture_output=True, text=True, timeout=60

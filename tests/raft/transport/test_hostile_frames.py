@@ -230,7 +230,7 @@ class Hostile:
         self.frames = frames
         self.handshake: CallerHandshake | None = None
         if served.certs is not None:
-            # Whoever is no caller yet has at least a certificate, or TLS would be his end.
+            # Before the handshake, a sender still needs a certificate, or TLS would reject it.
             certificate = served.certificates[Caller.CLIENT if caller is None else caller]
             self.socket = certificate._contents.calling.wrap_socket(self.socket)
         if caller is not None:
