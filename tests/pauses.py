@@ -18,7 +18,7 @@ LONGEST_STEP = 0.010
 """The most seconds that count between two ticks. Any excess is treated as a pause."""
 
 LIBRARY = frozenset({"client", "security", "server", "transport"})
-"""The folders whose tests use this clock. A lab cannot: it shares its clock with other processes."""
+"""The folders whose tests use this clock. A lab shares its clock with other processes."""
 
 
 @pytest.fixture(autouse=True)

@@ -143,7 +143,7 @@ async def test_a_minority_acknowledges_nothing(cluster: RealCluster) -> None:
     put = await cluster.command("put", "x", "1", "--timeout", "500ms")
     assert put.status == 1
     assert "no leader answered within 0.5 s" in put.err
-    assert "if a majority is lost for good, see raft new-cluster --help" in put.err
+    assert "if a majority is permanently lost, see raft new-cluster --help" in put.err
     get = await cluster.command("get", "x", "--timeout", "500ms")
     assert get.status == 1
     assert "no leader answered within 0.5 s" in get.err
@@ -198,7 +198,7 @@ async def test_a_state_machine_that_fails_ends_its_server_at_every_start(tmp_pat
             assert len(named) == start + 1
             assert re.fullmatch(
                 r"the state machine failed on entry 4, a command of 6 bytes: "
-                r"RuntimeError: cannot stand it; it is committed, .*: repair the state machine.*",
+                r"RuntimeError: cannot stand it; the entry is committed, .*: fix the state .*",
                 named[start],
             )
             assert cluster.log(ONE).count("journal.py") == start + 1, "where it was raised"

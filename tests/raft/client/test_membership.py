@@ -95,7 +95,7 @@ async def test_a_temporary_refusal_that_outlasts_the_timeout_has_reason_and_advi
     async with cluster(one) as raft:
         with pytest.raises(BusyError, match=r"server 1: 9 bytes wait") as busy:
             await raft.propose(b"c", timeout=0.2)
-        assert busy.value.__notes__ == ["send less at once, or try again later"]
+        assert busy.value.__notes__ == ["send fewer requests at once, or try again later"]
         asked = len(one.requests)
         assert asked > 1
         with pytest.raises(BusyError):

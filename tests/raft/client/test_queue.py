@@ -68,7 +68,7 @@ async def in_vain(asked: Awaitable[bytes]) -> RaftError:
 async def test_no_request_starves_however_many_there_are(
     ask: Ask, sessions: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Twice as many as may be in flight: callers that were just answered queue behind the others."""
+    """Twice as many as may be in flight: callers that were just answered queue last."""
     monkeypatch.setattr(queue, "MAX_UNDER_WAY", 50)
     monkeypatch.setattr(session, "MAX_UNANSWERED", 50)
     callers, rounds = 100, 5

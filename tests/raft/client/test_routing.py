@@ -244,7 +244,9 @@ async def test_a_rejected_command_is_not_tried_elsewhere() -> None:
 async def test_what_is_too_long_is_refused_here() -> None:
     one = Scripted(ONE, says(Result(b"")))
     async with cluster(one) as raft:
-        with pytest.raises(InvalidRequestError, match="has 131073 bytes; at most 131072 are taken"):
+        with pytest.raises(
+            InvalidRequestError, match="has 131073 bytes; at most 131072 are allowed"
+        ):
             await raft.propose(bytes(MAX_COMMAND_BYTES + 1))
         with pytest.raises(InvalidRequestError, match="over the limit"):
             await raft.read(bytes(2 << 20))

@@ -372,7 +372,7 @@ class TestWhomACallerBelieves:
         words = await self.refused(site, certs.client(), dst=2)
         assert words == (
             "the certificate belongs to server 1 of cluster 'test', "
-            "not of server 2 of cluster 'test'"
+            "not to server 2 of cluster 'test'"
         )
 
     async def test_a_server_of_another_cluster(self, site, others):

@@ -195,7 +195,7 @@ async def test_what_may_not_enter_the_log_is_refused_before() -> None:
     async with alone() as raft:
         assert await raft.propose(bytes(MAX_COMMAND_BYTES), TIMEOUT) == b"1"
         before = (await raft.status()).last_index
-        with pytest.raises(InvalidRequestError, match="131073 bytes; at most 131072 are taken"):
+        with pytest.raises(InvalidRequestError, match="131073 bytes; at most 131072 are allowed"):
             await raft.propose(bytes(MAX_COMMAND_BYTES + 1))
         with pytest.raises(InvalidRequestError, match="never"):
             await raft.propose(b"never")
@@ -263,7 +263,7 @@ async def test_a_failing_state_machine_ends_the_block_and_is_named(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """It is not skipped: a restart fails at the same entry, until the machine is repaired."""
-    said = r"failed on entry 4, a command of 6 bytes: RuntimeError: cannot stand it; .* repair"
+    said = r"failed on entry 4, a command of 6 bytes: RuntimeError: cannot stand it; .* fix"
 
     async def program() -> None:
         async with alone(Wal(tmp_path, "test", ONE)) as raft:
@@ -277,7 +277,7 @@ async def test_a_failing_state_machine_ends_the_block_and_is_named(
     assert (failure.value.index, failure.value.size) == (4, 6)
     assert caplog.record_tuples[-1] == (
         *("raft.member", logging.CRITICAL),
-        f"server 1 cannot continue: {failure.value}",
+        f"server 1 failed: {failure.value}",
     )
     with pytest.raises(StateMachineError, match=said):
         async with alone(Wal(tmp_path, "test", ONE)) as raft:
@@ -460,13 +460,13 @@ async def test_a_cancelled_start_releases_the_port(turns: int) -> None:
 async def test_a_member_serves_in_its_block_and_in_no_other() -> None:
     member = alone()
     for ask in (member.status, member.run, lambda: member.wait(leads)):
-        with pytest.raises(UnreachableError, match="serves from the beginning of its block on"):
+        with pytest.raises(UnreachableError, match="it has not started"):
             await ask()
     async with member:
-        with pytest.raises(RaftError, match="server 1 has its block: make a new Member"):
+        with pytest.raises(RaftError, match="server 1 was already started: create a new Member"):
             await member.__aenter__()
         await member.propose(b"it continues")
-    with pytest.raises(RaftError, match="server 1 has its block: make a new Member"):
+    with pytest.raises(RaftError, match="server 1 was already started: create a new Member"):
         await member.__aenter__()
 
 
@@ -586,7 +586,7 @@ async def test_a_wait_that_times_out_reports_the_last_status() -> None:
     async with alone() as raft, Raft({ONE: raft.address}, "test", SECRET) as outside:
         await raft.wait(leads, TIMEOUT)
         for handle in (raft, outside):
-            with pytest.raises(NotInTimeError, match=r"within 0.4 s; the last was: Stat") as late:
+            with pytest.raises(NotInTimeError, match=r"within 0.4 s; last seen: Stat") as late:
                 await handle.wait(applied(1000), timeout=0.4)
             assert late.value.status is not None
             assert late.value.status.server == ONE

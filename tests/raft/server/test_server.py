@@ -268,7 +268,7 @@ async def test_a_command_over_the_limit_is_refused_before_it_enters_the_log() ->
         ([AddLearner(TWO, "\x01" * 300_000)], "a host has at most 255"),
         (
             [AddLearner(ServerId(n), f"{'x.' * 120}:7001") for n in range(2, 700)],
-            f"at most {MAX_CONFIGURATION_BYTES} are taken",
+            f"at most {MAX_CONFIGURATION_BYTES} are allowed",
         ),
     ],
     ids=["host", "no port", "many"],
@@ -294,7 +294,7 @@ def test_the_longest_configuration_fits_into_a_message_with_a_piece_of_a_snapsho
 
 def test_a_server_refuses_settings_that_allow_oversized_messages() -> None:
     core = Config(ONE, (ONE,), addresses=((ONE, "h" * MAX_CONFIGURATION_BYTES),))
-    with pytest.raises(ValueError, match=f"at most {MAX_CONFIGURATION_BYTES} are taken"):
+    with pytest.raises(ValueError, match=f"at most {MAX_CONFIGURATION_BYTES} are allowed"):
         ServerConfig(core, CLUSTER, SECRET)
 
 
@@ -508,7 +508,7 @@ async def test_a_server_that_stored_an_impossible_term_continues_in_a_valid_one(
         assert await one.ask(Read(b"")) == Result(b"x")
         assert 3 < one.server.core.term < highest(0) + 1_000
         assert store.load().hard_state.term == one.server.core.term
-    assert "term 18446744073709551615 was stored" in caplog.text
+    assert "the stored term 18446744073709551615" in caplog.text
 
 
 async def test_a_log_that_no_cluster_can_have_is_refused_with_what_to_do() -> None:

@@ -560,7 +560,7 @@ async def test_a_change_applies_only_to_the_expected_configuration() -> None:
         assert (changed.learners, changed.committed) == ((9,), True)
         with pytest.raises(ConfigurationMovedError, match="index 3, not of 0") as moved:
             await cluster.raft.change_membership([Remove(ServerId(9))], expected_index=before.index)
-        assert moved.value.__notes__ == ["look at the members again before you change them"]
+        assert moved.value.__notes__ == ["read the members again before you change them"]
         assert moved.value.reason is Refusal.CONFIGURATION_MOVED
         gone = await cluster.raft.remove(ServerId(9))
         assert gone.learners == ()

@@ -232,7 +232,7 @@ class Hostile:
         if served.certs is not None:
             # Before the handshake, a sender still needs a certificate, or TLS would reject it.
             certificate = served.certificates[Caller.CLIENT if caller is None else caller]
-            self.socket = certificate._contents.calling.wrap_socket(self.socket)
+            self.socket = certificate._contents.dialing.wrap_socket(self.socket)
         if caller is not None:
             self.handshake = CallerHandshake(served.identity(caller), caller, 1)
             self.socket.sendall(encode(self.handshake.preamble))
@@ -313,7 +313,7 @@ async def test_hostile_frames_under_tls(encrypted):
 async def test_hostile_bytes_in_the_place_of_tls(encrypted, count):
     """Plain frames, and mutations of what a caller's TLS would say first."""
     rng = random.Random(22)
-    context = encrypted.certificates[Caller.CLIENT]._contents.calling
+    context = encrypted.certificates[Caller.CLIENT]._contents.dialing
     for number in range(count):
         hello = bytearray(Tls(context, server_side=False).outgoing())
         for _ in range(rng.randint(1, 4)):
