@@ -1,4 +1,4 @@
-"""Where a server keeps its persistent state."""
+"""Where does a server keep its persistent state?"""
 
 from raft.storage.base import LogStore, Recovered, StorageDamaged, StorageError, StorageFull
 from raft.storage.memory import MemoryStore

@@ -23,38 +23,38 @@ class Recovered:
 
 
 class StorageError(Exception):
-    """The store cannot be used; the message names the file, the place and what is wrong."""
+    """The store cannot be used. The message names the file, the offset and the problem."""
 
 
-class StorageDamaged(StorageError):  # noqa: N818 (what it is an error of, its base says)
-    """The store is damaged, not only in its last record, which a crash may cut off."""
+class StorageDamaged(StorageError):  # noqa: N818 (the base class carries the suffix)
+    """The store is corrupt. A last record that a crash left incomplete is not corruption."""
 
 
 class StorageFull(StorageError):  # noqa: N818
-    """The disk is full: nothing was stored, and the store is as it was before."""
+    """The disk is full. Nothing was written, and the store is unchanged."""
 
 
 class LogStore(Protocol):
-    """Keeps {term, vote}, the log and the newest snapshot of one server.
+    """Persists one server's term, vote, log and latest snapshot.
 
-    An application may have its own. The server owns the store: it calls ``load`` once, then
-    ``save`` many times, and ``close`` at the end, never two of them at once. ``save`` is called in
-    another thread than the others, so that the server need not wait for a slow disk. An exception
-    from any of them ends the server; the store is then closed, and a new start loads it again.
+    An application may supply its own implementation. The server owns the store: it calls ``load``
+    once, ``save`` many times, and finally ``close``, never concurrently. ``save`` runs in a
+    separate thread so that a slow disk does not block the server. An exception from any method
+    stops the server and closes the store; the next start loads it again.
 
-    A store must keep all of this: every field of the hard state; ``term``, ``kind`` and ``data`` of
-    an entry, also if the data is empty; ``index``, ``term``, ``data``, ``configuration`` (see
-    ``Configuration.encode`` and ``decode``) and ``configuration_index`` of a snapshot; terms and
-    indexes up to 2**63 - 1.
+    A store must preserve every field of the hard state; an entry's ``term``, ``kind`` and ``data``,
+    even if the data is empty; a snapshot's ``index``, ``term``, ``data``, ``configuration`` (see
+    ``Configuration.encode`` and ``decode``) and ``configuration_index``; and terms and indexes up
+    to 2**63 - 1.
 
-    ``raft.testing.conformance`` tests a store for all of this.
+    ``raft.testing.conformance`` checks an implementation against this contract.
     """
 
     def load(self) -> Recovered:
-        """Return what is stored; a new store holds ``HardState()`` and no entries.
+        """Return the stored state. A new store holds ``HardState()`` and no entries.
 
-        Raises StorageError if that is not certain: a server that forgets a vote or an entry could
-        make the cluster lose acknowledged entries.
+        Raises StorageError if any state may have been lost: a server that forgets a vote or an
+        entry could make the cluster lose acknowledged entries.
         """
 
     def save(
@@ -64,18 +64,17 @@ class LogStore(Protocol):
         entries: Sequence[Entry],
         snapshot: Snapshot | None = None,
     ) -> None:
-        """Store everything durably: when this returns, a power cut loses nothing of it.
+        """Write the changes durably: once this returns, they survive a power cut.
 
         * ``hard_state`` replaces the stored one, unless it is None.
         * ``snapshot``, which is newer than the stored one, replaces it and all entries up to its
           index.
-        * All stored entries from ``first_index`` on are replaced by ``entries``, even if there are
-          none. There is never a gap. With ``first_index`` 0 there are no entries, and the stored
-          log is unchanged.
+        * ``entries``, even if empty, replaces all stored entries from ``first_index`` on. It never
+          leaves a gap. If ``first_index`` is 0, ``entries`` is empty and the log is unchanged.
 
-        If a crash comes before this returns, all of it is stored, or nothing, or only the hard
-        state. Earlier saves are never lost. Raises StorageFull, after which the same save may be
-        repeated, and for any other failure StorageError, after which the store must not be used.
+        A crash during the call must leave all of the changes, none, or only the hard state. Earlier
+        saves are never lost. Raises StorageFull, after which the caller may retry, or StorageError
+        for any other failure, after which the store must not be used.
         """
 
     def close(self) -> None:

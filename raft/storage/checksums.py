@@ -1,4 +1,4 @@
-"""Finds out whether a wrong CRC-32 is the result of one flipped bit."""
+"""Determines whether a single flipped bit explains a CRC-32 mismatch."""
 
 from __future__ import annotations
 
@@ -6,18 +6,18 @@ import zlib
 
 # CRC-32 updates a register of 32 bits. This is the effect of each byte on an empty register.
 _TABLE = [zlib.crc32(bytes([byte]), 0xFFFFFFFF) ^ 0xFFFFFFFF for byte in range(256)]
-# No two elements have the same highest byte. So the effect of a byte can be undone.
+# Every element has a distinct high byte, so each step of the CRC can be reversed.
 _BY_HIGHEST = {element >> 24: byte for byte, element in enumerate(_TABLE)}
 _ONE_BIT = {_TABLE[1 << bit]: bit for bit in range(8)}
 
 
 def flipped_bit(difference: int, size: int) -> int | None:
-    """Return the one bit of ``size`` bytes which, flipped, changes their CRC-32 like this.
+    """Return the position of the bit, in ``size`` bytes, whose flip causes this CRC-32 mismatch.
 
-    ``difference`` is the exclusive or of the two checksums. Returns None if no single bit explains
-    it. CRC-32 is linear, so the difference does not depend on the other bytes: it is the effect of
-    the flipped bit, followed by zeros up to the end. These zeros are undone one by one, until the
-    effect of a single bit is left.
+    ``difference`` is the XOR of the two checksums. Return None if no single bit explains it.
+    CRC-32 is linear, so the difference does not depend on the data: it is the effect of the flipped
+    bit followed by zero bytes. The loop reverses those bytes one at a time until only the effect
+    of a single bit remains.
     """
     if not difference:
         return None

@@ -1,7 +1,7 @@
 """The interface between a store and the file system.
 
-With it, the same store runs on a real disk and on ``raft.testing.disk.SimulatedDisk``, which loses
-what a power cut may lose.
+It lets the same store run on a real disk and on ``raft.testing.disk.SimulatedDisk``, which
+simulates data loss from power cuts.
 """
 
 from __future__ import annotations
@@ -13,34 +13,34 @@ import secrets
 from pathlib import Path
 from typing import Protocol
 
-# On macOS fsync only hands the bytes to the drive; this also empties the drive's cache.
+# On macOS, fsync only hands the data to the drive. F_FULLFSYNC also flushes the drive's cache.
 _FULL_SYNC: int | None = getattr(fcntl, "F_FULLFSYNC", None)
 
 UNFINISHED = ".tmp"
-"""The end of the name of a file that is still being written. After a crash it is rubbish."""
+"""The suffix of a file that is still being written. After a crash, such a file is garbage."""
 
 
 class Disk(Protocol):
-    """A file system. Files and locks are known by handles; every call may raise OSError.
+    """A file system. Handles identify open files and locks. Any call may raise OSError.
 
-    Written bytes are sure to survive a power cut when ``sync`` has returned. A new, changed or
-    removed name is sure to survive when ``sync_directory`` has returned.
+    Written data is durable once ``sync`` returns. Creating, renaming or removing a file is durable
+    once ``sync_directory`` returns.
     """
 
     def make_directory(self, path: Path) -> None:
-        """Create a directory that only its owner may enter, durably. An existing one is kept."""
+        """Durably create a directory that only its owner can access, unless it exists."""
 
     def lock(self, directory: Path) -> int:
-        """Lock the directory for this process, until it closes the handle or ends.
+        """Lock the directory until this process closes the returned handle or exits.
 
-        Raises BlockingIOError if another process has it.
+        Raises BlockingIOError if another process holds the lock.
         """
 
     def names(self, directory: Path) -> list[str]:
-        """Return the names in a directory, in no order."""
+        """Return the names in a directory, in arbitrary order."""
 
     def open(self, path: Path) -> int:
-        """Open a file that is there, to read it."""
+        """Open an existing file for reading."""
 
     def create(self, path: Path) -> int:
         """Open a new, empty file that only its owner may read. Raises FileExistsError."""
@@ -49,42 +49,42 @@ class Disk(Protocol):
         """Return the whole file."""
 
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
-        """Write at least the first bytes of ``data`` at ``offset``; return how many."""
+        """Write a non-empty prefix of ``data`` at ``offset`` and return its length."""
 
     def sync(self, file: int) -> None:
-        """Return when everything written to the file survives a power cut.
+        """Make everything written to the file durable.
 
-        After an error some bytes may be lost, although a second call may succeed.
+        After an error, data may be lost even if a second call succeeds.
         """
 
     def close(self, handle: int) -> None:
         """Close a file, or release a lock."""
 
     def rename(self, old: Path, new: Path) -> None:
-        """Rename a file within its directory. It replaces a file that has the new name."""
+        """Rename a file within its directory, replacing ``new`` if it exists."""
 
     def remove(self, path: Path) -> None:
-        """Remove a name."""
+        """Unlink a file."""
 
     def sync_directory(self, path: Path) -> None:
-        """Return when the names in a directory survive a power cut."""
+        """Make the directory's entries durable."""
 
     def salt(self) -> int:
-        """Return 64 bits that nobody can guess."""
+        """Return 64 unpredictable bits."""
 
 
 class RealDisk:
-    """The file system of the machine."""
+    """A ``Disk`` backed by the host's file system."""
 
     def make_directory(self, path: Path) -> None:
-        """Create a directory, and those above it."""
+        """Durably create a directory and any missing parents."""
         missing = [level for level in (path, *path.parents) if not level.exists()]
         path.mkdir(mode=0o700, parents=True, exist_ok=True)
         for level in reversed(missing):
             self.sync_directory(level.parent)
 
     def lock(self, directory: Path) -> int:
-        """Take the directory for this process alone."""
+        """Take an exclusive lock on the directory, without blocking."""
         handle = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
         try:
             fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -98,7 +98,7 @@ class RealDisk:
         return os.listdir(directory)
 
     def open(self, path: Path) -> int:
-        """Open a file that is there."""
+        """Open an existing file for reading."""
         return os.open(path, os.O_RDONLY)
 
     def create(self, path: Path) -> int:
@@ -112,30 +112,30 @@ class RealDisk:
             return reader.read()
 
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
-        """Write at least the first bytes of ``data``."""
+        """Write a prefix of ``data`` at ``offset`` and return its length."""
         return os.pwrite(file, data, offset)
 
     def sync(self, file: int) -> None:
-        """Return when everything written survives a power cut."""
+        """Make everything written to the file durable."""
         if _FULL_SYNC is None:
             os.fdatasync(file)
         else:
             fcntl.fcntl(file, _FULL_SYNC)
 
     def close(self, handle: int) -> None:
-        """Let go of a file or a lock."""
+        """Close a file, or release a lock."""
         os.close(handle)
 
     def rename(self, old: Path, new: Path) -> None:
-        """Give a file another name."""
+        """Rename a file, replacing ``new`` if it exists."""
         os.rename(old, new)
 
     def remove(self, path: Path) -> None:
-        """Remove a name."""
+        """Unlink a file."""
         os.unlink(path)
 
     def sync_directory(self, path: Path) -> None:
-        """Return when the names in a directory survive a power cut."""
+        """Make the directory's entries durable."""
         handle = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
         try:
             os.fsync(handle)
@@ -143,12 +143,12 @@ class RealDisk:
             os.close(handle)
 
     def salt(self) -> int:
-        """Return 64 bits of the system's randomness."""
+        """Return 64 bits from the system's secure random source."""
         return secrets.randbits(64)
 
 
 def write_all(disk: Disk, file: int, data: bytes, offset: int) -> None:
-    """Write all of ``data`` at ``offset``. Raises OSError; part of it may be written then."""
+    """Write all of ``data`` at ``offset``. Raises OSError, possibly after a partial write."""
     rest = memoryview(data)
     while rest:
         written = disk.write_at(file, rest, offset)
@@ -157,7 +157,7 @@ def write_all(disk: Disk, file: int, data: bytes, offset: int) -> None:
 
 
 def read_start(disk: Disk, path: Path, count: int) -> bytes:
-    """Return the first ``count`` bytes of a file. Raises OSError, with its name."""
+    """Return the first ``count`` bytes of a file. Raises OSError with ``filename`` set."""
     file = disk.open(path)
     try:
         # ``Disk`` reads only whole files, and a real one may not fit into memory.
@@ -170,17 +170,17 @@ def read_start(disk: Disk, path: Path, count: int) -> bytes:
 
 
 class NoRoomError(OSError):
-    """The disk is full: a new file was not created."""
+    """A file could not be created because the disk is full."""
 
 
 _NO_ROOM = (errno.ENOSPC, errno.EDQUOT)
 
 
 def put_file(disk: Disk, path: Path, content: bytes) -> int:
-    """Write a file durably, and return it open. Raises NoRoomError, OSError.
+    """Write a file atomically and durably, and return its open handle.
 
-    After a crash the file has either ``content`` or its old content, because it gets its name only
-    when the bytes are durable.
+    The data is synced under a temporary name and then renamed, so after a crash the file has either
+    ``content`` or its old content. Raises NoRoomError if the disk is full, otherwise OSError.
     """
     file = _unfinished_file(disk, path, content)
     try:

@@ -1,16 +1,16 @@
-"""A real disk that fails when it is told to: the one place where a server does (design §6).
+"""Injects disk faults into a server that uses real files.
 
-Only a held server has it, and only its observer commands it. Until then it does what
-``RealDisk`` does, and besides remembers how to undo what is not synced yet::
+Only a server in lockstep has a ``FaultyDisk``, and only its observer controls it. Without faults it
+behaves like ``RealDisk``, but also keeps an undo log of unsynced changes::
 
-    write_at ──▶ the file, and the bytes that were there before
-    sync     ──▶ these are forgotten: a power cut loses nothing of the file any more
+    write_at ──▶ writes to the file and records the overwritten bytes
+    sync     ──▶ discards that record: the writes now survive a simulated power cut
 
-No file is really synced: should this machine lose its power, the laboratory is gone anyway.
+No file is really synced: if the host loses power, the lab is gone anyway.
 
-The end of a process loses nothing that it wrote: the system has it. A power cut does, and
-SIGKILL is none. So :meth:`FaultyDisk.cut_power` first undoes all that was not synced, and then
-ends the process; what the next one finds is what a machine would find whose power failed.
+SIGKILL does not simulate a power cut, because the kernel keeps everything that the process wrote.
+:meth:`FaultyDisk.cut_power` therefore undoes all unsynced changes before it ends the process, and
+the next process finds the files as they would be after a real power failure.
 """
 
 from __future__ import annotations
@@ -29,30 +29,30 @@ from raft.storage.disk import RealDisk, write_all
 
 @dataclass(frozen=True, slots=True)
 class _Write:
-    """``length`` bytes that were written at ``offset``, over ``before`` and the file's end."""
+    """A write of ``length`` bytes at ``offset``. ``before`` is shorter if the file grew."""
 
     offset: int
     length: int
     before: bytes
 
     def undo(self, file: int, end: int) -> None:
-        """Let be there what was there before, up to ``end``; nothing reads as zeros."""
+        """Restore the old bytes up to offset ``end``, and zero those that did not exist."""
         bytes_before = self.before.ljust(self.length, b"\0")[: max(0, end - self.offset)]
         os.pwrite(file, bytes_before, self.offset)
 
 
 @dataclass(slots=True)
 class _File:
-    """A file of which something is not durable. ``handle`` is a handle of our own."""
+    """A file with writes that are not durable. ``handle`` is a duplicate that this module owns."""
 
     handle: int
     durable_size: int
     waiting: list[_Write] = field(default_factory=list)
     doomed: list[_Write] = field(default_factory=list)
-    """An fsync failed with these: the system takes them for written, and they never will be."""
+    """Writes whose fsync failed. The kernel marks them clean, so they never reach the disk."""
 
     def undo(self) -> None:
-        """Leave what a power cut leaves."""
+        """Roll the file back to its durable content."""
         for write in reversed(self.waiting):
             write.undo(self.handle, write.offset + write.length)
         os.ftruncate(self.handle, self.durable_size)
@@ -62,41 +62,41 @@ class _File:
 
 @dataclass(frozen=True, slots=True)
 class _Naming:
-    """A change of names in a directory, and how to undo it."""
+    """An unsynced change to a directory's entries, and how to undo it."""
 
     directory: Path
     undo: Callable[[], None]
     replaced: int = -1
-    """A handle of the file that lost its name by it; -1: none did."""
+    """A handle of the file that the change unlinked, or -1."""
 
 
 def needs_room(before: bytes, length: int) -> bool:
-    """Tell whether a write of ``length`` bytes where ``before`` was adds something to a disk.
+    """Return whether writing ``length`` bytes over ``before`` needs free disk space.
 
-    A log sets room aside by zeros. Many file systems keep no room for those, or write every change
-    elsewhere: when they are full, what is put over zeros has no place either.
+    The log preallocates space by writing zeros. Many file systems store zeros sparsely or copy on
+    write, so on a full disk even a write over zeros fails.
     """
     return len(before) < length or not any(before)
 
 
 class RiggedDisk(Protocol):
-    """What an observer can do to the disk of a held server."""
+    """The faults that an observer can inject into the disk of a server in lockstep."""
 
     def rig(self, delay: float, full: bool, fail_sync: bool, tear: bool) -> None:
-        """Fail like this from here on; all False and 0: the disk is in order."""
+        """Set the active faults. A zero ``delay`` and all flags False clear them."""
 
     def follow(self, clock: VirtualClock) -> None:
-        """Be slow by this clock; called again whenever it runs otherwise."""
+        """Measure delays on ``clock``. Call this again whenever the clock changes."""
 
     def cut_power(self) -> None:
         """Lose everything that is not synced, and end the process."""
 
 
 class FaultyDisk(RealDisk):
-    """The file system of the machine, and what may befall it.
+    """A ``RealDisk`` with injectable faults.
 
-    ``clock`` is the cluster's, in whose time the disk is slow: while that stands still, no sync
-    ends. ``turn_off`` ends the process.
+    Delays are measured on the cluster's clock, so a slow sync cannot complete while time is frozen.
+    ``turn_off`` ends the process.
     """
 
     def __init__(self, turn_off: Callable[[], None]) -> None:
@@ -107,32 +107,31 @@ class FaultyDisk(RealDisk):
         self._files: dict[tuple[int, int], _File] = {}
         self._namings: list[_Naming] = []
 
-    # --- What an observer commands ----------------------------------------------------------
+    # --- Fault injection, called by the observer ---------------------------------------------
 
     def rig(self, delay: float, full: bool, fail_sync: bool, tear: bool) -> None:
-        """Fail like this from here on.
+        """Set the active faults. A zero ``delay`` and all flags False clear them.
 
-        Each sync takes ``delay`` more (seconds of the cluster's time); a ``full`` disk takes
-        nothing new, also where a file has only zeros; ``fail_sync`` lets the next sync fail, and
-        ``tear`` lets the power fail in the middle of the next write. All False and 0: the disk is
-        in order.
+        ``delay`` adds that many seconds of cluster time to each sync. ``full`` rejects writes that
+        need space (see ``needs_room``). ``fail_sync`` fails the next sync. ``tear`` cuts the power
+        in the middle of the next write.
         """
         self._delay, self._full, self._fails, self._tears = delay, full, fail_sync, tear
-        if (machine := simulated_host()) is not None:
-            machine.reschedule_background(over=not delay)
+        if (host := simulated_host()) is not None:
+            host.reschedule_background(over=not delay)
 
     def follow(self, clock: VirtualClock) -> None:
-        """Go by this clock; called again whenever it runs otherwise."""
+        """Measure delays on ``clock``. Call this again whenever the clock changes."""
         self._clock = clock
-        if (machine := simulated_host()) is not None:
-            machine.reschedule_background()
+        if (host := simulated_host()) is not None:
+            host.reschedule_background()
 
     def cut_power(self) -> None:
         """Lose everything that is not synced, and end this process."""
         self._undo()
         self._turn_off()
 
-    # --- What the store does --------------------------------------------------------------
+    # --- The Disk interface, called by the store ---------------------------------------------
 
     def create(self, path: Path) -> int:
         """Open a new, empty file."""
@@ -141,7 +140,7 @@ class FaultyDisk(RealDisk):
         return file
 
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
-        """Write at least the first bytes of ``data``."""
+        """Write a prefix of ``data`` at ``offset`` and return its length."""
         size = os.fstat(file).st_size
         before = os.pread(file, len(data), offset)
         if self._full and needs_room(before, len(data)):
@@ -155,7 +154,7 @@ class FaultyDisk(RealDisk):
         return written
 
     def sync(self, file: int) -> None:
-        """Return when everything written survives a power cut."""
+        """Mark the file's writes as durable, unless the sync is set to fail."""
         identity = _identity(file)
         try:
             self._sync(lambda: self._settle(identity))
@@ -166,7 +165,7 @@ class FaultyDisk(RealDisk):
             raise
 
     def rename(self, old: Path, new: Path) -> None:
-        """Give a file another name."""
+        """Rename a file, replacing ``new`` if it exists."""
         replaced = _open_if_there(new)
         super().rename(old, new)
 
@@ -178,7 +177,7 @@ class FaultyDisk(RealDisk):
         self._namings.append(_Naming(new.parent, undo, replaced))
 
     def remove(self, path: Path) -> None:
-        """Remove a name."""
+        """Unlink a file."""
         removed = _open_if_there(path)
         try:
             super().remove(path)
@@ -189,21 +188,21 @@ class FaultyDisk(RealDisk):
         self._namings.append(undo)
 
     def sync_directory(self, path: Path) -> None:
-        """Return when the names in a directory survive a power cut."""
+        """Mark the directory's entries as durable, unless the sync is set to fail."""
         self._sync(lambda: self._settle_names(path))
 
-    # --- Inside ------------------------------------------------------------------------------
+    # --- The undo log ------------------------------------------------------------------------
 
     def _sync(self, settle: Callable[[], None]) -> None:
-        """Fail, or forget how to undo what is durable: when a slow disk is done, not before."""
-        machine = simulated_host() if self._delay else None
+        """Raise an injected error, or call ``settle`` once the disk's delay has elapsed."""
+        host = simulated_host() if self._delay else None
         if self._fails:
             self._fails = False
             raise OSError(errno.EIO, os.strerror(errno.EIO))
-        if machine is None:
+        if host is None:
             settle()
         else:
-            machine.extend_background(self._clock, self._delay, settle)
+            host.extend_background(self._clock, self._delay, settle)
 
     def _known(self, file: int, size: int) -> _File:
         identity = _identity(file)
@@ -212,7 +211,7 @@ class FaultyDisk(RealDisk):
         return self._files[identity]
 
     def _settle(self, identity: tuple[int, int]) -> None:
-        """Forget how to undo what was written to a file, and the file if that was all."""
+        """Discard a file's undo log. Stop tracking the file unless an earlier fsync failed."""
         if (known := self._files.get(identity)) is None:
             return
         known.waiting.clear()
@@ -222,7 +221,7 @@ class FaultyDisk(RealDisk):
             os.close(known.handle)
 
     def _settle_names(self, directory: Path) -> None:
-        """Forget how to undo the changes of names in a directory."""
+        """Discard the undo log of a directory's entries."""
         synced = [naming for naming in self._namings if naming.directory == directory]
         self._namings = [naming for naming in self._namings if naming.directory != directory]
         for naming in synced:
@@ -254,7 +253,7 @@ def _unlink(path: Path) -> None:
 
 
 def _put_back(path: Path, file: int) -> None:
-    """Give a name back to a file that lost it. Another file gets the same bytes under it."""
+    """Recreate an unlinked file at ``path`` by copying its content from the handle ``file``."""
     disk = RealDisk()
     copy = disk.create(path)
     write_all(disk, copy, disk.read(file), 0)

@@ -1,11 +1,10 @@
-"""Stores the first members of the cluster, until the log itself has a configuration.
+"""Stores the cluster's initial members until the log contains a configuration.
 
-Before the first change of the members, no entry and no snapshot names them: only the settings do.
-If a server were started again with other members, it would act as if it were in another cluster.
-With only itself as a member, for example, it would elect itself and commit entries that no other
-server has.
+Before the first membership change, only the settings name the members; no entry or snapshot does.
+A server restarted with different members would act as if it were in a different cluster. With only
+itself as a member, for example, it would elect itself and commit entries that no other server has.
 
-The file is text, and its second line the CRC-32 of the first::
+The file is text. Its second line is the CRC-32 of the first::
 
     1 2 3
     checksum 5c5f2c1e
@@ -28,7 +27,7 @@ NAME = "founders"
 
 
 def check_founders(directory: Path, core: Core, disk: Disk | None = None) -> None:
-    """Check that a server still has its first members; at its first start, store them.
+    """Check the configured members against the stored ones. On first start, store them.
 
     Raises StorageError if they differ, or if the disk fails, and StorageDamaged if the file is
     damaged.
@@ -58,7 +57,7 @@ def check_founders(directory: Path, core: Core, disk: Disk | None = None) -> Non
 
 
 def read_founders(disk: Disk, directory: Path) -> tuple[ServerId, ...] | None:
-    """Return who founded the cluster; None if the file is missing or damaged.
+    """Return the cluster's initial members, or None if the file is missing or damaged.
 
     Raises OSError, and StorageError if the file is too large.
     """
@@ -78,7 +77,7 @@ def _encode(members: Iterable[ServerId]) -> bytes:
 
 
 def _decode(data: bytes) -> tuple[ServerId, ...] | None:
-    """Return what a file says, None if it is damaged. Earlier versions wrote no checksum."""
+    """Return the members, or None if the file is damaged. Older files have no checksum line."""
     match = re.fullmatch(rb"([0-9 ]*)\n(checksum [0-9a-f]{8}\n)?", data)
     if match is None or max(map(len, match[1].split()), default=0) > 19:
         return None

@@ -1,16 +1,16 @@
-"""Numbers the disks of all servers, so that a server which has lost its disk finds out.
+"""Gives each server's disk an ID, so that a server can detect that it has lost its disk.
 
-A server draws a random number when it first uses a disk, and tells it to each server that it calls.
-These remember the first number that they hear, and repeat it whenever they call back. So a server
-with an empty disk learns from the others that it is not new (``raft.core.forgotten``).
+A server draws a random ID when it first uses a disk, and sends it to every peer that it connects
+to. Each peer stores the first ID that it receives and sends it back whenever it connects. A server
+with an empty disk thus learns from its peers that it is not new (``raft.core.forgotten``).
 
-The numbers are in the file ``disks``, in records of 24 bytes, little-endian::
+The IDs are stored in the file ``disks``, in little-endian records of 24 bytes::
 
-    server u64 │ number u64 │ complete u32 (0 or 1) │ CRC-32 of all before u32
+    server u64 │ disk ID u64 │ complete u32 (0 or 1) │ CRC-32 of the preceding fields u32
 
-The first record (server 0) is about the server that has the file. It is stored before anything
-else, and overwritten when the disk is ``complete``. If it is damaged, the disk counts as complete,
-because the log beside it was in use.
+The first record (server 0) describes the file's owner. It is written before any other file, and
+overwritten when the disk becomes ``complete``. If it is damaged, the disk is treated as complete,
+because the log next to it was in use.
 """
 
 from __future__ import annotations
@@ -23,18 +23,18 @@ from raft.core.messages import ServerId
 
 NAME = "disks"
 RECORD = 24
-"""Bytes of a record."""
+"""The size of a record in bytes."""
 
 _FACTS = struct.Struct("<QQI")
 _CHECK = struct.Struct("<I")
 
 
 class KnownDisks:
-    """The numbers of the disks that one server knows.
+    """The disk IDs that one server knows.
 
-    With ``mine`` 0 this server's disk has no number, and a loss is not noticed: so it is with a
-    store in memory. ``remember`` is called with each new record, and whether it replaces the first
-    one.
+    ``mine`` is the ID of this server's disk. It is 0 for an in-memory store, whose loss goes
+    undetected. ``remember(record, first)`` persists each new record; ``first`` is True if the
+    record replaces the first one in the file.
     """
 
     def __init__(
@@ -47,23 +47,23 @@ class KnownDisks:
     ) -> None:
         self.mine = mine
         self.others = others if others is not None else {}
-        """For each server, the first number that it said."""
+        """The first disk ID that each peer reported."""
         self.complete = complete
-        """This disk has all that was on the server's earlier disks, if there were any."""
+        """Whether this disk holds everything that the server's earlier disks held, if any."""
         self._remember = remember
 
     def meet(self, server: ServerId, number: int) -> None:
-        """Remember the disk of another server, unless one is known already."""
+        """Record a peer's disk ID, unless one is already known."""
         if number and server not in self.others:
             self.others[server] = number
             self._remember(_encode(server, number), False)
 
     def has_lost(self, number: int) -> bool:
-        """Tell whether this server has lost its disk ``number``, and not recovered from that."""
+        """Return whether this server has lost its disk ``number`` and has not yet recovered."""
         return bool(self.mine and number) and number != self.mine and not self.complete
 
     def complete_it(self) -> None:
-        """Note that this server has recovered from the loss of its earlier disk."""
+        """Record that this server has recovered from the loss of its earlier disk."""
         self.complete = True
         self._remember(_encode(_ME, self.mine, complete=True), True)
 
@@ -82,7 +82,7 @@ def _encode(server: ServerId, number: int, *, complete: bool = False) -> bytes:
 
 
 def decode(data: bytes) -> KnownDisks:
-    """Return what the whole records of a file say; ``mine`` is 0 if none does."""
+    """Decode a file's intact records. ``mine`` is 0 if the owner's record is not among them."""
     known = KnownDisks()
     for at in range(0, len(data) - RECORD + 1, RECORD):
         record = data[at : at + RECORD]

@@ -1,7 +1,7 @@
-"""The bytes of one segment of the log. Pure functions: they read and write no files.
+"""The format of a log segment. This module encodes and decodes bytes and does no IO.
 
-The log is a chain of segments. Each is a header and then batches, each what one ``save``
-wrote, and zeros up to the size that the segment was made with::
+The log is a chain of segments. A segment is a header, one batch per ``save``, and zeros up to the
+segment's preallocated size::
 
     header │ opening batch │ batch │ batch │ … │ zeros
 
@@ -19,41 +19,41 @@ wrote, and zeros up to the size that the segment was made with::
                   entries              term u64 of each │ size u32 of each │ kind u8 of each │ data
               ones, at least 8, up to a multiple of 64 bits
 
-All numbers are little-endian. ``position`` is where in the file the batch begins. A batch
-takes effect as a whole: the hard state replaces the one before (§5.2: never half of it), the
-snapshot stands for the entries up to its index, and with a first index other than 0 whatever
-stood there and behind it is gone, and ``count`` entries follow on what is left. Nothing is
-overwritten: the later batch counts. The opening batch repeats hard state and snapshot, so
-that a segment can be read without those before it.
+All numbers are little-endian. ``position`` is the batch's offset in the file. A batch applies
+atomically: its hard state replaces the previous one (§5.2: never partially), and its snapshot
+replaces the entries up to that index. A nonzero first index truncates the log at that index and
+appends ``count`` entries. Nothing is overwritten; the later batch wins. The opening batch repeats
+the hard state and the snapshot, so a segment can be read without its predecessors.
 
-A header names the segment that it continues, where that one ends, the chain there, and the
-``last index`` of the log there. What stands in the older segment behind that end does not
-count: it is zeros, or what a crash tore. After damage a segment continues none.
+A header names the previous segment, that segment's end offset, and the chain checksum and ``last
+index`` at that offset. Bytes of the previous segment past that offset are ignored: they are zeros
+or a torn write. The first segment after damage has no predecessor.
 
-``sum`` is the Adler-32 of the body with the ones. ``chain`` is a CRC-32 that runs on from the batch
-before through head and body, so a batch is valid only after the same batches as when it was
-written. The head checksum is a CRC-32 of the head. Like the chain, it starts from the header's
-checksum, and so from the salt: so no data of a client can look like a batch of this log.
+``sum`` is the Adler-32 of the body, including the ones. ``chain`` is a running CRC-32 over the
+heads and bodies of all batches so far, so a batch is valid only after the batches that it was
+written after. The head checksum is a CRC-32 of the head. Both CRCs are seeded with the header's
+checksum, which covers the salt, so client data cannot pass for a batch of this log.
 
-**What a crash leaves.** A batch is one write, and the next one starts only after its fsync. So
-a power cut can spoil the last batch alone: any of its sectors may be missing, zero or rubbish.
-That is a *torn tail*. It was never acknowledged, and is dropped. All else is *damage*:
-something acknowledged would be lost, and with it entries that this server helped to commit.
-It is damage
+**Torn tails and damage.** A batch is a single write, and the next write starts only after its
+fsync. A power cut can therefore corrupt only the last batch, any of whose sectors may be missing,
+zero or garbage. That is a *torn tail*: it was never acknowledged, and the reader drops it. Anything
+else is *damage*: dropping it would lose acknowledged data, including entries that this server
+helped to commit. Bad bytes are damage if
 
-* in a segment that another one continues: all of it was synced before;
-* if a batch stands anywhere behind the bad bytes: the bad one was synced before it was written;
-* in the header and the opening batch: they were synced before the file got its name;
-* if the file is shorter than its ``size``, with which it was made, for the same reason;
-* if one flipped bit explains it: that is how disks age, not what a power cut leaves. The head
-  is small enough to try each bit. In the body the chain tells which bit it must be, and
-  ``sum``, which knows nothing of the chain, confirms it. (A batch ends with ones, so that its
-  lost end is more than a bit.)
+* their segment has a successor: the whole segment was synced before the successor was created;
+* a valid batch follows them: they were synced before that batch was written;
+* they are in the header or the opening batch: both were synced before the file got its name;
+* the file is shorter than its preallocated ``size``, for the same reason;
+* a single flipped bit explains them: that is bit rot, not a power cut. The head is small enough
+  to try every bit. In the body, the chain mismatch locates the bit, and ``sum``, which is
+  independent of the chain, confirms it. (A batch ends in ones, so a lost end differs by more than
+  one bit.)
 
-One case is left: greater damage in the last batch, such as a sector of zeros. It looks like a torn
-tail and is dropped, although the batch may have been acknowledged. The log alone cannot tell. The
-vote file can in some cases (see ``reading``), and it always keeps term and vote. And a leader tells
-its follower up to where that has acknowledged the log (``raft.core.forgotten``).
+One case remains: larger damage to the last batch, such as a zeroed sector. It looks like a torn
+tail and is dropped, although the batch may have been acknowledged. The log alone cannot detect
+this. The vote file sometimes can (see ``reading``), and it always preserves the term and vote. In
+addition, a leader reports to each follower how much of the log that follower has acknowledged
+(``raft.core.forgotten``).
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ from raft.storage.checksums import flip, flipped_bit
 
 MAGIC = b"raft-log"
 VERSION = 4
-"""``raft.storage.versions`` says when to raise it."""
+"""See ``raft.storage.versions`` for when to increment it."""
 
 _FILE_HEAD = struct.Struct("<8sIIQQQQQQQII")
 _CHECKSUM = struct.Struct("<II")
@@ -86,7 +86,7 @@ _HARD_STATE = struct.Struct("<QQQ")
 _SNAPSHOT = struct.Struct("<QII")
 _HAS_HARD_STATE, _HAS_SNAPSHOT = 1, 2
 _ROW = 8 + 4 + 1
-"""What an entry takes beside its data."""
+"""The bytes of an entry, excluding its data."""
 _ONE_ROW = struct.Struct("<QIB")
 _KINDS = {kind.value: kind for kind in EntryKind}
 
@@ -102,13 +102,13 @@ class DamagedError(Exception):
 
 @value
 class Header:
-    """To which server a segment belongs, and which segment it continues.
+    """A segment's header, which identifies its owner and its predecessor.
 
-    ``sequence`` counts segments; no number is used twice. ``previous`` is the segment that this one
-    continues (0: none), of which ``previous_end`` bytes count; ``previous_chain`` and
-    ``last_index`` are the chain and the last index of the log there. ``size`` is the size of the
-    new file. ``after_damage``: older segments do not count, and are kept only for people. ``salt``
-    is random, and different in every file.
+    ``sequence`` numbers the segments and is never reused. ``previous`` is the predecessor's number,
+    or 0. Its first ``previous_end`` bytes are valid; ``previous_chain`` and ``last_index`` are the
+    chain checksum and the last log index at that offset. ``size`` is this file's preallocated size.
+    With ``after_damage``, older segments are ignored and kept only for inspection. ``salt`` is
+    random and differs in every file.
     """
 
     cluster: str
@@ -133,7 +133,7 @@ class SnapshotMark:
 
 
 class Batch(NamedTuple):
-    """What one ``save`` wrote; ``first_index`` 0: the log is untouched."""
+    """The record of one ``save``. A ``first_index`` of 0 leaves the log unchanged."""
 
     position: int
     hard_state: HardState | None
@@ -141,9 +141,9 @@ class Batch(NamedTuple):
     first_index: Index
     entry_count: int
     rows: int
-    """Where in the file the entries are."""
+    """The file offset of the entries."""
     size: int
-    """How many bytes they take."""
+    """The size of the entries in bytes."""
     chain: int
     end: int
 
@@ -152,7 +152,7 @@ class Batch(NamedTuple):
 
 
 def encode_header(header: Header) -> bytes:
-    """Return the header's bytes; the chain of batches starts from their ``seed_of``."""
+    """Encode a header. ``seed_of`` the result is the initial value of the chain checksum."""
     cluster = header.cluster.encode()
     fixed = _FILE_HEAD.pack(
         MAGIC,
@@ -173,14 +173,14 @@ def encode_header(header: Header) -> bytes:
 
 
 def seed_of(header: bytes) -> int:
-    """Return the checksum that salts every batch behind this header."""
+    """Return an encoded header's checksum, which seeds the checksums of the segment's batches."""
     checksum: int = _CHECKSUM.unpack_from(header, len(header) - _CHECKSUM.size)[0]
     return checksum
 
 
 @value
 class Body:
-    """A batch of ``count`` entries without its head: the same wherever it is written."""
+    """An encoded batch of ``count`` entries without its head, independent of its position."""
 
     flags: int
     count: int
@@ -189,14 +189,14 @@ class Body:
 
     @property
     def batch_size(self) -> int:
-        """How many bytes the batch takes."""
+        """The size of the batch in bytes, including its head."""
         return BATCH_HEAD + len(self.data)
 
 
 def encode_body(
     hard_state: HardState | None, snapshot: SnapshotMark | None, entries: Sequence[Entry]
 ) -> Body:
-    """Return the part of a batch that does not depend on its place in the log."""
+    """Encode the part of a batch that does not depend on its position in the log."""
     flags, parts = 0, []
     if hard_state is not None:
         flags |= _HAS_HARD_STATE
@@ -220,7 +220,7 @@ def encode_body(
 def encode_batch(
     position: int, first_index: Index, body: Body, seed: int, chain: int
 ) -> tuple[bytes, int]:
-    """Return the bytes of a batch that begins at ``position``, and the chain behind it."""
+    """Return the bytes of a batch at offset ``position``, and the chain checksum after it."""
     head = _HEAD.pack(
         position, first_index, body.length, body.count, body.flags, zlib.adler32(body.data)
     )
@@ -238,7 +238,7 @@ def padded(data: bytes) -> bytes:
 
 
 def sequence_of(start: bytes) -> int | None:
-    """Return the sequence number in the first bytes of a segment of this version, else None."""
+    """Return the sequence number if ``start`` begins a segment of this version, else None."""
     if len(start) < _FILE_HEAD.size:
         return None
     magic, version, _, _, sequence, *_ = _FILE_HEAD.unpack_from(start)
@@ -246,9 +246,9 @@ def sequence_of(start: bytes) -> int | None:
 
 
 def decode_header(data: bytes) -> tuple[Header, bytes]:
-    """Return the header at the beginning of ``data`` and its bytes. Raises DamagedError.
+    """Return the header at the start of ``data``, decoded and as bytes. Raises DamagedError.
 
-    It was durable before the file got its name, so a short or wrong one is never a torn write.
+    The header was durable before the file got its name, so a bad one is never a torn write.
     """
     if data[: len(MAGIC)] != MAGIC:
         raise DamagedError(0, "this is not a log of raft")
@@ -256,7 +256,7 @@ def decode_header(data: bytes) -> tuple[Header, bytes]:
         raise DamagedError(len(data), "the header ends here, too early")
     _, version, length, server, sequence, salt, *before = _FILE_HEAD.unpack_from(data)
     if 0 < version < VERSION:
-        # Of another shape. (No flipped bit makes one of these versions out of this one.)
+        # Older versions have a different layout. No single bit flip turns VERSION into one of them.
         return Header("", ServerId(0), sequence=0, salt=0, version=version), b""
     body_end = _FILE_HEAD.size + length + -length % 8
     if body_end + _CHECKSUM.size > len(data):
@@ -283,9 +283,10 @@ def decode_header(data: bytes) -> tuple[Header, bytes]:
 
 
 class Reader:
-    """Reads the batches of one segment, from ``start`` on; ``seed`` is that of its header.
+    """Reads the batches of one segment from offset ``start``. ``seed`` is the header's checksum.
 
-    ``end`` is where it ends if another segment continues it, and ``chain`` the chain there.
+    If the segment has a successor, ``end`` and ``chain`` are the end offset and the chain checksum
+    that the successor's header records.
     """
 
     def __init__(
@@ -300,9 +301,9 @@ class Reader:
         self._limit = len(data) if end is None else min(end, len(data))
 
     def batches(self) -> Iterator[Batch]:
-        """Yield the whole batches up to the end, or to zeros or a torn tail.
+        """Yield the intact batches, stopping at the segment's end, at zeros or at a torn tail.
 
-        Raises DamagedError if what follows the last whole batch is none of these.
+        Raises DamagedError if anything else follows the last intact batch.
         """
         offset, chain = self._start, self._seed
         while offset < self._limit:
@@ -319,7 +320,7 @@ class Reader:
             raise DamagedError(offset, f"this ends here; the next segment continues byte {sealed}")
 
     def _batch(self, offset: int, chain: int) -> Batch | None:
-        """Return the batch at ``offset`` if it is whole. Its length is believed if its head is."""
+        """Return the batch at ``offset`` if it is intact. A valid head's length is trusted."""
         head = self._view[offset : offset + BATCH_HEAD]
         fields = self._fields(head, offset)
         if fields is None:
@@ -343,13 +344,13 @@ class Reader:
             snapshot = SnapshotMark(Index(index), check)
             at += _SNAPSHOT.size
         if flags >> 2 or count * _ROW > body_end - at or (not count and at != body_end):
-            # Checksums and all: written by another program.
+            # The checksums match, so a different program wrote this batch.
             raise DamagedError(offset, f"{count} entries do not fit into {body_end - at} bytes")
         size = body_end - at
         return Batch(offset, hard_state, snapshot, Index(first), count, at, size, stored, end)
 
     def _fields(self, head: memoryview | bytes, position: int) -> tuple[int, ...] | None:
-        """Return the fields of a batch's head, None if the bytes are no head at this place."""
+        """Return the fields of ``head``, or None if it is not a valid head at ``position``."""
         if len(head) < BATCH_HEAD:
             return None
         fields = _WHOLE_HEAD.unpack(head)
@@ -361,14 +362,14 @@ class Reader:
         return self._chain(head, end, chain) == stored
 
     def _chain(self, head: memoryview | bytes, end: int, chain: int) -> int:
-        """Return the chain behind a batch, from its head and its body up to ``end``."""
+        """Return the chain checksum after the batch that has this head and ends at ``end``."""
         body: int = _POSITION.unpack_from(head)[0] + BATCH_HEAD
         return zlib.crc32(self._view[body:end], zlib.crc32(head[: _HEAD.size], chain))
 
-    # --- The end, torn, or damaged (see the top of this file) ------------------------------------
+    # --- Distinguishing a torn tail from damage (see the module docstring) -----------------------
 
     def _require_end(self, offset: int, chain: int) -> None:
-        """Raise DamagedError unless the log may end at ``offset``, whatever a crash left there."""
+        """Raise DamagedError unless the bytes from ``offset`` on are zeros or a torn tail."""
         head = self._data[offset : offset + BATCH_HEAD]
         fields = self._fields(head, offset)
         what = "no batch starts here"
@@ -397,7 +398,7 @@ class Reader:
         return False
 
     def _flipped_in_head(self, head: bytes, offset: int, chain: int) -> int | None:
-        """Return the one bit of a head without which its batch is whole, None if it is not one."""
+        """Return the file position of the one head bit whose flip repairs the batch, or None."""
         for bit in range(len(head) * 8):
             repaired = flip(head, bit)
             fields = self._fields(repaired, offset)
@@ -408,7 +409,7 @@ class Reader:
         return None
 
     def _flipped_in_body(self, head: bytes, fields: tuple[int, ...], chain: int) -> int | None:
-        """Return the one bit that makes a batch's chain wrong, None if it is not one."""
+        """Return the file position of the one body bit whose flip repairs the batch, or None."""
         offset, _, length, _, _, wanted_sum, stored, _ = fields
         body, end = offset + BATCH_HEAD, _end(offset, length)
         if end > len(self._data):
@@ -448,5 +449,5 @@ def decode_entries(data: bytes, batch: Batch, skip: int, take: int) -> list[Entr
 
 
 def _end(offset: int, length: int) -> int:
-    """Return where a batch ends whose head is at ``offset`` and whose body takes ``length``."""
+    """Return the end offset of a batch that starts at ``offset`` and has ``length`` body bytes."""
     return offset + BATCH_HEAD + length - length % 8 + 8

@@ -1,4 +1,4 @@
-"""A store in memory, for tests, simulations and examples."""
+"""An in-memory store for tests, simulations and examples."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from raft.storage.base import Recovered
 
 
 class MemoryStore:
-    """A ``LogStore`` in memory. Load it again after ``close`` to simulate a restart."""
+    """An in-memory ``LogStore``. Load it again after ``close`` to simulate a restart."""
 
     def __init__(
         self,
@@ -23,7 +23,7 @@ class MemoryStore:
         self._entries = list(entries)
 
     def load(self) -> Recovered:
-        """Return what is stored."""
+        """Return the stored state."""
         return Recovered(self._hard_state, tuple(self._entries), self._snapshot)
 
     def save(
@@ -33,7 +33,7 @@ class MemoryStore:
         entries: Sequence[Entry],
         snapshot: Snapshot | None = None,
     ) -> None:
-        """Store it, as ``LogStore.save`` says.
+        """Store the changes; see ``LogStore.save``.
 
         Raises InvariantViolation, and changes nothing, if entries would leave a gap or a
         snapshot is not newer than the stored one.

@@ -1,17 +1,17 @@
-"""Makes a new cluster from the data of one server, when a majority is lost for good.
+"""Creates a new cluster from one server's data after the permanent loss of a majority.
 
-The old cluster cannot commit anything any more, not even a change of its members. The new cluster
-has another name, so that no server of the old one can connect to it. Its only voter has all entries
-of that one server, committed or not, and one more::
+The old cluster can no longer commit anything, not even a membership change. The new cluster has a
+different name, so no server of the old one can connect to it. Its only voter has all of the
+surviving server's entries, committed or not, plus a new configuration::
 
     old directory    1  2  …  119  120
     new directory    1  2  …  119  120  121: the only voter is this server
 
 Entries after 120 that other servers acknowledged are lost. The old directory is not changed.
 
-The numbers of the old members must not be used again. The log and the snapshot still have the old
-configurations, and a new server follows them until it has the last entry. With the number of an old
-voter it could be elected without that entry.
+The IDs of the old members must not be reused. The log and the snapshot still contain the old
+configurations, and a new server follows them until it receives the last entry. With an old voter's
+ID, it could be elected without that entry.
 """
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ from raft.storage.reading import Damage, read_directory
 from raft.storage.wal import Wal
 
 _TOGETHER = 1000
-"""Entries that are written at once."""
+"""The number of entries per save."""
 
 
 @dataclass(frozen=True, slots=True)
 class Remains:
-    """The data that one server of a cluster has stored."""
+    """The stored data of a surviving server."""
 
     cluster: str
     server: ServerId
@@ -65,9 +65,9 @@ class Remains:
 
 
 def read_remains(directory: Path) -> Remains:
-    """Return the data of a server that does not run, without changing it.
+    """Read a stopped server's data without changing it.
 
-    Raises StorageError if the server runs, or if nothing can be read.
+    Raises StorageError if the server is running or nothing is readable.
     """
     disk = RealDisk()
     with _readable(directory):
@@ -93,10 +93,10 @@ def read_remains(directory: Path) -> Remains:
 
 
 def begin_cluster(remains: Remains, cluster: str, address: str, directory: Path) -> None:
-    """Store a new cluster in a new directory. Its only member is that server, at ``address``.
+    """Create ``directory`` for a new cluster whose only member is the survivor, at ``address``.
 
-    Raises StorageError if the new cluster has the old name, if the directory exists, or if the disk
-    fails; then there is no new directory.
+    Raises StorageError, and leaves no new directory, if the new cluster has the old name, the
+    directory exists, or the disk fails.
     """
     if cluster == remains.cluster:
         raise StorageError(f"the new cluster needs another name than {cluster!r}, the old one's")
@@ -119,7 +119,7 @@ def begin_cluster(remains: Remains, cluster: str, address: str, directory: Path)
 
 
 def _unfinished_directory(parent: Path) -> Path:
-    """Create a directory under a name that nothing has, so that it is safe to remove."""
+    """Create a uniquely named temporary directory, which is therefore safe to remove."""
     try:
         return Path(tempfile.mkdtemp(UNFINISHED, "new-cluster-", parent))
     except OSError as error:
@@ -130,7 +130,7 @@ def _unfinished_directory(parent: Path) -> Path:
 def _fill(wal: Wal, remains: Remains, address: str) -> None:
     me, snapshot = remains.server, remains.snapshot
     terms = {entry.term for entry in remains.entries} | ({snapshot.term} if snapshot else set())
-    # Terms start again from 1: those of the old cluster may be too high to be accepted.
+    # Renumber the terms from 1: those of the old cluster may be too high to be accepted.
     anew = {old: Term(new) for new, old in enumerate(sorted(terms), 1)}
     last = Term(len(terms) + 1)
     alone = Configuration((me,), addresses=((me, address),), removed=remains.others)

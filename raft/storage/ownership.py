@@ -1,8 +1,8 @@
-"""Tells a server's own files from other files in its data directory.
+"""Distinguishes a server's own files from other files in its data directory.
 
-A server ignores every name that it does not use itself. A file that only has such a name, like the
-``log-20240131`` of a log rotation, must not be taken for a damaged or obsolete file of the server,
-which would rename, replace or remove it.
+A server ignores every file name that it does not use. A foreign file whose name happens to match,
+such as a rotated ``log-20240131``, must not be mistaken for a damaged or obsolete file of the
+server, which would rename, replace or remove it.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _CONTROL = re.compile(rb"[\x00-\x08\x0e-\x1a\x1c-\x1f]")
 
 
 def is_unfinished(name: str) -> bool:
-    """Return whether a server uses this name for one of its files while it writes that file."""
+    """Return whether ``name`` is the temporary name of one of a server's files."""
     final = name.removesuffix(UNFINISHED)
     return final != name and (
         final in (VOTE_NAME, known_disks.NAME, founders.NAME)
@@ -38,7 +38,7 @@ def is_unfinished(name: str) -> bool:
 
 
 def is_own(disk: Disk, path: Path) -> bool:
-    """Return whether a file is a segment or snapshot under its own name. Raises OSError."""
+    """Return whether a file is the segment or snapshot that its name claims. Raises OSError."""
     start = read_start(disk, path, _SAMPLE_BYTES)
     sequence, index = log_file.sequence_of(start), snapshot_file.index_of(start)
     return path.name in (f"{LOG_NAME}{sequence}", f"{SNAPSHOT_NAME}{index}")

@@ -1,19 +1,19 @@
-"""Reads a server's directory, whole or damaged, and changes nothing.
+"""Reads a server's data directory, intact or damaged, without changing it.
 
-In the directory there are::
+The directory contains::
 
-    log-7, log-8 …      the log: a chain of segments, see ``log_file``
-    snapshot-120        what entries 1 to 120 made of the state machine, see ``snapshot_file``
-    vote                {term, vote} a second time, see ``vote_file``
-    disks               by which disk each server is known, see ``known_disks``
-    damaged-…           damaged files, kept for people
+    log-7, log-8 …      the log as a chain of segments, see ``log_file``
+    snapshot-120        the state machine after applying entries 1 to 120, see ``snapshot_file``
+    vote                a second copy of the term and vote, see ``vote_file``
+    disks               the ID of each server's disk, see ``known_disks``
+    damaged-…           damaged files, kept for inspection
     log-9.tmp …         one of these files, left unfinished by a crash
 
 Files with other names are not the server's; see ``ownership``.
 
-The newest segment counts, and before it each segment that the next one continues. The oldest ones
-are removed when a snapshot replaces all their entries. All other segments and snapshots were left
-by a crash before they could be removed.
+The live segments are the newest one and its chain of predecessors. The oldest are removed once a
+snapshot covers all their entries. Any other segment or snapshot is obsolete: a crash prevented
+its removal.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ class Damage:
 
     path: Path
     offset: int | None
-    """None: the whole file is missing."""
+    """The offset of the damage, or None if the file is missing."""
     what: str
 
     def __str__(self) -> str:
@@ -67,12 +67,12 @@ class Damage:
 
 @dataclass(slots=True)
 class Segment:
-    """One segment of the log that counts; ``end`` is where its last batch ends."""
+    """A live segment of the log. ``end`` is the end offset of its last batch."""
 
     path: Path
     header: Header
     raw: bytes
-    """The header as it stands in the file."""
+    """The encoded header."""
     data: bytes
     batches: int = 0
     end: int = 0
@@ -81,11 +81,11 @@ class Segment:
 
 @dataclass(slots=True)
 class Reading:
-    """What was found in ``directory``.
+    """The result of reading a data directory.
 
-    ``segments`` are those that count and could be read, oldest first. ``damage`` is the first
-    damage in log and snapshot; ``replay`` is the log before it. The last ``torn`` bytes of the log
-    were never acknowledged.
+    ``segments`` are the readable live segments, oldest first. ``damage`` is the first damage in the
+    log or snapshot, and ``replay`` is the state of the log up to that point. ``torn`` is the size
+    in bytes of the torn tail, which was never acknowledged.
     """
 
     directory: Path
@@ -94,24 +94,24 @@ class Reading:
     replay: Replay = field(default_factory=Replay)
     snapshot: Snapshot | None = None
     entries: list[Entry] = field(default_factory=list)
-    """Behind the snapshot."""
+    """The entries after the snapshot."""
     vote: VoteFile | None = None
     torn: int = 0
     damage: Damage | None = None
 
     @property
     def is_new(self) -> bool:
-        """No server has ever used the directory."""
+        """Whether no server has ever used the directory."""
         return self.damage is None and not self.segments
 
     @property
     def newest(self) -> int:
-        """The highest number of a segment that is there, 0 if none is."""
+        """The highest segment number in the directory, or 0."""
         return max(numbers(self.names, LOG_NAME), default=0)
 
     @property
     def owner(self) -> tuple[str, ServerId] | None:
-        """Cluster and server that the directory belongs to, None if that cannot be read."""
+        """The cluster and server that own the directory, or None if that is unreadable."""
         if self.segments:
             return self.segments[-1].header.cluster, self.segments[-1].header.server
         slot = self.vote.newest if self.vote else None
@@ -119,11 +119,11 @@ class Reading:
 
     @property
     def hard_state(self) -> HardState | None:
-        """Term and vote, None if they are not certain.
+        """The term and vote, or None if the latest values may be lost.
 
-        The vote file is synced before the log gets the same values. So a whole vote file is at
-        least as new as the log. The only exception is a crash while the vote file was replaced:
-        then the log is newer, and whole to its end.
+        The vote file is synced before the log gets the same values, so an intact vote file is at
+        least as new as the log. The only exception is a crash during the replacement of the vote
+        file: then the log is newer, and intact to its end.
         """
         log_is_whole = self.damage is None and not self.torn and bool(self.segments)
         logged = self.replay.hard_state or HardState()
@@ -138,13 +138,13 @@ class Reading:
 
     @property
     def last_term(self) -> Term:
-        """The highest term in log and vote file, as far as they can be read."""
+        """The highest term in the readable parts of the log and the vote file."""
         slot = self.vote.newest if self.vote else None
         stored = slot.hard_state.term if slot else Term(0)
         return max(stored, self.replay.hard_state.term if self.replay.hard_state else Term(0))
 
     def remarks(self) -> list[Damage]:
-        """Return damage of the vote file, which does no harm while the log is whole."""
+        """Return any damage to the vote file, which is harmless while the log is intact."""
         path = self.directory / VOTE_NAME
         if self.vote is None:
             return [] if self.is_new else [Damage(path, None, "missing")]
@@ -160,7 +160,7 @@ def _age(state: HardState) -> tuple[int, bool, bool]:
 
 
 class DamageFound(Exception):  # noqa: N818 (not the reader's error)
-    """``damage`` was found."""
+    """Aborts reading at the first ``damage``."""
 
     def __init__(self, damage: Damage) -> None:
         super().__init__(str(damage))
@@ -221,7 +221,7 @@ def _read_directory(disk: Disk, directory: Path, reader: type[Reader]) -> Readin
 
 
 def _chain_of_segments(disk: Disk, reading: Reading) -> Iterator[Segment]:
-    """Yield the segments that count, the newest first."""
+    """Yield the live segments, newest first."""
     there = set(numbers(reading.names, LOG_NAME))
     slot = reading.vote.newest if reading.vote else None
     wanted = max(reading.newest, slot.newest_segment if slot else 0)
@@ -260,8 +260,8 @@ def _read_segments(reading: Reading, segments: list[Segment], reader: type[Reade
 def _check_end(reading: Reading, last: Segment) -> None:
     """Check that nothing is missing at the end of the log. Raises DamagedError.
 
-    Files are created in their full size. And before the newer slot of the vote file was written,
-    the log had the term and vote of the older slot.
+    Segments are preallocated, so a short file is truncated. Also, the log had the term and vote of
+    the vote file's older slot before the newer slot was written, so it must not be behind that.
     """
     if len(last.data) < last.header.size:
         raise DamagedError(
@@ -315,7 +315,7 @@ def _read_snapshot(disk: Disk, reading: Reading) -> None:
 
 def _decoded_entries(reading: Reading) -> list[Entry]:
     entries: list[Entry] = []
-    # For speed: garbage collection would search a million new objects again and again.
+    # The garbage collector would repeatedly scan up to a million new objects.
     collecting = gc.isenabled()
     gc.disable()
     try:
@@ -332,7 +332,7 @@ def _decoded_entries(reading: Reading) -> list[Entry]:
 
 
 def read_small_file(disk: Disk, path: Path) -> bytes:
-    """Return all of a file that is never large. Raises OSError, and StorageError if it is."""
+    """Read a file of at most MAX_SMALL_FILE_BYTES. Raises OSError, or StorageError if larger."""
     data = read_start(disk, path, MAX_SMALL_FILE_BYTES + 1)
     if len(data) > MAX_SMALL_FILE_BYTES:
         raise StorageError(
@@ -343,12 +343,12 @@ def read_small_file(disk: Disk, path: Path) -> bytes:
 
 
 def read_file(disk: Disk, path: Path) -> bytes:
-    """Return all of a file. Raises OSError, with its name."""
+    """Read a whole file. Raises OSError with ``filename`` set."""
     file = disk.open(path)
     try:
         return disk.read(file)
     except OSError as error:
-        error.filename = str(path)  # the disk was told a number
+        error.filename = str(path)  # ``disk.read`` only knows the handle
         raise
     finally:
         disk.close(file)

@@ -1,8 +1,8 @@
-"""Computes the state of a log from its batches, and decodes only the entries that still count.
+"""Replays a log's batches to compute its state, without decoding any entries.
 
-Many entries of a log do not count any more: a snapshot or another leader's entries have replaced
-them. So ``apply`` only notes where the entries of a batch are; those that are left at the end are
-decoded.
+Many stored entries are obsolete, because a snapshot or a later leader's entries replaced them.
+``apply`` therefore only records where each batch's entries are, and the caller decodes those that
+remain at the end.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class Replay:
         self.snapshot: SnapshotMark | None = None
         self.last_index = last_index
         self.unknown = last_index
-        """The entries up to here were in segments that are gone."""
+        """The entries up to this index were in segments that no longer exist."""
         self.lowest = last_index + 1
         """The lowest index that a batch of the latest segment touched."""
         self._segment = 0
@@ -49,12 +49,12 @@ class Replay:
         return Index(self.snapshot.index + 1 if self.snapshot else 1)
 
     def begin_segment(self, sequence: int, data: bytes) -> None:
-        """Note that the next batches are in another segment."""
+        """Switch to the segment that contains the following batches."""
         self._segment, self._data = sequence, data
         self.lowest = self.last_index + 1
 
     def apply(self, batch: Batch) -> None:
-        """Apply the next batch. Raises DamagedError if it does not fit to the ones before."""
+        """Apply the next batch. Raises DamagedError if it is inconsistent with earlier ones."""
         if batch.hard_state is not None:
             self.hard_state = batch.hard_state
         if batch.snapshot is not None:
@@ -91,7 +91,7 @@ class Replay:
         if batch.entry_count:
             pieces.append(Piece(first, self.last_index, first, batch, self._data, self._segment))
 
-    # --- What is left ----------------------------------------------------------------------------
+    # --- The result ------------------------------------------------------------------------------
 
     def pieces(self) -> Iterator[tuple[int, Piece]]:
         """Yield the pieces after the snapshot, each with the index of its first valid entry."""

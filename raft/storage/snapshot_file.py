@@ -1,4 +1,4 @@
-"""The bytes of a snapshot file. Pure: bytes in, values out.
+"""The format of a snapshot file. This module encodes and decodes bytes and does no IO.
 
 ::
 
@@ -9,10 +9,10 @@
     checksum u32 over all of it │ zero u32
     data
 
-All numbers are little-endian. The file gets its name when its bytes are durable, so a crash cannot
-leave a part of it. The log has the checksum of the header, which covers the checksums of the
-chunks. If any of them is wrong, the file is damaged, or is another snapshot than the one that the
-log continues.
+All numbers are little-endian. The file is renamed into place only after it is synced, so a crash
+cannot leave a partial snapshot. The log stores the header's checksum, which covers the chunk
+checksums. Any mismatch means that the file is damaged, or is not the snapshot that the log refers
+to.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from raft.storage.versions import VersionError
 
 MAGIC = b"raft-snp"
 VERSION = 2
-"""``raft.storage.versions`` says when to raise it."""
+"""See ``raft.storage.versions`` for when to increment it."""
 CHUNK = 64 * 1024
 
 _FIXED = struct.Struct("<8sIIQQQQII")
@@ -58,7 +58,7 @@ def encode_snapshot(snapshot: Snapshot) -> tuple[bytes, int]:
 
 
 def index_of(start: bytes) -> int | None:
-    """Return the last index in the first bytes of a snapshot of this version, else None."""
+    """Return the last included index if ``start`` begins a snapshot of this version, else None."""
     if len(start) < _FIXED.size:
         return None
     magic, version, _, index, *_ = _FIXED.unpack_from(start)
@@ -66,9 +66,9 @@ def index_of(start: bytes) -> int | None:
 
 
 def decode_snapshot(file: bytes, wanted_check: int) -> Snapshot:
-    """Return the snapshot in a file whose header has this checksum.
+    """Decode a snapshot file whose header must have the checksum ``wanted_check``.
 
-    Raises DamagedError, VersionError.
+    Raises DamagedError or VersionError.
     """
     if file[: len(MAGIC)] != MAGIC:
         raise DamagedError(0, "this is not a snapshot of raft")

@@ -1,20 +1,19 @@
-"""The bytes of the file that keeps {term, vote} a second time. Pure: bytes in, values out.
+"""The format of the vote file, a second copy of the term and vote. This module does no IO.
 
-Two slots in sectors of their own, each::
+The file has two slots in separate sectors, each with this layout::
 
     magic 8s │ version u32 │ length of cluster u32 │ server u64 │ number u64
     currentTerm u64 │ votedFor u64 (0: none) │ recovering u64 │ newest segment u64
     cluster, UTF-8, zeros up to a multiple of 8
     checksum u32 over all of it │ zero u32
 
-All numbers are little-endian. The slots are overwritten in turn, each with a number one higher than
-the one before, so a full disk does not matter. Each is synced *before* the log gets the same
-values. So while both slots are whole, the newer one is at least as new as the log, even if the log
-is damaged. If a slot is not whole, either a crash came while it was written, or the disk has aged.
-Then the log counts, which was complete before the slot was written.
+All numbers are little-endian. Writes alternate between the slots, with ``number`` increasing by
+one. They overwrite in place, so they work on a full disk. Each slot is synced *before* the log gets
+the same values, so while both slots are intact, the newer one is at least as new as the log, even
+if the log is damaged. A bad slot is either a torn write or bit rot. The log is then authoritative,
+because it was complete before the slot was written.
 
-``newest segment`` was durable when the slot was written: if it is missing, a crash is not the
-reason.
+``newest segment`` was durable when the slot was written, so a crash cannot explain its absence.
 """
 
 from __future__ import annotations
@@ -31,19 +30,19 @@ from raft.storage.versions import VersionError
 
 MAGIC = b"raft-vot"
 VERSION = 1
-"""``raft.storage.versions`` says when to raise it."""
+"""See ``raft.storage.versions`` for when to increment it."""
 SLOT = 4096
-"""Bytes of a slot; there are two."""
+"""The size of each of the two slots, in bytes."""
 
 _FIXED = struct.Struct("<8sIIQQQQQQ")
 _CHECKSUM = struct.Struct("<II")
 MAX_CLUSTER = SLOT - _FIXED.size - _CHECKSUM.size - 8
-"""The longest name of a cluster, in bytes."""
+"""The maximum length of a cluster name, in bytes."""
 
 
 @value
 class Slot:
-    """What one slot says."""
+    """The content of one slot."""
 
     cluster: str
     server: ServerId
@@ -52,7 +51,7 @@ class Slot:
     newest_segment: int
 
     def after(self, hard_state: HardState, newest_segment: int) -> Slot:
-        """Return what to write next."""
+        """Return the slot to write after this one."""
         return replace(
             self,
             number=self.number + 1,
@@ -62,12 +61,12 @@ class Slot:
 
     @property
     def offset(self) -> int:
-        """Where in the file it belongs."""
+        """The slot's offset in the file."""
         return self.number % 2 * SLOT
 
 
 def encode_slot(slot: Slot) -> bytes:
-    """Return the bytes of a slot; zeros follow."""
+    """Encode a slot, without the zeros that pad it to SLOT bytes."""
     cluster, state = slot.cluster.encode(), slot.hard_state
     fixed = _FIXED.pack(
         MAGIC,
@@ -85,7 +84,7 @@ def encode_slot(slot: Slot) -> bytes:
 
 
 def encode_file(first: Slot) -> bytes:
-    """Return the bytes of a file of which both slots say the same."""
+    """Encode a new file whose two slots both hold the state of ``first``."""
     second = first.after(first.hard_state, first.newest_segment)
     slots = sorted((first, second), key=lambda slot: slot.offset)
     return b"".join(encode_slot(slot).ljust(SLOT, b"\0") for slot in slots)
@@ -93,9 +92,9 @@ def encode_file(first: Slot) -> bytes:
 
 @value
 class VoteFile:
-    """The contents of a vote file: the ``newest`` whole slot, and the offsets of the ``bad`` ones.
+    """A decoded vote file: the ``newest`` intact slot, and the offsets of the ``bad`` ones.
 
-    ``older`` is the other slot, if both are whole: the log had its values before ``newest`` was
+    ``older`` is the other slot, if both are intact. The log had its values before ``newest`` was
     written.
     """
 
@@ -105,17 +104,17 @@ class VoteFile:
 
     @property
     def is_whole(self) -> bool:
-        """Both slots are what was written, and one directly after the other."""
+        """Whether both slots are intact and have consecutive numbers."""
         return not self.bad
 
 
 def decode_file(data: bytes) -> VoteFile:
-    """Return what a vote file says. Raises VersionError."""
+    """Decode a vote file. Raises VersionError."""
     slots = [_decode_slot(data, offset) for offset in (0, SLOT)]
     whole = sorted((slot for slot in slots if slot is not None), key=lambda slot: slot.number)
     bad = [number * SLOT for number, slot in enumerate(slots) if slot is None]
     if len(whole) == 2 and whole[1].number != whole[0].number + 1:
-        # A write is missing, though the disk reported it as done.
+        # A lost write: the disk acknowledged it but never stored it.
         bad = [whole[0].offset]
     if len(data) != 2 * SLOT and not bad:
         bad = [min(len(data), 2 * SLOT)]

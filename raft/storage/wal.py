@@ -1,22 +1,22 @@
-"""The log on disk: a chain of append-only segments, snapshots, and {term, vote} twice.
+"""The write-ahead log: append-only segments, snapshots, and two copies of the term and vote.
 
-``log_file``, ``vote_file`` and ``snapshot_file`` define the bytes, and ``reading`` which files of a
-directory count; this module reads and writes them. Acknowledged bytes are never removed or
-overwritten: when a new leader's entries replace others, both are in the log, and the later batch
-counts.
+``log_file``, ``vote_file`` and ``snapshot_file`` define the formats, and ``reading`` determines
+which files are live. This module writes them. Acknowledged bytes are never truncated or
+overwritten: when a new leader's entries replace others, both stay in the log and the later batch
+wins.
 
-A save is one write after the last batch, over zeros, and one fsync. A new term or vote is first
-written to the vote file. A new segment is made when one is full, and whenever the log is opened. It
-has a temporary name until it is complete, so a crash leaves the state before or after. A snapshot
-is durable before the log refers to it. Then the snapshot and the segments that it replaces are
-removed, the oldest first.
+A save is one write over the zeros after the last batch, and one fsync. A new term or vote goes to
+the vote file first. A new segment starts when the current one is full and whenever the log is
+opened. It has a temporary name until it is complete, so a crash leaves either the old or the new
+state. A snapshot is durable before the log refers to it. The previous snapshot and the segments
+that the new one covers are then removed, oldest first.
 
-**Full disk.** Segments are created in their full size, filled with zeros. So a full disk is noticed
-before anything is written into the log: StorageFull, and nothing has changed.
+**Full disk.** Segments are preallocated with zeros, so a full disk is detected before anything is
+written to the log. ``save`` raises StorageFull and nothing has changed.
 
-**Damage.** ``log_file`` says what counts as damage. ``load`` then begins to recover the log from
-the other servers (``raft.core.recovering``), if these can elect a leader without this one. If term
-and vote are not certain either, see ``raft.core.forgotten``. The damaged files are renamed, not
+**Damage.** ``log_file`` defines damage. On finding any, ``load`` starts recovering the log from the
+other servers (``raft.core.recovering``), provided that they can elect a leader without this one. If
+the term and vote may be lost too, see ``raft.core.forgotten``. Damaged files are renamed, never
 removed.
 """
 
@@ -67,9 +67,9 @@ from raft.storage.snapshot_file import encode_snapshot
 from raft.storage.vote_file import MAX_CLUSTER, Slot, encode_file, encode_slot
 
 SEGMENT_BYTES = 1024 * 1024
-"""Writes wait while a new segment is filled with zeros: the larger it is, the longer they wait."""
+"""The size of a segment. Preallocation blocks writes, so larger segments mean longer stalls."""
 REMOVED_BYTES = 4 * SEGMENT_BYTES
-"""Of old segments, in one save. To remove all that a snapshot replaces would hold up writes."""
+"""The most bytes of obsolete segments that one save removes. Removing all would stall writes."""
 
 _log = logging.getLogger(__name__)
 
@@ -77,9 +77,9 @@ _log = logging.getLogger(__name__)
 class Wal:
     """A ``LogStore`` that survives crashes and power cuts.
 
-    After ``load``, ``dropped_tail`` is the number of dropped bytes of a batch that a crash had left
-    unfinished (damage to the last batch may look the same), and ``notices`` are messages for the
-    operator. ``path`` is the directory.
+    After ``load``, ``dropped_tail`` is the size in bytes of the torn last batch that was dropped
+    (damage to the last batch may look the same), and ``notices`` holds messages for the operator.
+    ``path`` is the data directory.
     """
 
     _reader = Reader
@@ -96,10 +96,10 @@ class Wal:
     ) -> None:
         """Lock ``directory`` for the log of one server, and create it if it does not exist.
 
-        ``disk`` is by default that of the machine. ``members`` are the voters of the cluster, as
-        far as the caller knows them: a damaged log can be recovered from them. It is empty if the
-        caller only knows that there are others; the default is this server alone. Raises
-        StorageError if another process uses the directory, or if the disk fails.
+        ``disk`` defaults to the host's file system. ``members`` are the voters that the caller
+        knows of, from which a damaged log can be recovered. It defaults to this server alone; pass
+        an empty iterable if there are other voters but their IDs are unknown. Raises StorageError
+        if another process has locked the directory, or if the disk fails.
         """
         if len(cluster.encode()) > MAX_CLUSTER:
             raise StorageError(f"the name of the cluster has more than {MAX_CLUSTER} bytes")
@@ -116,7 +116,7 @@ class Wal:
         self._last_index = Index(0)
         self._header = Header(cluster, server, sequence=0, salt=0)
         self._replaced: list[int] = []
-        """The segments that a snapshot has replaced and that are still there, oldest first."""
+        """Segments that a snapshot covers and that await removal, oldest first."""
         self._segments: list[int] = []
         self._starts: list[tuple[int, int]] = []
         """Each segment that has entries, with the index of its first one."""
@@ -124,7 +124,7 @@ class Wal:
         self._slot = Slot(cluster, server, 0, HardState(), 0)
         self._lock = self._file = self._vote = self._known = -1
         self.disks = KnownDisks()
-        """The numbers of the servers' disks; loaded with the log."""
+        """The disk IDs of all servers, read by ``load``."""
         with self._errors_are_final():
             self._disk.make_directory(self.path)
             try:
@@ -139,15 +139,15 @@ class Wal:
     # --- Loading -----------------------------------------------------------------------------
 
     def load(self) -> Recovered:
-        """Read the log, and write its end again without a torn tail. Raises StorageError.
+        """Read the log and rewrite its newest segment without any torn tail. Raises StorageError.
 
-        The end is written again because the last fsync of the earlier process may have failed. Then
-        the kernel has the bytes in memory, marked as written, although they never reached the disk;
-        the same is true for new file names. Only what is written again is sure to be synced.
+        The rewrite is needed because the previous process's last fsync may have failed. The kernel
+        then keeps the pages in its cache, marked clean, although they never reached the disk. The
+        same applies to new directory entries. Only rewritten data is certain to be synced.
 
-        Raises StorageDamaged if something is damaged and cannot be recovered from other servers;
-        the files are not changed then. Nor are they with a StorageError because they belong to
-        another server, cluster or program, or have another format version.
+        Raises StorageDamaged if there is damage that the other servers cannot repair, and
+        StorageError if the files belong to another server, cluster or program, or have another
+        format version. In these cases no file is changed.
         """
         with self._errors_are_final():
             unfinished = list(filter(is_unfinished, self._disk.names(self.path)))
@@ -161,7 +161,7 @@ class Wal:
                 hard_state = HardState()
             if reading.damage is not None or hard_state is None:
                 hard_state = self._begin_to_recover(reading, hard_state)
-            self._remove(unfinished)  # the first change: a directory that is refused stays as it is
+            self._remove(unfinished)  # the first change, so a refused directory stays untouched
             self._know_disks(is_new=reading.is_new)
             self._take_over(reading, hard_state)
         self._unusable = ""
@@ -189,13 +189,13 @@ class Wal:
             f"neither votes nor leads. The damaged files are kept as {SET_ASIDE}…"
         )
         if certain is None or certain.term > highest(time.time()):
-            # The term is already too high to be accepted by others, and recovery would need a
-            # higher one.
+            # The term is unknown, or so high that peers would reject the higher term that
+            # recovery needs.
             return HardState(reading.last_term, None, FORGOTTEN)
         return recovering.begin(certain)
 
     def _others_are_enough(self, reading: Reading) -> bool:
-        """Tell whether the other voters, by the settings or the log, can elect a leader alone."""
+        """Return whether the other voters, per the settings or the log, form a majority."""
         if not self._members:
             return True
         known = [set(self._members)]
@@ -212,8 +212,8 @@ class Wal:
     def _take_over(self, reading: Reading, hard_state: HardState) -> None:
         """Continue the log in a new segment, which replaces the newest one.
 
-        It gets the contents of the newest segment; the earlier ones were synced before that was
-        made. After damage, it gets all of the log that could be read.
+        The new segment gets the content of the newest one; older segments were synced before their
+        successors were created. After damage, it gets the entire readable log.
         """
         replay, slot = reading.replay, reading.vote.newest if reading.vote else None
         self.dropped_tail = reading.torn
@@ -264,17 +264,17 @@ class Wal:
         return [f"{SNAPSHOT_NAME}{number}" for number in others]
 
     def _remove_rest(self) -> None:
-        """Remove files that a crash left. Only now: after another crash they might have counted."""
+        """Remove obsolete files. This comes last: until now, a crash could have made them live."""
         names = self._disk.names(self.path)
         rest = [n for n in numbers(names, LOG_NAME) if n not in self._segments]
         obsolete = [f"{LOG_NAME}{number}" for number in rest] + self._other_snapshots(names)
         self._remove_own(obsolete)
 
     def _know_disks(self, *, is_new: bool) -> None:
-        """Read the numbers of the servers' disks, and give this disk one if it has none.
+        """Load the disk IDs, and assign one to this disk if it has none.
 
-        That must be stored before everything else: otherwise, after a power cut in between, a new
-        disk would be taken for one that was in use.
+        The ID must be durable before any other file. Otherwise, after a power cut in between, a new
+        disk would be mistaken for one that was already in use.
         """
         path = self.path / KNOWN_NAME
         there = path.name in self._disk.names(self.path)
@@ -287,8 +287,8 @@ class Wal:
 
         def remember(record: bytes, first: bool) -> None:
             nonlocal end
-            # An error does not matter: the other server will say its number again. But what a power
-            # cut takes away could be the last that tells of a lost disk.
+            # Ignore errors: the peer will send its ID again. Do sync, because this record may be
+            # the only remaining evidence that a peer has lost its disk.
             with contextlib.suppress(OSError):
                 write_all(self._disk, file, record, 0 if first else end)
                 self._disk.sync(file)
@@ -305,11 +305,11 @@ class Wal:
         entries: Sequence[Entry],
         snapshot: Snapshot | None = None,
     ) -> None:
-        """Make it durable, as ``LogStore.save`` says: for entries alone one write, one fsync.
+        """Store the changes durably; see ``LogStore.save``. Entries take one write and one fsync.
 
-        After an error other than StorageFull, every later call raises: if an fsync fails, bytes may
-        be lost although a second fsync succeeds. Raises InvariantViolation, and stores nothing, if
-        entries would leave a gap, or if a snapshot is not newer than the stored one.
+        After any error but StorageFull, every later call raises, because a failed fsync may lose
+        data even if a second one succeeds. Raises InvariantViolation, and stores nothing, if the
+        entries would leave a gap or the snapshot is not newer than the stored one.
         """
         if self._unusable:
             raise StorageError(f"{self.path}: {self._unusable}")
@@ -365,7 +365,7 @@ class Wal:
     def _begin_segment(
         self, header: Header, first_index: Index, entries: Sequence[Entry], wanted: int = 0
     ) -> None:
-        """Make the next segment. It begins with the hard state, the snapshot and these entries."""
+        """Create the next segment, opening with the hard state, the snapshot and ``entries``."""
         body = encode_body(self._hard_state, self._mark, entries)
         end = len(encode_header(header)) + body.batch_size
         room = max(self._segment_bytes, end + wanted)
@@ -413,7 +413,7 @@ class Wal:
     def _note(
         self, hard_state: HardState | None, first_index: int, count: int, mark: SnapshotMark | None
     ) -> None:
-        """Update what this object knows about the stored log."""
+        """Update the in-memory description of the log after a save."""
         if hard_state is not None:
             if self._hard_state.recovering and not hard_state.recovering:
                 _log.info("%s: the log is whole again; this server votes", self.path)
@@ -433,7 +433,7 @@ class Wal:
             self._starts.append((segment, first_index))
 
     def _compact(self, mark: SnapshotMark) -> None:
-        """Remove what a snapshot replaces: the one before it, and soon the oldest segments."""
+        """Remove the previous snapshot, and queue the segments that ``mark`` covers for removal."""
         self._mark = mark
         self._remove_own(self._other_snapshots(self._disk.names(self.path)))
         holding = [segment for segment, first in self._starts if first <= mark.index + 1]
@@ -443,7 +443,7 @@ class Wal:
         self._starts = [start for start in self._starts if start[0] >= needed]
 
     def _remove_some_replaced(self) -> None:
-        """Remove the oldest segments. Those that stay are as after a crash at this point."""
+        """Remove the oldest obsolete segments. The rest are harmless, as they are after a crash."""
         count = max(REMOVED_BYTES // self._segment_bytes, 1)
         self._remove(f"{LOG_NAME}{segment}" for segment in self._replaced[:count])
         del self._replaced[:count]
@@ -458,7 +458,7 @@ class Wal:
             self._disk.remove(self.path / name)
 
     def _remove_own(self, names: Iterable[str]) -> None:
-        """Remove segments and snapshots, but no other file that has the name of one."""
+        """Remove the named segments and snapshots, skipping foreign files with such names."""
         self._remove(name for name in names if is_own(self._disk, self.path / name))
 
     @contextlib.contextmanager
