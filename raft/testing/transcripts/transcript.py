@@ -1,7 +1,7 @@
-"""Conversations between servers, written down with what is said in them.
+"""Data-driven tests: text files of commands and their expected output.
 
-A transcript is a text file: paragraphs of plain English, and commands (``script.py``)
-each followed by what it makes happen, down to the next blank line::
+A transcript mixes paragraphs of prose with commands (see ``script.py``). Each command is followed
+by its expected output, up to the next blank line or command::
 
     A candidate needs the votes of a majority.
 
@@ -11,15 +11,16 @@ each followed by what it makes happen, down to the next blank line::
     S1 → S2  RequestVote  term 1, its log ends at 0/0
     S1 → S3  RequestVote  term 1, its log ends at 0/0
 
-``python -m raft.testing.transcripts.transcript FILE …`` plays files and tells the first difference;
-with ``--rewrite`` it writes down what happens now instead. Read the diff: keep it only if you
-understand why every line of it changed.
+``python -m raft.testing.transcripts.transcript FILE …`` runs the files and reports the first
+difference in each. ``--rewrite`` replaces the expected output with the actual output. Review the
+diff, and keep it only if you understand why every line changed.
 """
 
 from __future__ import annotations
 
 import argparse
 import difflib
+import io
 import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -32,18 +33,21 @@ from raft.testing.transcripts.script import Script, ScriptError
 
 PROMPT = "> "
 
+MAX_FILE_BYTES = 1024 * 1024
+"""The size limit of a transcript."""
+
 
 class TranscriptError(Exception):
-    """A transcript cannot be played; the text names the file and the line."""
+    """A transcript cannot be read or has an invalid command. The message says where."""
 
 
 class TranscriptMismatch(AssertionError):  # noqa: N818 - a difference, not a mistake
-    """Something else happened than is written down; the text says where and what."""
+    """The actual output differs from the expected output. The message says where and how."""
 
 
 @dataclass(frozen=True, slots=True)
 class Block:
-    """A command and what should happen. ``line`` is that of the command, from 1."""
+    """A command and its expected output. ``line`` is the command's line number, from 1."""
 
     line: int
     command: str
@@ -65,11 +69,11 @@ def parse(text: str) -> list[Block]:
 
 
 def check(path: Path, rules: Rules | None = None, judge: type[Safety] = Strict) -> None:
-    """Play a transcript and compare.
+    """Run a transcript and compare its output with the expected output.
 
-    Raises TranscriptMismatch at the first difference, TranscriptError for a file that cannot
-    be played, SafetyViolation or InvariantViolation, with a note of the place, if the servers
-    break a promise.
+    Raises TranscriptMismatch at the first difference, and TranscriptError if the file is
+    unreadable, too large or invalid. If the servers violate an invariant, raises SafetyViolation or
+    InvariantViolation with a note that names the line.
     """
     for block, happened in play(path, rules, judge):
         if happened != list(block.expected):
@@ -79,7 +83,7 @@ def check(path: Path, rules: Rules | None = None, judge: type[Safety] = Strict) 
 def play(
     path: Path, rules: Rules | None = None, judge: type[Safety] = Strict
 ) -> Iterator[tuple[Block, list[str]]]:
-    """Carry out the commands one by one and yield each with what happened.
+    """Execute the commands one by one, and yield each with its actual output.
 
     Raises what :func:`check` raises, but does not compare.
     """
@@ -89,9 +93,9 @@ def play(
 
 
 def rewrite(path: Path) -> bool:
-    """Write down what happens now; returns whether that changed the file.
+    """Replace the expected output with the actual output. Return whether the file changed.
 
-    Raises what :func:`check` raises, except for a difference; then the file is not changed.
+    Raises what :func:`play` raises, and then leaves the file unchanged.
     """
     old = _read(path)
     lines = old.splitlines()
@@ -105,7 +109,13 @@ def rewrite(path: Path) -> bool:
 
 def _read(path: Path) -> str:
     try:
-        text = path.read_text(encoding="utf-8")
+        with path.open("rb") as file:
+            data = file.read(MAX_FILE_BYTES + 1)
+        if len(data) > MAX_FILE_BYTES:
+            raise TranscriptError(
+                f"{path} is too large for a transcript; the limit is {MAX_FILE_BYTES >> 20} MiB"
+            )
+        text = io.TextIOWrapper(io.BytesIO(data), encoding="utf-8").read()  # universal newlines
     except (OSError, UnicodeDecodeError) as error:
         raise TranscriptError(f"{path} cannot be read: {error}") from error
     if not parse(text):
@@ -139,14 +149,16 @@ def _difference(path: Path, block: Block, happened: list[str]) -> str:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Play or rewrite transcripts; 0: all as written, 1: some differ, 2: some cannot be played."""
+    """Run the command line. Return 0 if all files match, 1 if one differs, 2 if one is invalid."""
     parser = argparse.ArgumentParser(
         prog="python -m raft.testing.transcripts.transcript",
-        description="Play conversations between Raft servers and compare with what is written.",
+        description="Run transcripts of Raft servers and compare them with their expected output.",
     )
     parser.add_argument("files", nargs="+", type=Path, metavar="FILE")
     parser.add_argument(
-        "--rewrite", action="store_true", help="write down what happens now; then read the diff"
+        "--rewrite",
+        action="store_true",
+        help="replace the expected output with the actual output; review the diff afterwards",
     )
     options = parser.parse_args(arguments)
     status = 0
