@@ -1,19 +1,19 @@
-"""Tests for what is built on Raft, and for Raft itself, without sockets and without waiting.
+"""How are Raft, and applications built on it, tested without sockets or real time?
 
-**The algorithm alone**: a cluster of cores, in which time passes and messages arrive when the test
-says so. It may begin with learners, in the middle of a change of its members, or with a snapshot.
+**The algorithm alone.** ``Network`` is a cluster of cores in which the test controls time and
+message delivery. It can start with learners, in joint consensus, or from a snapshot.
 
 >>> from raft.testing import Network
 >>> network = Network(3)
->>> network.run(2.0)                    # two seconds, in which every message arrives at once
+>>> network.run(2.0)                    # two seconds, with instant message delivery
 >>> first = network.leader
 >>> network.isolate(first)
 >>> network.run(2.0)
 >>> network.leader not in (None, first)
 True
 
-**Whole servers**, with your state machine and your store: they run as they are, on a machine whose
-time, network and threads are simulated.
+**Complete servers**, with your state machine and your store. ``simulate`` runs them unmodified on
+a deterministic event loop that simulates time, network and threads.
 
 >>> from raft import Config, Member, MemoryStore, Register, ServerConfig
 >>> from raft.machine.register import READ, Write, decode_answer, encode_command
@@ -29,15 +29,15 @@ time, network and threads are simulated.
 >>> simulate(main())
 Holds(value=b'remembered')
 
-Besides:
+The other modules:
 
-- ``conformance``: whether a log store or a state machine of yours keeps the rules
-- ``linearizability``: whether what clients saw can be explained by one order of their requests
-- ``disk``: a disk in memory that loses and fails what a real one may
-- ``safety``: what Raft promises, checked after each step of a ``Network``
-- ``mutants``: Raft with one rule broken, to see whether a test notices
-- ``transcripts``: conversations as text files, played and compared
-- ``sim``: whole clusters under every fault, decided by a seed (``raft sim``)
+- ``conformance``: test suites for your own log store or state machine
+- ``linearizability``: checks a history of client operations
+- ``disk``: an in-memory disk that simulates power cuts and IO errors
+- ``safety``: Raft's safety properties, checked after each step of a ``Network``
+- ``mutants``: Raft with one rule broken, to verify that a test detects it
+- ``transcripts``: data-driven tests, as text files of commands and expected output
+- ``sim``: seeded simulation of whole clusters under faults (``raft sim``)
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Whether a log store, or a state machine, of your own does what a server relies on.
+"""Test suites that check your own log store or state machine against the server's requirements.
 
-Derive a test class, say what is to be tested, and let pytest find it::
+Subclass a suite, supply the object under test, and let pytest collect the class::
 
     class TestMyStore(LogStoreConformance):
         def open(self):
@@ -13,9 +13,9 @@ Derive a test class, say what is to be tested, and let pytest find it::
         def create(self):
             return MyMachine()
 
-Each rule is one test, and a failure names the rule and what was seen. pytest is not imported
-here: any runner will do that calls ``setup_method``, one test and ``teardown_method`` on a new
-object for every test.
+Each requirement is one test, and a failure names the requirement and the actual result. This
+module does not import pytest: any runner works that creates a new instance for each test and calls
+``setup_method``, the test and ``teardown_method``.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ from raft.storage.memory import MemoryStore
 T = TypeVar("T")
 
 SEED = 4711
-"""All that is random here is drawn from this seed: what fails once fails again."""
+"""The seed of all randomness in these suites, so that failures are reproducible."""
 
 
 def _expect(seen: object, wanted: object, rule: str) -> None:
@@ -70,36 +70,36 @@ _MEMBERS = Configuration(
 def _snapshot(
     index: int, term: int, data: bytes = b"state", members: Configuration | None = None
 ) -> Snapshot:
-    """Return one; given members stand in the entry at its index."""
+    """Return a snapshot. ``members``, if given, is the configuration entry at ``index``."""
     if members is None:
         return Snapshot(Index(index), Term(term), Configuration((ServerId(1),)), data)
     return Snapshot(Index(index), Term(term), members, data, Index(index))
 
 
 class LogStoreConformance:
-    """The rules of ``raft.storage.LogStore``; derive from it and define ``open``.
+    """Tests of the ``raft.storage.LogStore`` contract. Subclass it and define ``open``.
 
-    ``directory`` is an empty directory for the store of one test. A store that keeps nothing
-    there cannot be tested for what a killed process leaves behind.
+    ``directory`` is a new, empty directory for each test. A store that keeps no files there cannot
+    be tested for what a killed process leaves behind.
 
-    No such test can see that a save reaches the disk itself, or what a power cut in the middle
-    of one leaves: read your ``save`` with that question in mind.
+    These tests cannot verify that a save reaches the physical disk, or what a power cut during a
+    save leaves behind. Review your ``save`` for both.
     """
 
     directory: Path
     _store: LogStore
-    """What was opened last."""
+    """The most recently opened store."""
 
     def open(self) -> LogStore:
-        """Open the store of this test: empty at first, later as the last one was closed."""
+        """Open the test's store: empty on the first call, then with the data saved so far."""
         raise TypeError(f"{type(self).__name__} must define open()")
 
     def setup_method(self) -> None:
-        """Make the directory."""
+        """Create ``directory``."""
         self.directory = Path(tempfile.mkdtemp(prefix="conformance-"))
 
     def teardown_method(self) -> None:
-        """Close what is open, and remove the directory."""
+        """Close the store and remove ``directory``."""
         try:
             if hasattr(self, "_store"):
                 self._store.close()
@@ -107,7 +107,7 @@ class LogStoreConformance:
             shutil.rmtree(self.directory, ignore_errors=True)
 
     def _begin(self, *entries: Entry, hard_state: HardState | None = None) -> LogStore:
-        """Open the store, and let it hold these entries from 1 on."""
+        """Open and load the store, and save ``entries`` from index 1."""
         self._store = store = self.open()
         store.load()
         if entries:
@@ -134,7 +134,7 @@ class LogStoreConformance:
         _expect(self._store.load(), Recovered(HardState(), ()), "a new store is empty")
 
     def test_entries_outlive_a_restart(self) -> None:
-        """Entries come back in their order, with term, kind and every byte of their data."""
+        """Entries are loaded in order, with their term, kind and exact data."""
         log = [
             _entry(1, b"", EntryKind.NOOP),
             _entry(1, bytes(range(256)) * 4),
@@ -146,13 +146,13 @@ class LogStoreConformance:
         self._must_hold("entries outlive a restart", HardState(), log)
 
     def test_an_empty_command_is_an_entry(self) -> None:
-        """A command without bytes is an entry like any other."""
+        """A command with empty data is stored like any other entry."""
         self._begin(_entry(1, b""), _entry(1, b"x"), _entry(1, b""))
         log = [_entry(1, b""), _entry(1, b"x"), _entry(1, b"")]
         self._must_hold("an empty command is an entry", HardState(), log)
 
     def test_term_and_vote_outlive_a_restart(self) -> None:
-        """Every field of the last hard state that was saved counts, and its vote may be None."""
+        """Every field of the last saved hard state is preserved, including a vote of None."""
         whole = HardState(*range(7, 7 + len(dataclasses.fields(HardState))))
         self._begin().save(whole, Index(0), ())
         self._must_hold("term, vote and what is beside them outlive a restart", whole, [])
@@ -160,20 +160,20 @@ class LogStoreConformance:
         self._must_hold("a new term has no vote yet", _vote(2**63 - 1), [])
 
     def test_a_save_without_term_and_vote_keeps_them(self) -> None:
-        """With ``hard_state`` None the stored one stays."""
+        """A ``hard_state`` of None leaves the stored one unchanged."""
         store = self._begin(_entry(4), hard_state=_vote(4, 1))
         store.save(None, Index(2), [_entry(4)])
         self._must_hold("term and vote stay with None", _vote(4, 1), [_entry(4), _entry(4)])
 
     def test_index_0_leaves_the_log_alone(self) -> None:
-        """With ``first_index`` 0 the log is untouched."""
+        """A ``first_index`` of 0 leaves the log unchanged."""
         store = self._begin(_entry(1), _entry(1, b"y"))
         store.save(_vote(2, 1), Index(0), ())
         rule = "first_index 0 leaves the log alone"
         self._must_hold(rule, _vote(2, 1), [_entry(1), _entry(1, b"y")])
 
     def test_entries_replace_all_that_was_there(self) -> None:
-        """What was stored at or after ``first_index`` goes, however much longer it was."""
+        """All stored entries from ``first_index`` on are replaced, even by fewer entries."""
         old = _entry(2, b"old")
         store = self._begin(_entry(1), old, old, old)
         store.save(None, Index(2), [_entry(3, b"new")])
@@ -184,7 +184,7 @@ class LogStoreConformance:
         self._must_hold(f"{rule}, for good", HardState(), [*log, _entry(3, b"next")])
 
     def test_no_entries_replace_what_was_there_too(self) -> None:
-        """With ``first_index`` and no entries the log ends before ``first_index``."""
+        """A ``first_index`` without entries truncates the log before that index."""
         store = self._begin(_entry(1), _entry(2), _entry(2))
         store.save(None, Index(2), ())
         self._must_hold("the log is cut even by no entries", HardState(), [_entry(1)])
@@ -192,20 +192,20 @@ class LogStoreConformance:
         self._must_hold("all of the log can be cut", HardState(), [])
 
     def test_a_snapshot_comes_back_whole(self) -> None:
-        """Index, term, data, and the configuration: its index, learners, old voters, addresses."""
+        """A snapshot keeps its index, term and data, and every part of its configuration."""
         store = self._begin(_entry(1), _entry(3))
         taken = _snapshot(2, 3, bytes(range(256)) * 1000, _MEMBERS)
         store.save(None, Index(0), (), taken)
         self._must_hold("a snapshot comes back whole", HardState(), [], taken)
 
     def test_an_empty_snapshot_is_a_snapshot(self) -> None:
-        """A state machine may need no bytes to say what its state is."""
+        """A snapshot's data may be empty."""
         store = self._begin(_entry(1))
         store.save(None, Index(0), (), _snapshot(1, 1, b""))
         self._must_hold("a snapshot without data is one", HardState(), [], _snapshot(1, 1, b""))
 
     def test_a_snapshot_replaces_entries_up_to_its_index(self) -> None:
-        """What lies behind its index stays, and the log goes on from there."""
+        """Entries after a snapshot's index are kept, and the log continues from them."""
         store = self._begin(_entry(1), _entry(1), _entry(2, b"behind"))
         store.save(None, Index(0), (), _snapshot(2, 1))
         rule = "entries behind a snapshot's index stay"
@@ -215,7 +215,7 @@ class LogStoreConformance:
         self._must_hold("the log goes on behind a snapshot", HardState(), log, _snapshot(2, 1))
 
     def test_a_snapshot_may_be_ahead_of_the_log(self) -> None:
-        """A leader's snapshot replaces a log that ends before it; entries follow on it."""
+        """A leader's snapshot replaces a shorter log, and new entries follow the snapshot."""
         store = self._begin(_entry(1), _entry(2))
         store.save(None, Index(101), (), _snapshot(100, 4))
         rule = "a snapshot replaces a log that ends before its index"
@@ -224,14 +224,14 @@ class LogStoreConformance:
         self._must_hold("entries follow on it", HardState(), [_entry(5)], _snapshot(100, 4))
 
     def test_a_snapshot_may_take_the_whole_log_with_it(self) -> None:
-        """With ``first_index`` right behind it nothing of a conflicting log stays (§7)."""
+        """A ``first_index`` just after the snapshot discards a conflicting log entirely (§7)."""
         store = self._begin(_entry(1), _entry(2), _entry(2, b"another's"))
         store.save(None, Index(3), (), _snapshot(2, 3))
         rule = "a snapshot with first_index and no entries leaves no log"
         self._must_hold(rule, HardState(), [], _snapshot(2, 3))
 
     def test_one_save_may_hold_everything(self) -> None:
-        """Term and vote, snapshot and entries of one save belong together."""
+        """One save may contain a hard state, a snapshot and entries."""
         store = self._begin(_entry(1), _entry(1))
         new = [_entry(2, b"new"), _entry(2, b"too")]
         store.save(_vote(2, 2), Index(3), new, _snapshot(2, 1))
@@ -239,7 +239,7 @@ class LogStoreConformance:
         self._must_hold(rule, _vote(2, 2), new, _snapshot(2, 1))
 
     def test_a_newer_snapshot_replaces_the_older_one(self) -> None:
-        """The newest counts."""
+        """Only the latest snapshot is loaded."""
         store = self._begin(_entry(1), _entry(1))
         store.save(None, Index(0), (), _snapshot(1, 1, b"one"))
         store.save(None, Index(0), (), _snapshot(2, 1, b"two"))
@@ -247,9 +247,9 @@ class LogStoreConformance:
         self._must_hold(rule, HardState(), [], _snapshot(2, 1, b"two"))
 
     def test_a_killed_process_has_saved_what_it_saved(self) -> None:
-        """Nothing waits for ``close``, which a killed process never calls.
+        """A save does not depend on ``close``, which a killed process never calls.
 
-        The files are copied as they are behind a save, and the copies opened.
+        The test copies the files right after a save, and opens the copy.
         """
         store = self._begin(_entry(1))
         store.save(_vote(1, 1), Index(2), [_entry(1, b"second")])
@@ -268,20 +268,20 @@ class LogStoreConformance:
         _expect(seen, wanted, "what was saved is in the files before the store is closed")
 
     def test_another_thread_saves(self) -> None:
-        """``save`` is called in another thread than ``load`` and ``close``."""
+        """``save`` works in a different thread from ``load`` and ``close``."""
         store = self._begin()
         _in_a_thread(lambda: store.save(_vote(1, 1), Index(1), [_entry(1)]))
         self._must_hold("another thread may save", _vote(1, 1), [_entry(1)])
 
     def test_closing_twice_does_nothing(self) -> None:
-        """A second ``close`` is no error."""
+        """A second ``close`` is not an error."""
         store = self._begin(_entry(1))
         store.close()
         store.close()
         self._must_hold("closing twice does nothing", HardState(), [_entry(1)])
 
     def test_any_history(self) -> None:
-        """A hundred random saves with restarts between them, compared with a model in memory."""
+        """A hundred random saves, interleaved with restarts, match an in-memory model."""
         model, store = MemoryStore(), self._begin()
         for state, first, entries, snapshot in _random_saves(model, random.Random(SEED)):  # noqa: S311
             store.save(state, first, entries, snapshot)
@@ -296,7 +296,7 @@ _Save = tuple[HardState | None, Index, Sequence[Entry], Snapshot | None]
 
 
 def _random_saves(model: MemoryStore, draw: random.Random) -> Iterator[_Save]:
-    """Yield saves that a core may ask for, each after the model has taken it in."""
+    """Yield random valid saves, applying each to ``model`` first."""
     for _ in range(100):
         stored = model.load()
         start = stored.snapshot.index + 1 if stored.snapshot else 1
@@ -327,29 +327,29 @@ def _in_a_thread(work: Callable[[], T]) -> T:
 
 
 class StateMachineConformance:
-    """The rules of ``raft.StateMachine``; derive from it and define ``create``.
+    """Tests of the ``raft.StateMachine`` contract. Subclass it and define ``create``.
 
-    ``commands`` are some that make sense, best such that each changes something, and
-    ``queries`` such that their answers tell everything that commands can change. Other bytes
-    are tried beside them.
+    Set ``commands`` to valid commands, ideally ones that each change the state, and ``queries`` to
+    queries whose results reveal everything that the commands can change. The tests also try
+    malformed input.
 
-    What a machine may rely on, and so what it is tested with: it is handed one command after the
-    other, in the order of the log. Each has a higher index than the one before, with gaps, and the
-    same on every server and after every restart. That some came together it cannot see.
+    The tests give the guarantees that a server gives: commands are applied one at a time, in log
+    order. Indexes increase, may have gaps, and are the same on every server and after every
+    restart. Batching is invisible to the state machine.
 
-    Two machines of one process agree on what differs between processes, like the order of a
-    set of strings: no such test can see that.
+    All instances run in one process, so the tests cannot detect nondeterminism between processes,
+    such as the iteration order of a set of strings.
     """
 
     commands: Sequence[bytes] = ()
     queries: Sequence[bytes] = ()
 
     def create(self) -> StateMachine:
-        """Return a new state machine, as every server begins with."""
+        """Return a new state machine in its initial state."""
         raise TypeError(f"{type(self).__name__} must define create()")
 
     def setup_method(self) -> None:
-        """Draw the history that this test plays."""
+        """Generate the sequence of commands that the tests apply."""
         name = type(self).__name__
         if not self.commands or not self.queries:
             raise TypeError(f"{name} must name some commands and some queries, as bytes")
@@ -359,12 +359,12 @@ class StateMachineConformance:
         self._nonsense = [b"", b"\0", b"\xff" * 300, *(_altered(c, draw) for c in self._history)]
 
     def teardown_method(self) -> None:
-        """Nothing is left."""
+        """Do nothing: there is nothing to clean up."""
 
     def _play(
         self, machine: StateMachine, first: int = 0, then: Callable[[], object] | None = None
     ) -> list[bytes]:
-        """Apply the history from its command ``first`` on; return all answers, queries last."""
+        """Apply the history from command ``first`` on. Return its results, then the queries'."""
         answers = []
         for place, command in enumerate(self._history[first:], first):
             answers.append(machine.apply(2 * place + 1, command))
@@ -389,7 +389,7 @@ class StateMachineConformance:
         _expect(type(machine.snapshot()), bytes, "snapshot returns bytes")
 
     def test_any_bytes_are_answered(self) -> None:
-        """Bytes that make no sense are an answer of ``check``, ``apply``, ``query``: no error."""
+        """``check``, ``apply`` and ``query`` return a result for malformed input, never raise."""
         machine = self.create()
         for place, nonsense in enumerate(self._nonsense):
             for name, call in (
@@ -404,49 +404,49 @@ class StateMachineConformance:
                     raise AssertionError(f"{rule}: {type(error).__name__}: {error}") from error
 
     def test_equal_commands_give_equal_answers(self) -> None:
-        """Two servers that apply the same commands answer the same."""
+        """Two servers that apply the same commands return the same results."""
         wanted = self._play(self.create())
         _expect(self._play(self.create()), wanted, "equal commands give equal answers")
 
     def test_a_query_changes_nothing(self) -> None:
-        """Queries are answered by one server, and the others do not know of them."""
+        """A query must not change the state, because only one server executes it."""
         wanted, machine = self._play(self.create()), self.create()
         seen = self._play(machine, then=lambda: self._asked(machine))
         _expect(seen, wanted, "a query changes no later answer")
 
     def test_a_check_changes_nothing(self) -> None:
-        """Only the leader checks, and what it checked need not be committed."""
+        """``check`` must not change the state: only the leader calls it, before any commit."""
         wanted, machine = self._play(self.create()), self.create()
         seen = self._play(machine, then=lambda: [machine.check(c) for c in self.commands])
         _expect(seen, wanted, "a check changes no later answer")
 
     def test_taking_a_snapshot_changes_nothing(self) -> None:
-        """Every server takes its snapshots when it likes."""
+        """``snapshot`` must not change the state, because servers call it at different times."""
         wanted, machine = self._play(self.create()), self.create()
         seen = self._play(machine, then=machine.snapshot)
         _expect(seen, wanted, "taking a snapshot changes no later answer")
 
     def test_a_snapshot_holds_the_whole_state(self) -> None:
-        """From any moment on, a new machine with a snapshot of it answers as the old one."""
+        """A machine restored from a snapshot, taken at any point, behaves like the original."""
         for count in range(1, len(self._history) + 1):
             snapshot = self._after(count).snapshot()
             rule = f"a snapshot after {count} commands holds all that later answers depend on"
             self._must_continue(self.create(), snapshot, count, rule)
 
     def test_restoring_replaces_the_whole_state(self) -> None:
-        """A server that lags gets a snapshot in place of what it has, which it then forgets."""
+        """``restore`` discards the previous state, as when a lagging server gets a snapshot."""
         snapshot = self._after(1).snapshot()
         rule = "restoring a snapshot leaves nothing of the state before"
         self._must_continue(self._after(len(self._history)), snapshot, 1, rule)
 
     def test_the_first_state_is_a_state(self) -> None:
-        """A snapshot of a new machine can be restored like any other."""
+        """A snapshot of the initial state can be restored like any other."""
         snapshot = self.create().snapshot()
         rule = "a new machine's snapshot is its state"
         self._must_continue(self._after(len(self._history)), snapshot, 0, rule)
 
     def test_another_thread_takes_the_snapshot(self) -> None:
-        """``snapshot`` is called in another thread than the rest."""
+        """``snapshot`` works in a different thread from the other methods."""
         snapshot = _in_a_thread(self._after(1).snapshot)
         rule = "another thread may take the snapshot"
         self._must_continue(self.create(), snapshot, 1, rule)
@@ -459,9 +459,9 @@ class StateMachineConformance:
         return machine
 
     def _must_continue(self, machine: StateMachine, snapshot: bytes, count: int, rule: str) -> None:
-        """Check that a machine goes on from a snapshot after ``count`` commands.
+        """Check that ``machine`` continues correctly from a snapshot after ``count`` commands.
 
-        It is asked at once, too: later commands may replace what was wrong.
+        It is also queried right after the restore, because later commands could mask an error.
         """
         machine.restore(snapshot)
         seen, wanted = (

@@ -1,18 +1,18 @@
-"""A disk in memory that loses what a power cut may lose, and fails when told to.
+"""An in-memory disk that simulates power cuts and IO errors.
 
-Every write goes to a cache first, as in a real machine, and is durable only when its file was
-synced; names are durable when their directory was. :meth:`SimulatedDisk.crash` decides what
-becomes of the rest: none of it is there, or its beginning, or any of its sectors, some of them
-garbled. The same seed and the same calls give the same disk::
+As on a real host, writes go to a cache and become durable only when their file is synced. Directory
+entries become durable when their directory is synced. :meth:`SimulatedDisk.crash` decides what
+happens to unsynced data: all, none, a prefix or any subset of its sectors survives, some possibly
+garbled. The same seed and the same calls give the same result::
 
     disk = SimulatedDisk(seed=7)
     wal = Wal("/s1", "demo", 1, disk)
     …
-    disk.crash()                          # a power cut; disk.kill() is the end of a process
-    wal = Wal("/s1", "demo", 1, disk)     # what recovers is what was promised
+    disk.crash()                          # a power cut; disk.kill() only ends the process
+    wal = Wal("/s1", "demo", 1, disk)     # must recover every completed save
 
-Assumed of the disk: a sector that is being written may end up as anything, but bytes in it that
-are not being written stay as they are.
+The model assumes that an interrupted write can leave anything in the bytes that it covers, but
+does not change the other bytes of the sector.
 """
 
 from __future__ import annotations
@@ -29,26 +29,26 @@ from pathlib import Path
 from random import Random
 
 SECTOR = 512
-"""Bytes that a disk writes as one."""
+"""The size of a sector in bytes: the unit in which the disk writes."""
 
 
-class PowerCut(Exception):  # noqa: N818 - it is no error of the store's
-    """The power is off, by :attr:`SimulatedDisk.calls_left`. Nothing can be done any more."""
+class PowerCut(Exception):  # noqa: N818 - not an error of the store
+    """The power is off because :attr:`SimulatedDisk.calls_left` ran out. Every call fails."""
 
 
 class Fate(enum.Enum):
-    """What a power cut does to a piece of what was not synced.
+    """What a power cut does to one unsynced piece.
 
-    A piece is what was written to a sector, one write directly behind the other, or a change of
-    names, which is kept or lost.
+    A piece is either a run of contiguous writes within one sector, or a change to directory
+    entries. The latter can only be kept or lost.
     """
 
     KEPT = enum.auto()
     LOST = enum.auto()
     CUT = enum.auto()
-    """The first bytes are written; chance lets this be the end of what is kept."""
+    """A prefix of random length is written."""
     GARBLED = enum.auto()
-    """Other bytes are written."""
+    """Random bytes are written."""
     ZEROED = enum.auto()
     """Zeros are written."""
 
@@ -61,7 +61,7 @@ class _File:
 
 @dataclass(eq=False, slots=True)
 class _Write:
-    """Bytes within one sector."""
+    """An unsynced write within one sector."""
 
     file: _File
     offset: int
@@ -70,7 +70,7 @@ class _Write:
 
 @dataclass(eq=False, slots=True)
 class _Naming:
-    """Names of one directory begin to mean other files, or none; all of them or none does."""
+    """An atomic change to one directory's entries. A name bound to None is removed."""
 
     directory: Path
     names: tuple[tuple[Path, _File | None], ...]
@@ -80,21 +80,21 @@ _Piece = _Write | _Naming
 
 
 class SimulatedDisk:
-    """A ``Disk`` for tests and simulations; one seed decides all that is left to chance.
+    """A ``Disk`` for tests and simulations. One seed determines all of its random choices.
 
-    Faults are set by its attributes and methods, at any time:
+    Its methods and attributes inject faults at any time, and count calls:
 
-    ``calls``          how often each call was made
-    ``capacity``       bytes that fit in all files together; beyond that, ENOSPC (None: no end)
-    ``longest_write``  a call writes no more bytes than these (None: as many as it is given)
-    ``calls_left``     calls that may still change something; then the power is off, and every
-                       call raises PowerCut until ``crash`` or ``kill`` (None: it stays on)
-    ``read_only``      nothing can be changed until ``crash``: EROFS
-    ``refusals``       how many calls failed because of one of these, or of ``fail``
+    ``calls``          the number of calls of each method
+    ``capacity``       the total size of all files beyond which writes get ENOSPC (None: unlimited)
+    ``longest_write``  the most bytes that one call writes (None: unlimited)
+    ``calls_left``     the number of modifying calls before the power fails; every call then raises
+                       PowerCut until ``crash`` or ``kill`` (None: the power stays on)
+    ``read_only``      modifying calls fail with EROFS until ``crash``
+    ``refusals``       the number of calls that failed with an injected OSError
     """
 
     def __init__(self, seed: int | Random = 0, files: Mapping[Path, bytes] | None = None) -> None:
-        """Make a disk that holds ``files``, durably; by default it is empty."""
+        """Create a disk that durably holds ``files``, by default none."""
         self._random = seed if isinstance(seed, Random) else Random(seed)  # noqa: S311
         self.calls: Counter[str] = Counter()
         self.refusals = 0
@@ -112,15 +112,15 @@ class SimulatedDisk:
         self._last_handle = 0
         self._put_files(files or {})
 
-    # --- What a process may do: Disk ---------------------------------------------------------
+    # --- The Disk interface ------------------------------------------------------------------
 
     def make_directory(self, path: Path) -> None:
-        """Create a directory, and those above it, durably."""
+        """Durably create a directory and any missing parents."""
         self._begin("make_directory")
         self._directories |= _with_those_above(path)
 
     def lock(self, directory: Path) -> int:
-        """Take the directory for one process."""
+        """Take an exclusive lock on the directory, without blocking."""
         self._begin("lock")
         self._require_directory(directory)
         if directory in self._locks.values():
@@ -136,7 +136,7 @@ class SimulatedDisk:
         return [path.name for path in self._names if path.parent == directory]
 
     def open(self, path: Path) -> int:
-        """Open a file that is there."""
+        """Open an existing file."""
         self._begin("open")
         handle = self._new_handle()
         self._open[handle] = self._named(path)
@@ -159,7 +159,7 @@ class SimulatedDisk:
         return bytes(self._opened(file).cached)
 
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
-        """Write into the cache, as much as one call may and the disk has room for."""
+        """Write to the cache, up to ``longest_write`` and ``capacity``; return the byte count."""
         self._begin_change("write_at")
         target = self._opened(file)
         written = bytes(data[: self.longest_write])
@@ -179,8 +179,8 @@ class SimulatedDisk:
     def sync(self, file: int) -> None:
         """Make a file durable.
 
-        A failure leaves some of it on the disk and takes the rest for written, as Linux does:
-        the cache shows it, and no later sync writes it.
+        On failure, a random part of the data reaches the disk and the rest is marked clean, as on
+        Linux: reads still return it, but no later sync writes it.
         """
         synced = self._opened(file)
         try:
@@ -194,7 +194,7 @@ class SimulatedDisk:
             _write(synced.durable, piece.offset, piece.data)
 
     def close(self, handle: int) -> None:
-        """Let go of a file or a lock."""
+        """Close a file, or release a lock."""
         self._begin("close")
         if handle in self._locks:
             del self._locks[handle]
@@ -203,21 +203,21 @@ class SimulatedDisk:
             del self._open[handle]
 
     def rename(self, old: Path, new: Path) -> None:
-        """Give a file another name."""
+        """Rename a file, replacing ``new`` if it exists."""
         self._begin_change("rename")
         self._name(old.parent, (new, self._named(old)), (old, None))
 
     def remove(self, path: Path) -> None:
-        """Remove a name."""
+        """Unlink a file."""
         self._begin_change("remove")
         self._named(path)
         self._name(path.parent, (path, None))
 
     def sync_directory(self, path: Path) -> None:
-        """Make the names in a directory durable.
+        """Make a directory's entries durable.
 
-        After a failure nothing can be changed until the machine is started anew: a file system
-        whose journal cannot be written gives up.
+        A failure makes the disk read-only until ``crash``, like a file system that cannot write
+        its journal.
         """
         self._require_directory(path)
         try:
@@ -233,29 +233,29 @@ class SimulatedDisk:
                 self._pending.append(piece)
 
     def salt(self) -> int:
-        """Return 64 bits that the seed decides."""
+        """Return 64 bits derived from the seed."""
         return self._random.getrandbits(64)
 
-    # --- What may happen to a machine --------------------------------------------------------
+    # --- Fault injection and inspection ------------------------------------------------------
 
     def kill(self) -> None:
-        """End the process that used the disk: what it wrote is in the cache, synced or not."""
+        """End the process that used the disk. Its writes stay in the cache, synced or not."""
         self._open.clear()
         self._locks.clear()
         self.calls_left = None
 
     def crash(self, fates: Sequence[Fate] | None = None) -> None:
-        """Cut the power. ``fates`` says what becomes of each of ``pieces`` (None: chance)."""
+        """Cut the power. ``fates`` has one fate per unsynced piece; by default they are random."""
         self.replace_all(self.survivors(self._draw_fates() if fates is None else fates))
         self.read_only = False
 
     @property
     def pieces(self) -> int:
-        """How many pieces of what was done are not durable yet."""
+        """The number of unsynced pieces (see ``Fate``)."""
         return len(self._pending)
 
     def survivors(self, fates: Sequence[Fate]) -> dict[Path, bytes]:
-        """Return the files that a power cut now would leave, if it did this to ``pieces``."""
+        """Return the files that a power cut with these ``fates`` would leave, changing nothing."""
         names = dict(self._durable_names)
         images: dict[_File, bytearray] = {}
         for piece, fate in zip(self._pending, fates, strict=True):
@@ -269,25 +269,25 @@ class SimulatedDisk:
         return {path: bytes(images.get(file, file.durable)) for path, file in names.items()}
 
     def fail(self, call: str, error: int = errno.EIO, after: int = 0) -> None:
-        """Let the call of that name fail once, after ``after`` more that succeed."""
+        """Make the method named ``call`` fail once, after ``after`` more successful calls."""
         planned = self._failures.setdefault(call, [])
         planned.extend([0] * (after + 1 - len(planned)))
         planned[after] = error
 
     def flip(self, path: Path, bit: int) -> None:
-        """Flip one bit of a file: the disk has aged."""
+        """Flip one bit of a file, simulating bit rot."""
         for content in (self._named(path).durable, self._named(path).cached):
             if bit < len(content) * 8:
                 content[bit // 8] ^= 1 << bit % 8
 
     def put(self, path: Path, content: bytes) -> None:
-        """Let a file hold other bytes, durably: what disks and file systems do when they fail."""
+        """Durably replace a file's content, simulating corruption."""
         file = self._named(path)
         self._take_pending(file)
         file.durable[:] = file.cached[:] = content
 
     def replace_all(self, files: Mapping[Path, bytes]) -> None:
-        """Let the disk hold these files and no others: another disk is in its place."""
+        """Replace the whole disk with one that holds only ``files``."""
         self.kill()
         self._pending.clear()
         self._names.clear()
@@ -302,7 +302,7 @@ class SimulatedDisk:
         """Return the paths of all files, in order."""
         return sorted(self._names)
 
-    # --- Inside ------------------------------------------------------------------------------
+    # --- Internals ---------------------------------------------------------------------------
 
     def _begin(self, call: str) -> None:
         if self.calls_left is not None and self.calls_left < 0:
@@ -353,9 +353,9 @@ class SimulatedDisk:
         self._pending.append(naming)
 
     def _wait(self, file: _File, offset: int, data: bytes) -> None:
-        """Let bytes of one sector wait to reach the disk, with those just before them in it.
+        """Queue an unsynced write, merging it with a directly preceding write to the same sector.
 
-        The cache has them together, so the disk gets the later ones never without the others.
+        The two share a cached sector, so the later bytes never reach the disk without the earlier.
         """
         last = self._pending[-1] if self._pending else None
         follows = isinstance(last, _Write) and last.offset + len(last.data) == offset
@@ -365,7 +365,7 @@ class SimulatedDisk:
             self._pending.append(_Write(file, offset, data))
 
     def _take_pending(self, file: _File) -> list[_Write]:
-        """Return what of a file waits to reach the disk, and let it wait no longer."""
+        """Remove and return the unsynced writes of a file."""
         mine: list[_Write] = []
         others: list[_Piece] = []
         for piece in self._pending:
@@ -410,12 +410,12 @@ class SimulatedDisk:
 
 @functools.lru_cache
 def _with_those_above(directory: Path) -> frozenset[Path]:
-    """Remembered, since a search for crash states makes thousands of disks, and paths are slow."""
+    """Return a directory and its parents. Cached: crash tests create thousands of disks."""
     return frozenset((directory, *directory.parents))
 
 
 def _write(content: bytearray, offset: int, data: bytes) -> None:
-    """Write as a file system does: what nobody wrote before ``offset`` reads as zeros."""
+    """Write ``data`` at ``offset``, filling any gap before it with zeros."""
     if data:
         content.extend(bytes(max(0, offset - len(content))))
         content[offset : offset + len(data)] = data
@@ -430,5 +430,5 @@ def _bind(names: dict[Path, _File], naming: _Naming) -> None:
 
 
 def _error(number: int, path: Path | None = None) -> OSError:
-    """Return the OSError of this number, of the subclass that Python gives it."""
+    """Return the OSError, or its matching subclass, for an errno."""
     return OSError(number, os.strerror(number), None if path is None else str(path))

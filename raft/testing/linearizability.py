@@ -1,16 +1,15 @@
-"""Judge whether operations took effect one by one, each between its call and its answer.
+"""Checks that each operation appears to take effect atomically between invocation and response.
 
-That is linearizability (Herlihy and Wing 1990). Two independent judges of registers that start
-empty:
+That is linearizability (Herlihy and Wing 1990). There are two independent checkers, both for
+registers that start empty:
 
-* :func:`check_witness` trusts the positions in the log that the cluster claims, and takes the
-  time of a sort;
-* :func:`check_register` trusts nothing but calls and answers. It searches for an order, one
-  key at a time (an order of all exists if there is one for each key), with Lowe's memory of
-  states that led nowhere. A search that takes too long is a failure, not a success.
+* :func:`check_witness` trusts the log positions that the cluster reports, and costs one sort.
+* :func:`check_register` trusts only invocations and responses. It searches for a linearization
+  with Lowe's memoization of dead ends, one key at a time (a history is linearizable if each key's
+  history is). A search that exceeds its budget counts as a failure.
 
-Whose answer never came (``returned`` infinite) may have taken effect at any time, or never.
-:func:`check_witness` requires that no two writes store the same value.
+An operation without a response (``returned`` is infinite) may take effect at any time after its
+invocation, or never. :func:`check_witness` requires that no two writes store the same value.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from typing import Protocol
 from raft.testing.safety import SafetyViolation
 
 STEPS = 200_000
-"""Steps that a search for one key may take; then it is undecided."""
+"""The search budget for one key, in steps. Exceeding it raises Undecided."""
 
 
 class RegisterOperation(Protocol):
@@ -46,18 +45,18 @@ class RegisterOperation(Protocol):
 
 
 class NotLinearizable(SafetyViolation):
-    """No order of these operations explains their answers."""
+    """No sequential order of the operations explains their results."""
 
 
 class Undecided(SafetyViolation):
-    """The search was given up: the history is too concurrent to judge. That proves nothing."""
+    """The search exceeded its budget, so the history may or may not be linearizable."""
 
 
 def check_history(operations: Iterable[RegisterOperation]) -> None:
-    """Judge a history by both judges. Raises NotLinearizable, Undecided."""
+    """Check a history with both checkers. Raises NotLinearizable or Undecided."""
     by_key: dict[bytes, list[RegisterOperation]] = defaultdict(list)
     for operation in operations:
-        # A read without an answer had no effect and proves nothing.
+        # A read without a response has no effect and proves nothing.
         if operation.is_write or operation.returned < math.inf:
             by_key[operation.key].append(operation)
     for history in by_key.values():
@@ -66,14 +65,14 @@ def check_history(operations: Iterable[RegisterOperation]) -> None:
 
 
 def check_witness(history: Sequence[RegisterOperation]) -> None:
-    """Check that the order in the log explains the answers. Raises NotLinearizable."""
+    """Check that the log order explains the results. Raises NotLinearizable."""
     answered = [operation for operation in history if operation.returned < math.inf]
     placed = sorted(answered, key=lambda o: (o.position, not o.is_write, o.invoked))
-    # In this order no operation may have been over before one that stands before it began.
+    # Real-time order: no operation may have returned before an earlier one was invoked.
     latest_invocation, latest = -math.inf, None
     for operation in placed:
         if operation.returned < latest_invocation:
-            raise NotLinearizable(f"{operation} was over before {latest}, but stands behind it")
+            raise NotLinearizable(f"{operation} returned before {latest}, but is ordered after it")
         if operation.invoked > latest_invocation:
             latest_invocation, latest = operation.invoked, operation
     writes = {o.value: o for o in history if o.is_write}
@@ -82,18 +81,18 @@ def check_witness(history: Sequence[RegisterOperation]) -> None:
         if operation.is_write:
             value = operation.value
         elif operation.result != value:
-            # Only a write whose answer was lost can have come between without a position.
+            # Only a write without a response has no position, so only it can have intervened.
             writer = writes.get(operation.result)
             if writer is None and operation.result:
-                raise NotLinearizable(f"{operation} returned what nobody wrote")
+                raise NotLinearizable(f"{operation} returned a value that was never written")
             if writer is None or writer.returned < math.inf:
                 raise NotLinearizable(f"{operation} did not return {value!r}")
 
 
 def check_register(history: Sequence[RegisterOperation], steps: int = STEPS) -> None:
-    """Search for an order (Wing and Gong; Lowe). Raises NotLinearizable, Undecided."""
-    # A write whose answer never came, and whose value nobody read, explains nothing: an order
-    # with it is one without it, too.
+    """Search for a linearization (Wing and Gong; Lowe). Raises NotLinearizable or Undecided."""
+    # Skip unanswered writes whose value was never read: removing one from a linearization leaves
+    # a valid linearization.
     read = {operation.result for operation in history if not operation.is_write}
     history = [o for o in history if o.returned < math.inf or o.value in read]
     calls = _Calls(history)
@@ -117,7 +116,7 @@ def check_register(history: Sequence[RegisterOperation], steps: int = STEPS) -> 
                 continue
             place = calls.following(place)
             continue
-        # Nothing that was under way can be next: what was chosen last was wrong.
+        # No pending operation can come next, so backtrack.
         if not chosen:
             raise NotLinearizable(
                 f"no order explains {history[0].key!r}: "
@@ -130,34 +129,34 @@ def check_register(history: Sequence[RegisterOperation], steps: int = STEPS) -> 
 
 
 class _Calls:
-    """The operations that have no place in the order yet, by the time of their calls."""
+    """The operations that are not yet linearized, sorted by invocation time."""
 
     def __init__(self, history: Sequence[RegisterOperation]) -> None:
         self._operations = sorted(history, key=lambda o: o.invoked)
         count = len(self._operations)
-        # A list of the calls that are left, linked both ways, so that taking one is undone
-        # exactly by putting it back. -1 is its end, ``count`` its beginning.
+        # A doubly linked list of the remaining operations, so that ``put_back`` exactly undoes
+        # ``take``. Its head is ``count`` and -1 marks its end.
         self._next: list[int] = [*range(1, count), -1, 0 if count else -1]
         self._previous: list[int] = [count, *range(count - 1), 0]
         self._begin = count
         self._by_answer = sorted(range(count), key=lambda n: self._operations[n].returned)
         self._rank = sorted(range(count), key=self._by_answer.__getitem__)
         self._answered = 0
-        """All whose answers came before this one have a place in the order."""
+        """Every operation before this position in ``_by_answer`` is linearized."""
         self._taken = [False] * count
         self.answers_left = sum(o.returned < math.inf for o in self._operations)
 
     @property
     def first(self) -> int:
-        """Return the earliest call that is left, -1 if there is none."""
+        """The earliest remaining operation, or -1."""
         return self._next[self._begin]
 
     def following(self, place: int) -> int:
-        """Return the next call that is left."""
+        """Return the next remaining operation, or -1."""
         return self._next[place]
 
     def may_be_next(self, place: int) -> bool:
-        """Tell whether nothing that is left was over before this was called."""
+        """Return whether no remaining operation returned before this one was invoked."""
         return self._operations[place].invoked <= self._earliest_answer()
 
     def _earliest_answer(self) -> float:
@@ -169,14 +168,14 @@ class _Calls:
         return math.inf
 
     def effect(self, place: int, value: bytes) -> bytes | None:
-        """Return the register after this operation on ``value``, None if it cannot be next."""
+        """Return the register's value after this operation, or None if it cannot come next."""
         operation = self._operations[place]
         if operation.is_write:
             return operation.value
         return value if operation.result == value else None
 
     def take(self, place: int) -> None:
-        """Give an operation its place in the order."""
+        """Append an operation to the linearization."""
         before, after = self._previous[place], self._next[place]
         self._next[before] = after
         if after >= 0:

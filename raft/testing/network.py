@@ -1,17 +1,17 @@
-"""A cluster of cores in memory: no clock, no socket, no disk, and nothing happens by itself.
+"""An in-memory cluster of cores, without clock, sockets or disks, driven entirely by the test.
 
-Time passes, and messages arrive, only when a test says so: all at once, or one by one. After each
-step all promises of :mod:`raft.testing.safety` are checked::
+Time passes and messages arrive only on request, in bulk or one at a time. The invariants of
+:mod:`raft.testing.safety` are checked after each step::
 
     network = Network(3)
-    network.run(2.0)                       # two seconds, in which every message arrives at once
+    network.run(2.0)                       # two seconds, with instant message delivery
     network.isolate(network.leader)
 
     network = Network(3)
     network.fire(1)                        # S1's election timer
-    network.deliver(network.in_flight[0])  # its first request for a vote
+    network.deliver(network.in_flight[0])  # its first RequestVote
     network.drop_all(to=3)
-    network.settle()                       # all other messages arrive, and the answers to them
+    network.settle()                       # deliver all other messages, and their replies
     network.propose(1, b"x=1")
 
 The state machine of every server is the list of the commands that it has applied.
@@ -51,13 +51,13 @@ SETTLE_LIMIT = 10_000
 """Messages that one :meth:`Network.each` delivers before it gives up."""
 
 
-class ImpossibleRequest(Exception):  # noqa: N818 - says what was asked, not what went wrong
-    """The network was asked for something that it cannot do; the text says why."""
+class ImpossibleRequest(Exception):  # noqa: N818 - a released name
+    """The requested step is impossible in the network's current state. The message says why."""
 
 
 @dataclass(eq=False, slots=True)
 class Packet:
-    """A message on its way. A held one is passed over until it is released."""
+    """A message in flight. Bulk delivery skips it while it is ``held``."""
 
     message: Message
     held: bool = False
@@ -65,7 +65,7 @@ class Packet:
 
 @dataclass(frozen=True, slots=True)
 class Happening:
-    """Something that one server did: an event, a message it sent, a read it may answer."""
+    """One item of the trace: a server's event, sent message, or read that became answerable."""
 
     server: ServerId
     what: CoreEvent | Message | ReadState
@@ -73,23 +73,23 @@ class Happening:
 
 @dataclass(slots=True)
 class _Work:
-    """What a running server has still to do; a crash loses it."""
+    """A running server's volatile state outside its core. A crash discards it."""
 
     unsaved: deque[Ready] = field(default_factory=deque)
     written: int = 0
-    """The number of the last Ready that is on disk, whether that is reported or not."""
+    """The number of the last Ready written to disk, even if the core was not yet notified."""
     reads: list[ReadState] = field(default_factory=list)
     state: bytes = b""
-    """Its state machine: the commands it has applied."""
+    """The state machine: the applied commands, separated by spaces."""
 
 
 @old_arguments()
 class Network:
-    """Servers that all follow ``rules``; the same seed gives the same run.
+    """A cluster of servers that all follow ``rules``. The same seed gives the same run.
 
-    ``start`` says with what they begin: the number of voters, S1 to Sn, whose logs are empty; or a
-    Configuration, which may have learners or be joint, and is the first entry of every log; or a
-    Snapshot, which all have. ``judge`` says what is checked; ``options`` are those of
+    ``start`` is the initial state: a number n, for voters S1 to Sn with empty logs; a
+    Configuration, possibly joint or with learners, that becomes the first entry of every log; or a
+    Snapshot that every server has. ``judge`` is the checker class. ``options`` are passed to
     :class:`Config`.
     """
 
@@ -104,18 +104,18 @@ class Network:
         first, disk = _beginning(start)
         self.servers = first.members
         self.now = 0.0
-        """Seconds since the beginning."""
+        """Simulated seconds since the start."""
         self.safety = judge(first)
         self.disks: dict[ServerId, Disk] = {}
         """What each server would find after a crash (Figure 2, persistent state)."""
         self.cores: dict[ServerId, Core] = {}
-        """The servers that run."""
+        """The cores of the running servers."""
         self.in_flight: list[Packet] = []
-        """The messages that have not arrived, the oldest first."""
+        """The undelivered messages, oldest first."""
         self.cuts: set[tuple[ServerId, ServerId]] = set()
-        """The links (from, to) over which nothing arrives."""
+        """The directed links, as (from, to), that drop every message."""
         self.slow: set[ServerId] = set()
-        """The servers whose disks complete no save until :meth:`save`; a crash loses the rest."""
+        """Servers whose saves stay pending until :meth:`save`. A crash loses pending saves."""
         self._rules = rules or Rules()
         self._random = Random(seed)  # noqa: S311 - a seed must give the same run
         founders = first.members if isinstance(start, int) else ()
@@ -123,7 +123,7 @@ class Network:
         self._work: dict[ServerId, _Work] = {}
         self._trace: list[Happening] = []
         self._strangers: set[ServerId] = set()
-        """Servers with another disk than the others know them by."""
+        """Wiped servers that will learn of the loss from their peers when they restart."""
         self._reads = 0
         if isinstance(start, Snapshot):
             self.safety.begins(start)
@@ -140,20 +140,20 @@ class Network:
         return self.cores[ServerId(server)]
 
     def configure(self, **options: Any) -> None:
-        """Set options of :class:`Config` for all servers; those that run start again."""
+        """Set :class:`Config` options for all servers, restarting those that are running."""
         self._config = replace(self._config, **options)
         for server in tuple(self.cores):
             self.crash(server)
             self.restart(server)
 
     def install(self, server: int, hard_state: HardState, entries: Sequence[Entry]) -> None:
-        """Replace all that a server has stored, and start it from there: to set a scene."""
+        """Replace a server's persistent state and restart it from that state, to set up a test."""
         self.cores.pop(self._known(server), None)
         self.disks[ServerId(server)] = Disk(hard_state, entries)
         self.restart(server)
 
     def join(self, server: int) -> None:
-        """Start a new server, which knows nothing and waits to be called; a known one stays."""
+        """Start an empty server that waits to be added. Do nothing if the server exists."""
         new = ServerId(server)
         if new not in self.disks:
             self.servers += (new,)
@@ -161,14 +161,14 @@ class Network:
             self._start(new, replace(self._config, server=new, members=()))
 
     def crash(self, server: int) -> None:
-        """Stop a server at once. It loses all that no save has completed, and its role."""
+        """Stop a server immediately. It loses its volatile state and its pending saves."""
         self.core(server)
         del self.cores[ServerId(server)]
 
     def wipe(self, server: int, *, unnoticed: bool = False) -> None:
-        """Put an empty disk in the place of that of a server that is down.
+        """Replace a stopped server's disk with an empty one.
 
-        The others tell the server when it starts, unless that goes ``unnoticed``.
+        The server learns of the loss from its peers when it restarts, unless ``unnoticed`` is set.
         """
         server = self._known(server)
         if server in self.cores:
@@ -179,9 +179,9 @@ class Network:
             self._strangers.add(server)
 
     def restart(self, server: int, **options: Any) -> None:
-        """Start a server that is down, from its disk. Raises ImpossibleRequest if it runs.
+        """Restart a stopped server from its disk. Raises ImpossibleRequest if it is running.
 
-        With ``options`` it differs from the others until it starts again.
+        ``options`` override :class:`Config` for this server until its next restart.
         """
         server = self._known(server)
         if server in self.cores:
@@ -208,9 +208,9 @@ class Network:
         self._work_off(server)
 
     def save(self, server: int, reported: Random | None = None) -> None:
-        """Let the slow disk of a server complete all that it was given.
+        """Complete all pending saves of a server in ``slow``.
 
-        With ``reported`` all of it is written first, and then reported in a random order.
+        With ``reported``, write them all first, then notify the core in an order drawn from it.
         """
         core = self.core(server)
         unsaved = self._work[core.config.server].unsaved
@@ -228,9 +228,9 @@ class Network:
             self._collect(core)
 
     def report_last(self, server: int) -> None:
-        """Let the slow disk of a server write all, and report only of the last that it was given.
+        """Write all pending saves of a server in ``slow``, but notify the core of only the last.
 
-        Of what came before it reports with :meth:`save`.
+        :meth:`save` delivers the remaining notifications.
         """
         core = self.core(server)
         unsaved = self._work[core.config.server].unsaved
@@ -255,20 +255,20 @@ class Network:
 
     @property
     def leader(self) -> ServerId | None:
-        """The running server that leads the highest term, None if none leads."""
+        """The running leader with the highest term, or None."""
         leaders = [core for core in self.cores.values() if core.role is Role.LEADER]
         return max(leaders, key=lambda core: core.term).config.server if leaders else None
 
     def state(self, server: int) -> bytes:
-        """Return the commands that a server has applied, with a space between them."""
+        """Return the commands that a server has applied, separated by spaces."""
         return self._work[self.core(server).config.server].state
 
     # --- Inputs of one server --------------------------------------------------------------------
 
     def fire(self, server: int) -> None:
-        """Let time pass until a server's timer fires. No other timer fires, even if due.
+        """Advance time to a server's deadline and fire only its timer, even if others are due.
 
-        Raises NoProgress for a server that would never wake again.
+        Raises NoProgress if the server does not rearm its timer.
         """
         core = self.core(server)
         self.now = max(self.now, core.deadline)
@@ -278,13 +278,13 @@ class Network:
         self._work_off(core.config.server)
 
     def campaign(self, server: int) -> bool:
-        """Let a server start an election now; False: it leads, or may not."""
+        """Make a server start an election now. Return False if it is leader or may not campaign."""
         began = self.core(server).campaign(self.now)
         self._work_off(ServerId(server))
         return began
 
     def propose(self, server: int, data: bytes) -> Index | Declined:
-        """Give a command to a server; returns its index, or why it is not taken."""
+        """Propose a command to a server. Return its index, or why it was declined."""
         index = self.core(server).propose(data)
         self._work_off(ServerId(server))
         return index
@@ -297,39 +297,39 @@ class Network:
         *,
         force: bool = False,
     ) -> Index | Declined:
-        """Ask a server to change the members; returns the index of the first step's entry."""
+        """Propose a membership change. Return its first entry's index, or why it was declined."""
         expected = None if expected_index is None else Index(expected_index)
         index = self.core(server).propose_change(changes, self.now, expected, force=force)
         self._work_off(ServerId(server))
         return index
 
     def transfer(self, server: int, to: int | None) -> Declined | None:
-        """Ask a server to hand its leadership over; None: it began."""
+        """Start a leadership transfer. Return None if it started, else why it was declined."""
         target = None if to is None else ServerId(to)
         refused = self.core(server).transfer_leadership(target, self.now)
         self._work_off(ServerId(server))
         return refused
 
     def forget_leader(self, server: int) -> None:
-        """Tell a server that its leader is gone for good."""
+        """Make a server forget its leader, as if that leader were known to be gone."""
         self.core(server).forget_leader()
         self._work_off(ServerId(server))
 
     def compact(self, server: int, keep_entries: int = 0) -> None:
-        """Let a snapshot of what a server has applied take the place of its log."""
+        """Snapshot a server's applied state and compact its log."""
         core = self.core(server)
         core.compact(self.state(server), keep_entries)
         self._work_off(core.config.server)
 
     def read(self, server: int) -> int | None:
-        """Ask a server for a read; returns its number, None if it knows no leader."""
+        """Start a ReadIndex read. Return its context, or None if the server knows no leader."""
         context = self._read_begins()
         accepted = self.core(server).read_index(context)
         self._work_off(ServerId(server))
         return context if accepted else None
 
     def lease_read(self, server: int) -> int | None:
-        """Ask a server for a read that asks nobody; returns its number, None without a lease."""
+        """Start a lease read. Return its context, or None if the server holds no lease."""
         context = self._read_begins()
         index = self.core(server).lease_read(self.now)
         if index is None:
@@ -346,21 +346,21 @@ class Network:
     # --- Time ------------------------------------------------------------------------------------
 
     def run(self, seconds: float, wanted: Callable[[Message], bool] = lambda _: True) -> None:
-        """Let time pass for all; the messages that are ``wanted`` arrive as soon as they are sent.
+        """Advance time on all servers, delivering ``wanted`` messages as soon as they are sent.
 
-        Those that are held stay on their way, and so do those that are not wanted.
+        Held and unwanted messages stay in flight.
         """
         self.settle(wanted)
         for _ in self._timers(seconds):
             self.settle(wanted)
 
     def advance(self, seconds: float) -> None:
-        """Let time pass for all, and no message arrive."""
+        """Advance time on all servers without delivering any message."""
         for _ in self._timers(seconds):
             pass
 
     def _timers(self, seconds: float) -> Iterator[None]:
-        """Let time pass; yield after each timer that fired, in the order in which they are due."""
+        """Advance time, firing timers in deadline order and yielding after each."""
         end = self.now + seconds
         while self.cores:
             core = min(self.cores.values(), key=lambda core: core.deadline)
@@ -374,9 +374,9 @@ class Network:
 
     @AlsoTheSetOfCuts
     def cut(self, one: int, other: int) -> None:
-        """Let nothing arrive between two servers, in both directions.
+        """Drop all messages between two servers, in both directions.
 
-        For one direction alone add a link to ``cuts``.
+        To cut one direction only, add the link to ``cuts``.
         """
         pair = self._known(one), self._known(other)
         self.cuts |= {pair, pair[::-1]}
@@ -388,19 +388,19 @@ class Network:
             self.cut(one, other)
 
     def heal(self) -> None:
-        """Let messages arrive again between all servers."""
+        """Remove all cuts."""
         self.cuts.clear()
 
     # --- Messages --------------------------------------------------------------------------------
 
     def put(self, message: Message) -> Packet:
-        """Put a message on its way."""
+        """Add a message to ``in_flight``."""
         flight = Packet(message)
         self.in_flight.append(flight)
         return flight
 
     def deliver(self, flight: Packet) -> None:
-        """Let a message arrive. It is lost if its link is cut or its receiver is down."""
+        """Deliver a message. It is lost if its link is cut or its receiver is down."""
         self.in_flight.remove(flight)
         message = flight.message
         core = self.cores.get(message.dst)
@@ -413,21 +413,22 @@ class Network:
         self._work_off(message.dst)
 
     def drop(self, flight: Packet) -> None:
-        """Lose a message."""
+        """Drop a message in flight."""
         self.in_flight.remove(flight)
 
     def drop_all(self, to: int | None = None) -> None:
-        """Lose all messages that are on their way, or all those to one server."""
+        """Drop all messages in flight, or only those addressed to server ``to``."""
         self.in_flight = [f for f in self.in_flight if to not in (None, f.message.dst)]
 
     def duplicate(self, flight: Packet) -> Packet:
-        """Let a message arrive twice: its copy goes on its way as the youngest."""
+        """Append a copy of a message to ``in_flight``."""
         return self.put(flight.message)
 
     def each(self, wanted: Callable[[Message], bool] = lambda _: True) -> Iterator[Message]:
-        """Deliver the messages that are ``wanted``, and those sent in answer, until none is left.
+        """Deliver ``wanted`` messages, including those that they trigger, until none is left.
 
-        Yields each after it arrived. Held messages stay. Raises NoProgress if it never ends.
+        Yield each message after its delivery. Held messages stay in flight. Raises NoProgress after
+        SETTLE_LIMIT messages.
         """
         for _ in range(SETTLE_LIMIT):
             flight = next((f for f in self.in_flight if not f.held and wanted(f.message)), None)
@@ -438,15 +439,15 @@ class Network:
         raise NoProgress(f"messages beget messages: not quiet after {SETTLE_LIMIT} of them")
 
     def settle(self, wanted: Callable[[Message], bool] = lambda _: True) -> None:
-        """Deliver all that :meth:`each` would."""
+        """Run :meth:`each` to completion."""
         for _ in self.each(wanted):
             pass
 
     def greet(self, leader: int, follower: int, prev_index: int) -> Packet:
-        """Send the empty AppendEntries of the paper's leader, after ``prev_index``.
+        """Send an empty AppendEntries from ``leader`` with ``prev_index`` as its prevLogIndex.
 
-        Figure 2 sends it upon election. The leaders of this core never do, since they have a
-        no-op to send; but servers must take it, and Figure 8 (c) needs its answer.
+        In Figure 2 a new leader sends this heartbeat. This core sends a no-op entry instead, but
+        followers must still accept the empty form, and Figure 8 (c) depends on the reply to it.
         """
         core = self.core(leader)
         prev_term = core.log.term_at(prev_index)
@@ -464,7 +465,7 @@ class Network:
             )
         )
 
-    # --- What a server hands out -----------------------------------------------------------------
+    # --- Processing a server's output ------------------------------------------------------------
 
     def take_trace(self) -> list[Happening]:
         """Return what the servers did since the last call, in order."""
@@ -485,7 +486,7 @@ class Network:
         self._answer_reads(core)
 
     def _finish(self, core: Core, ready: Ready) -> None:
-        """Do what a Ready asks for when it is saved, in the order it demands."""
+        """Perform the steps that follow the save of a Ready, in the required order."""
         server = core.config.server
         self._send(core, ready.messages_after_persist)
         if ready.restore:
@@ -530,7 +531,7 @@ class Network:
 def _beginning(
     start: int | Configuration | Snapshot,
 ) -> tuple[Configuration, Callable[[], Disk]]:
-    """Return the first configuration, and what makes the disk of each server."""
+    """Return the initial configuration, and a factory for each server's initial disk."""
     match start:
         case Snapshot(term=term, configuration=configuration):
             return configuration, lambda: Disk(HardState(term), (), start)
@@ -542,7 +543,7 @@ def _beginning(
 
 
 def entries_of(terms: Iterable[int]) -> tuple[Entry, ...]:
-    """Return a log with these terms, to set a scene: ``entries_of([1, 1, 4])``."""
+    """Return a log whose entries have these terms, for test setup: ``entries_of([1, 1, 4])``."""
     return tuple(Entry(Term(term)) for term in terms)
 
 

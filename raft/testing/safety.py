@@ -1,24 +1,24 @@
-"""Checks the promises of Raft at every step, over all servers and across crashes.
+"""Checks Raft's safety properties at every step, across all servers and across crashes.
 
-:class:`Safety` checks the promises themselves: the five properties of Figure 3; that committed
-entries are stored by a majority; that reads are linearizable; that a snapshot equals the entries
-that it replaces. :class:`Strict` also checks the lemmas: what each server must do at every step, so
-that the promises hold. A broken rule breaks a lemma first, and a promise later or never. To see the
-promise fail, use :class:`Safety`.
+:class:`Safety` checks the guarantees themselves: the five properties of Figure 3, that a majority
+stores each committed entry, that reads are linearizable, and that a snapshot equals the entries
+that it replaces. :class:`Strict` also checks the lemmas on which they rest: what each server must
+do at every step. A broken rule violates a lemma first, and a guarantee later or never. To see the
+guarantee fail, use :class:`Safety`.
 
-The program that runs the servers must report these events, in order::
+The driver that runs the servers must call these methods as the events occur::
 
     begins(snapshot)                    the whole cluster starts from a snapshot
     started(core, disk)                 a server starts from its disk
-    forgot(server)                      a server's disk was replaced by an empty one
-    happened(core, events, disks)       what core.take_events() returned
-    said(core, message, disk)           a message leaves
-    applied(server, first, entries)     committed entries go to a state machine
-    restored(server, index)             a state machine starts anew from a snapshot
-    state(server, index, state)         a state machine after ``index``, as its snapshot tells it
-    pre_voted(core, before)             a RequestPreVote was taken in
-    read_asked(context)                 a read begins
-    read_answered(server, read, applied)    and may be answered
+    forgot(server)                      a server's disk is replaced with an empty one
+    happened(core, events, disks)       core.take_events() returns events
+    said(core, message, disk)           a server sends a message
+    applied(server, first, entries)     a state machine applies committed entries
+    restored(server, index)             a state machine is restored from a snapshot
+    state(server, index, state)         a state machine has this snapshot after ``index``
+    pre_voted(core, before)             a server has handled a RequestPreVote
+    read_asked(context)                 a read starts
+    read_answered(server, read, applied)    a read becomes answerable
 """
 
 from __future__ import annotations
@@ -68,11 +68,11 @@ from raft.core.readonly import ReadState
 
 
 class SafetyViolation(Exception):  # noqa: N818 - the cluster is wrong, not the caller
-    """The servers did, between them, what Raft promises never happens."""
+    """The cluster violated a safety property of Raft."""
 
 
 class NoProgress(Exception):  # noqa: N818 - the cluster is stuck, not the caller
-    """Nothing is broken any more, and still the cluster elects nobody or commits nothing."""
+    """The cluster elects no leader or commits nothing, although no fault is active."""
 
 
 class Disk:
@@ -88,16 +88,16 @@ class Disk:
         self.snapshot = snapshot
         self.log = Log(entries) if snapshot is None else Log(entries, snapshot.index, snapshot.term)
         self.forgotten = False
-        """It was replaced by an empty one, and its server does not count again yet."""
+        """Whether the disk was wiped and its server does not yet count toward quorums again."""
         self._lost: list[Log] = []
 
     @property
     def entries(self) -> tuple[Entry, ...]:
-        """The entries behind the snapshot."""
+        """The entries after the snapshot."""
         return self.log.entries(self.log.first_index, self.log.last_index)
 
     def save(self, ready: Ready) -> None:
-        """Store what a Ready asks for, in one step."""
+        """Atomically store the hard state, snapshot and entries of a Ready."""
         before = self.hard_state.recovering
         self.hard_state = ready.hard_state or self.hard_state
         if before and not self.hard_state.recovering:
@@ -113,23 +113,23 @@ class Disk:
             self.log.append(ready.entries)
 
     def lose(self, from_index: Index) -> None:
-        """Become unreadable from ``from_index`` on; the server begins to recover."""
+        """Lose the entries from ``from_index`` on, and mark the server as recovering."""
         self._lost.append(Log(self.entries, self.log.prev_index, self.log.prev_term))
         self.log.truncate(from_index)
         self.hard_state = recovering.begin(self.hard_state)
 
     def empty(self) -> None:
-        """Forget everything: an empty disk takes its place."""
+        """Lose everything, as if the disk were replaced with an empty one."""
         if not self.forgotten:
             self._lost.append(self.log)
         self.forgotten = True
         self.hard_state, self.snapshot, self.log = HardState(), None, Log()
 
     def holds(self, index: Index, entry: Entry) -> bool:
-        """Tell whether ``entry`` is stored at ``index``, or a snapshot that stands for it.
+        """Return whether ``entry`` is stored at ``index``, or covered by the snapshot.
 
-        What a server lost counts until it has recovered: no leader is elected by its vote. What it
-        stores meanwhile does not, if it has forgotten its votes, too.
+        Lost entries still count until the server has recovered, because it does not vote until
+        then. Entries stored in the meantime do not count if it has also lost its votes.
         """
         return any(
             index <= log.prev_index or (index <= log.last_index and log.entry(index) == entry)
@@ -137,7 +137,7 @@ class Disk:
         )
 
     def has_held(self, index: Index, term: Term) -> bool:
-        """Tell whether an entry of ``term`` is stored at ``index``, or was until it was lost."""
+        """Return whether an entry of ``term`` is stored at ``index``, or was before a loss."""
         return any(
             index <= log.prev_index or log.term_at(index) == term for log in (self.log, *self._lost)
         )
@@ -145,9 +145,9 @@ class Disk:
 
 @cache
 def majorities_overlap(one: Configuration, other: Configuration) -> bool:
-    """Tell whether every majority of one configuration shares a server with every one of the other.
+    """Return whether every majority of ``one`` intersects every majority of ``other``.
 
-    By trying all sets of servers: no cleverness that could be wrong in the same way as Raft's.
+    It tries every subset of the servers, so that it cannot share a reasoning error with the core.
     """
     servers = sorted({*one.members, *other.members})
     for chosen in range(1 << len(servers)):
@@ -161,7 +161,7 @@ def majorities_overlap(one: Configuration, other: Configuration) -> bool:
 
 @dataclass(slots=True)
 class _Facts:
-    """What one server has told of itself since it started."""
+    """A server's state, as derived from its events since it started."""
 
     role: Role
     term: Term
@@ -173,11 +173,11 @@ class _Facts:
 
 @dataclass(slots=True)
 class _Committed:
-    """What is committed: facts about the whole cluster, each stated once."""
+    """The cluster-wide committed log, with its configurations and state machine states."""
 
     first: Configuration
     entries: list[tuple[Entry, Term]] = field(default_factory=list)
-    """By index, from 1, with the term in which each was committed."""
+    """The entries from index 1, each with the term in which it was committed."""
     configurations: list[tuple[Index, Configuration]] = field(default_factory=list)
     states: dict[Index, bytes] = field(default_factory=dict)
 
@@ -191,7 +191,7 @@ class _Committed:
         return self.entries[index - 1][0].term if 0 < index <= len(self.entries) else None
 
     def configuration_at(self, index: Index) -> Configuration:
-        """Return the configuration that the committed entries up to ``index`` leave in force."""
+        """Return the committed configuration in effect at ``index``."""
         for placed, configuration in reversed(self.configurations):
             if placed <= index:
                 return configuration
@@ -199,13 +199,13 @@ class _Committed:
 
 
 class Safety:
-    """The promises; what breaks one raises :class:`SafetyViolation`.
+    """Checks Raft's safety properties, and raises :class:`SafetyViolation` if one fails.
 
-    Each is kept as a fact that may be stated once: who leads a term, who has a server's vote in
-    a term, which entry an index and a term name, what is committed at an index, what a state
-    machine is after it. A second, different statement breaks it.
+    Each property is a write-once fact: the leader of a term, a server's vote in a term, the entry
+    at an index and term, the entry committed at an index, and the state machine's state after it.
+    Observing a second, different value is a violation.
 
-    ``first`` is the configuration of the cluster at its beginning.
+    ``first`` is the cluster's initial configuration.
     """
 
     def __init__(self, first: Configuration) -> None:
@@ -213,7 +213,7 @@ class Safety:
         self._servers: dict[ServerId, _Facts] = {}
         self._leader: dict[Term, ServerId] = {}
         self._votes: dict[Term, dict[tuple[ServerId, int], ServerId]] = {}
-        """By the voter, and how often it has forgotten its votes."""
+        """Each term's votes, keyed by the voter and the number of times that it lost its disk."""
         self._forgot = Counter[ServerId]()
         self._entry: dict[tuple[Index, Term], tuple[Term, Entry]] = {}
         self._read_floor: dict[int, Index] = {}
@@ -224,17 +224,17 @@ class Safety:
         """The entries that some server has committed; the first has index 1."""
         return tuple(entry for entry, _ in self._committed.entries)
 
-    # --- What is reported ------------------------------------------------------------------------
+    # --- Calls from the driver -------------------------------------------------------------------
 
     def begins(self, snapshot: Snapshot) -> None:
-        """Note that all servers begin with a snapshot: the entries that it stands for are unknown.
+        """Record that all servers start from ``snapshot``.
 
-        Empty ones of its term take their place in :attr:`committed`.
+        The entries that it covers are unknown, so :attr:`committed` holds empty ones of its term.
         """
         self._committed.entries = [(Entry(snapshot.term), snapshot.term)] * snapshot.index
 
     def started(self, core: Core, disk: Disk) -> None:
-        """Note that a server starts, or starts again, from what its disk holds."""
+        """Record that a server starts or restarts from its disk."""
         server, start = core.config.server, disk.log.prev_index
         self._servers[server] = _Facts(
             Role.FOLLOWER, core.term, start, start, core.configuration, core.configuration_index
@@ -244,20 +244,20 @@ class Safety:
         self._appended(core, disk.log.prev_term, disk.log.first_index, disk.entries)
 
     def forgot(self, server: ServerId) -> None:
-        """Note that a server's disk was replaced by an empty one: it knows no vote of its own."""
+        """Record that a server's disk was wiped, so that it has forgotten its votes."""
         self._forgot[server] += 1
 
     def happened(
         self, core: Core, events: Iterable[CoreEvent], disks: Mapping[ServerId, Disk]
     ) -> None:
-        """Check what one server just did; ``disks`` are those of all servers there are."""
+        """Check a server's latest events. ``disks`` holds the disks of all servers."""
         for event in events:
             self._event(core, event, disks)
 
     def said(self, core: Core, message: Message, disk: Disk) -> None:
-        """Check a message that leaves a server: a vote counts from the moment it is told.
+        """Check an outgoing message.
 
-        What a server decided but lost in a crash before it told anybody binds nobody.
+        A vote counts from the moment that it is sent. One lost in a crash before that is void.
         """
         match message:
             case RequestVote(src=server, term=term):
@@ -268,7 +268,7 @@ class Safety:
                 pass
 
     def applied(self, server: ServerId, first_index: Index, entries: Iterable[Entry]) -> None:
-        """Check what a server gives to its state machine: each committed entry once, in order."""
+        """Check that a server applies each committed entry once, in order."""
         facts = self._servers[server]
         for index, entry in enumerate(entries, first_index):
             if index != facts.applied + 1:
@@ -287,7 +287,7 @@ class Safety:
             facts.applied = Index(index)
 
     def restored(self, server: ServerId, index: Index) -> None:
-        """Note that a state machine starts anew from a snapshot."""
+        """Record that a state machine is restored from a snapshot, which must move it forward."""
         facts = self._servers[server]
         if index <= facts.applied:
             raise SafetyViolation(
@@ -297,7 +297,7 @@ class Safety:
         facts.applied = index
 
     def state(self, server: ServerId, index: Index, state: bytes) -> None:
-        """Check a state machine after ``index``: the same on all servers, replayed or restored."""
+        """Check that the state after ``index`` is the same on all servers, applied or restored."""
         known = self._committed.states.setdefault(index, state)
         if known != state:
             raise SafetyViolation(
@@ -306,7 +306,7 @@ class Safety:
             )
 
     def pre_voted(self, core: Core, before: HardState) -> None:
-        """Check that a pre-vote changed nothing (thesis §9.6); ``before`` it was asked."""
+        """Check that a pre-vote left the term and vote as they were ``before`` (thesis §9.6)."""
         if before != HardState(core.term, core.voted_for):
             raise SafetyViolation(
                 f"a pre-vote changes nothing (thesis §9.6): S{core.config.server} goes from "
@@ -315,7 +315,7 @@ class Safety:
             )
 
     def read_asked(self, context: int) -> None:
-        """Note when a read began: it must see all that was committed then."""
+        """Record the start of a read, which must see everything committed by now."""
         self._read_floor[context] = Index(len(self._committed.entries))
 
     def read_answered(self, server: ServerId, read: ReadState, last_applied: Index) -> None:
@@ -333,7 +333,7 @@ class Safety:
                 f"having applied only {last_applied}"
             )
 
-    # --- One promise each ------------------------------------------------------------------------
+    # --- Individual properties -------------------------------------------------------------------
 
     def _event(self, core: Core, event: CoreEvent, disks: Mapping[ServerId, Disk]) -> None:
         server = core.config.server
@@ -378,7 +378,7 @@ class Safety:
         other = self._leader.setdefault(term, server)
         if other != server:
             raise SafetyViolation(f"Election Safety: S{other} and S{server} both lead term {term}")
-        # By Log Matching the last one that it must have stands for all before.
+        # By Log Matching, a leader that has the last required entry has all earlier ones.
         known = self._committed.entries
         last = next((i for i in range(len(known), 0, -1) if known[i - 1][1] < term), 0)
         if self._has(core, last):
@@ -398,8 +398,8 @@ class Safety:
     def _appended(
         self, core: Core, prev_term: Term, first_index: Index, entries: Iterable[Entry]
     ) -> None:
-        # By induction over indexes: if index and term name one entry and its predecessor's
-        # term, they name one log up to there.
+        # By induction on the index: if (index, term) determines the entry and its predecessor's
+        # term, it determines the whole log up to that index.
         server = core.config.server
         for index, entry in enumerate(entries, first_index):
             if entry.term < prev_term:
@@ -435,7 +435,7 @@ class Safety:
     def _must_be_durable(
         self, server: ServerId, index: Index, entry: Entry, disks: Mapping[ServerId, Disk]
     ) -> None:
-        """Check that a majority stores an entry: of the configuration now in force (§6)."""
+        """Check that a majority of the server's current configuration stores an entry (§6)."""
         having = [s for s, disk in disks.items() if disk.holds(index, entry)]
         configuration = self._servers[server].configuration
         if not configuration.is_quorum(having, majority):
@@ -469,7 +469,7 @@ class Safety:
 
 
 class Strict(Safety):
-    """The promises, and the lemmas on which they rest."""
+    """Checks the safety properties, and also the lemmas on which they rest."""
 
     def __init__(self, first: Configuration) -> None:
         super().__init__(first)
@@ -478,7 +478,7 @@ class Strict(Safety):
     def happened(
         self, core: Core, events: Iterable[CoreEvent], disks: Mapping[ServerId, Disk]
     ) -> None:
-        """Check what one server just did, and that its state is in order."""
+        """Check a server's latest events, and that its indexes and term are consistent."""
         super().happened(core, events, disks)
         log, facts = core.log, self._servers[core.config.server]
         in_order = log.prev_index <= core.commit_index <= log.last_index
@@ -492,7 +492,7 @@ class Strict(Safety):
             )
 
     def said(self, core: Core, message: Message, disk: Disk) -> None:
-        """Check that a message is its sender's to send, and promises what is on its disk."""
+        """Check a message's sender and term, and that the state it reports is durable."""
         latest = core.term + isinstance(message, RequestPreVote)
         if message.term > latest or message.src != core.config.server:
             raise SafetyViolation(f"S{core.config.server} of term {core.term} says {message}")
@@ -569,7 +569,7 @@ class Strict(Safety):
     def _must_match(
         self, core: Core, follower: ServerId, match_index: Index, disks: Mapping[ServerId, Disk]
     ) -> None:
-        """Check a leader's matchIndex, as long as the follower is in its term."""
+        """Check a leader's matchIndex against the follower's disk, if both are in the same term."""
         disk, term = disks[follower], core.log.term_at(match_index)
         if disk.hard_state.term != core.term or term is None:
             return
@@ -581,7 +581,7 @@ class Strict(Safety):
             )
 
     def _may_change(self, core: Core, index: Index, new: Configuration) -> None:
-        """Check a step to another configuration (§6; thesis chapter 4)."""
+        """Check that a leader may append this configuration (§6; thesis chapter 4)."""
         server = core.config.server
         facts = self._servers[server]
         if facts.configuration_index > facts.commit_index:
@@ -603,7 +603,7 @@ class Strict(Safety):
 
 
 def _is_stored(message: Message, disk: Disk) -> bool:
-    """Tell whether a message promises nothing that a crash of its sender would take back."""
+    """Return whether the state that a message reports would survive a crash of its sender."""
     stored = disk.hard_state
     match message:
         case RequestVote(src=server, term=term):

@@ -1,4 +1,4 @@
-"""Raft with exactly one rule broken, to see whether a test or a person notices."""
+"""Which rules can be broken on purpose, to show what each is for and to test the tests?"""
 
 from raft.core.compat import keep_old_names
 

@@ -1,6 +1,6 @@
-"""The rules that can be broken on purpose, in a real server: those of Raft, and of its log.
+"""The mutants that a real server can run: those of the Raft rules and those of the log store.
 
-``raft serve --held --rules NAME`` runs a server that keeps all rules but these.
+``raft serve --held --rules NAME`` runs a server that breaks only the named rules.
 """
 
 from __future__ import annotations
@@ -23,17 +23,17 @@ _SECTION = re.compile(r"\(((?:end of |thesis )?§[^)]*|Figure [^)]*|AppendEntrie
 
 @dataclass(frozen=True, slots=True)
 class Breakable:
-    """A rule by the name of its breaking: what a server does then, and where Raft forbids it."""
+    """A mutant's name, its one-line description, and the section that it violates."""
 
     name: str
     what: str
     section: str
-    """Of the paper or the thesis; Figure 2 (persistent state) for what the log on disk owes."""
+    """A section of the paper or the thesis. Store mutants violate Figure 2 (persistent state)."""
 
 
 @dataclass(frozen=True, slots=True)
 class Broken:
-    """What a server runs by in which some rules are broken."""
+    """The rules and the log store class for a server that runs a set of mutants."""
 
     rules: Rules
     store: type[Wal]
@@ -41,7 +41,7 @@ class Broken:
 
 @cache
 def catalogue() -> dict[str, Breakable]:
-    """Return all that can be broken, by name."""
+    """Return every mutant that a real server can run, by name."""
     return {
         name: Breakable(name, *_explained(mutant))
         for name, mutant in {**MUTANTS, **STORE_MUTANTS}.items()
@@ -56,9 +56,9 @@ def _explained(mutant: type) -> tuple[str, str]:
 
 
 def broken(names: Iterable[str]) -> Broken:
-    """Return rules and a log that break what is named, and nothing else.
+    """Combine the named mutants into one set of rules and one log store class.
 
-    Raises ValueError for a name that nobody knows, and for two that break the same rule.
+    Raises ValueError if a name is unknown, or if two mutants override the same method.
     """
     names = tuple(dict.fromkeys(names))
     unknown = [name for name in names if name not in catalogue()]

@@ -1,7 +1,7 @@
-"""People who do one thing wrong, by name: what no server can make good, and the simulator shows.
+"""Operator mistakes that no server can compensate for, to be detected by the simulator.
 
 Each mutant overrides exactly one method of :class:`raft.testing.sim.nemesis.Nemesis`, which
-otherwise does what is right when a server has lost its disk: to put a new one in its place.
+otherwise acts as a correct operator: it replaces a server that lost its disk with a new server.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from raft.testing.sim.node import Node
 
 
 class OldCopyRestored(Nemesis):
-    """Starts a server from an old copy of its disk: it forgets votes and entries it promised."""
+    """Restores a server from an old backup, so it forgets votes and acknowledged entries."""
 
     def _replace(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:

@@ -1,7 +1,10 @@
-"""Raft with one rule broken, by name: what the tests must catch, and the explorer shows.
+"""Mutants of Raft: each breaks one rule, for the tests to catch and the explorer to show.
 
-Each mutant overrides exactly one method of :class:`raft.core.rules.Rules` and says what goes
-wrong then. Most break safety; the last ones only make a cluster slow or unable to elect.
+A mutant overrides exactly one method of :class:`raft.core.rules.Rules`. Most break safety; the last
+ones only slow a cluster down or prevent elections.
+
+Users see the docstrings. The first line is listed on its own, so it states the mistake, the section
+that forbids it in parentheses, and the consequence.
 """
 
 from __future__ import annotations
@@ -30,30 +33,30 @@ from raft.testing.safety import NoProgress, SafetyViolation
 
 
 class VoteTwice(Rules):
-    """Votes for whoever asks, even after voting for another (§5.2): two leaders in one term."""
+    """Votes for more than one candidate per term (§5.2), so a term can have two leaders."""
 
     def may_vote_for(self, candidate: ServerId, voted_for: ServerId | None) -> bool:
         return True
 
 
 class VoteForgotten(Rules):
-    """Does not store its vote (Figure 2): after a crash a server votes again in that term."""
+    """Does not persist votedFor (Figure 2), so it can vote twice in a term after a restart."""
 
     def hard_state(self, term: Term, voted_for: ServerId | None) -> HardState:
         return HardState(term, None)
 
 
 class TermForgotten(Rules):
-    """Does not store its term (Figure 2): after a crash a server votes in terms long past."""
+    """Does not persist currentTerm (Figure 2), so it votes again in old terms after a restart."""
 
     def hard_state(self, term: Term, voted_for: ServerId | None) -> HardState:
         return HardState(Term(0), voted_for)
 
 
 class AnsweredBeforeSaved(Rules):
-    """Answers before the disk has stored what the answer promises (Figure 2).
+    """Replies before its state is on disk (Figure 2), so a crash can undo a vote or an append.
 
-    The crash that follows takes the promise back: a vote is given again, an entry is lost.
+    After the restart, the server votes a second time or lacks an entry that it acknowledged.
     """
 
     def waits_for_disk(self, message: Message) -> bool:
@@ -61,21 +64,21 @@ class AnsweredBeforeSaved(Rules):
 
 
 class HalfIsAQuorum(Rules):
-    """Takes half of the servers, rounded down, for a majority (§5.2): two halves need not meet."""
+    """Treats half of the servers, rounded down, as a majority (§5.2), so two quorums can form."""
 
     def quorum(self, cluster_size: int) -> int:
         return cluster_size // 2
 
 
 class EvenHalfIsAQuorum(Rules):
-    """Takes half of the servers, rounded up, for a majority (§5.2): wrong if even."""
+    """Treats exactly half of an even cluster as a majority (§5.2), so quorums may be disjoint."""
 
     def quorum(self, cluster_size: int) -> int:
         return (cluster_size + 1) // 2
 
 
 class LogNotCompared(Rules):
-    """Votes whatever the candidate's log (§5.4.1): a leader without committed entries."""
+    """Votes without checking the candidate's log (§5.4.1), so committed entries can be lost."""
 
     def is_log_up_to_date(
         self, last_term: Term, last_index: Index, own_last_term: Term, own_last_index: Index
@@ -84,9 +87,9 @@ class LogNotCompared(Rules):
 
 
 class LogComparedByLength(Rules):
-    """Takes the longer log for the newer one (§5.4.1), whatever their last terms.
+    """Compares logs by length, ignoring terms (§5.4.1), so a stale log can win an election.
 
-    A server cut off from the others can make its log as long as it likes.
+    A partitioned leader can make its log arbitrarily long without committing anything.
     """
 
     def is_log_up_to_date(
@@ -96,9 +99,9 @@ class LogComparedByLength(Rules):
 
 
 class LogComparedAsVector(Rules):
-    """Wants both the last term and the length of a log to be as great (§5.4.1).
+    """Requires the candidate's log to be both as new and as long (§5.4.1), so elections can stall.
 
-    Of a longer and a newer log neither wins the other's vote: there may be no leader any more.
+    If one log is longer and another has a later last term, neither server votes for the other.
     """
 
     def is_log_up_to_date(
@@ -108,7 +111,10 @@ class LogComparedAsVector(Rules):
 
 
 class TimerResetByAnyRequest(Rules):
-    """Resets its election timer at any request (§5.2): who cannot win keeps others from trying."""
+    """Resets its election timer even on requests it rejects (§5.2), so elections can starve.
+
+    A candidate that cannot win keeps the other servers from ever timing out.
+    """
 
     def waits_anew(self, *, accepted: bool) -> bool:
         return True
@@ -118,23 +124,23 @@ class TimerResetByAnyRequest(Rules):
 
 
 class StaleRequestsAccepted(Rules):
-    """Obeys requests of older terms (§5.1): a deposed leader overwrites the new one's entries."""
+    """Accepts requests from older terms (§5.1), so a deposed leader can overwrite newer entries."""
 
     def is_stale_request(self, term: Term, current_term: Term) -> bool:
         return False
 
 
 class StaleRepliesHonoured(Rules):
-    """Counts votes and acknowledgements of older terms (§5.1): two leaders in one term."""
+    """Counts votes and acknowledgements from older terms (§5.1), so a term can have two leaders."""
 
     def is_stale_reply(self, reply: Message, current_term: Term) -> bool:
         return False
 
 
 class HigherTermsIgnored(Rules):
-    """Does not enter a higher term that it hears of (§5.1).
+    """Does not adopt a higher term that it sees (§5.1), so no candidate can win an election.
 
-    A voter answers in its own term, which no candidate counts: there is no leader any more.
+    A voter replies with its own, older term, and the candidate discards the reply.
     """
 
     def is_newer_term(self, term: Term, current_term: Term) -> bool:
@@ -142,7 +148,7 @@ class HigherTermsIgnored(Rules):
 
 
 class TermNotRaised(Rules):
-    """Begins an election in the term that it is in (§5.2), where votes have been given."""
+    """Starts an election without incrementing its term (§5.2), so the votes are already taken."""
 
     def next_term(self, current_term: Term) -> Term:
         return current_term
@@ -152,23 +158,26 @@ class TermNotRaised(Rules):
 
 
 class GapsAccepted(Rules):
-    """Takes entries whatever stands before them (AppendEntries 2): equal ends of unequal logs."""
+    """Skips the log consistency check (AppendEntries 2), which breaks Log Matching.
+
+    Two logs can then end in the same entry and differ before it.
+    """
 
     def matches(self, log: Log, prev_index: Index, prev_term: Term) -> bool:
         return True
 
 
 class ConflictKept(Rules):
-    """Leaves conflicting entries in place (AppendEntries 3) and appends behind them."""
+    """Keeps conflicting entries and appends after them (AppendEntries 3), so logs diverge."""
 
     def conflicts(self, log: Log, first_new: Index) -> bool:
         return False
 
 
 class AlwaysTruncates(Rules):
-    """Replaces everything after prevLogIndex, conflict or not (AppendEntries 3).
+    """Truncates its log even without a conflict (AppendEntries 3), losing acknowledged entries.
 
-    A delayed message removes entries that a later one brought and the leader counts on.
+    A delayed request removes entries that a later request delivered and the leader has counted.
     """
 
     def first_new(self, log: Log, request: AppendEntries) -> int:
@@ -176,9 +185,10 @@ class AlwaysTruncates(Rules):
 
 
 class MatchUpToLastIndex(Rules):
-    """Acknowledges its whole log, not what the request has shown to match (§5.3).
+    """Acknowledges its whole log, not the matched prefix (§5.3), so matchIndex is too high.
 
-    What lies beyond may be another leader's: this one commits what is not stored.
+    The remaining entries may come from another leader, so this leader commits entries that a
+    majority does not store.
     """
 
     def match_index(self, request: AppendEntries, log: Log) -> Index:
@@ -189,9 +199,9 @@ class MatchUpToLastIndex(Rules):
 
 
 class NextTakenForMatch(Rules):
-    """Takes nextIndex - 1 for matchIndex (§5.3): commits entries that no follower has.
+    """Uses nextIndex - 1 as matchIndex (§5.3), so it commits entries that no follower has.
 
-    nextIndex is a guess. A new leader's first one is that all have its whole log.
+    nextIndex is only a guess: a new leader assumes that every follower has its whole log.
     """
 
     def copied_up_to(self, match_index: Index, next_index: Index) -> Index:
@@ -199,9 +209,9 @@ class NextTakenForMatch(Rules):
 
 
 class OlderTermsCommitted(Rules):
-    """Commits an entry of an older term by counting its copies (§5.4.2).
+    """Commits entries of older terms by counting replicas (§5.4.2), though they can be overwritten.
 
-    It can still be overwritten, as Figure 8 shows.
+    Figure 8 shows how a later leader overwrites an entry that a majority stores.
     """
 
     def may_commit(self, entry_term: Term, current_term: Term) -> bool:
@@ -209,9 +219,9 @@ class OlderTermsCommitted(Rules):
 
 
 class CommitBeyondMatch(Rules):
-    """Follows leaderCommit past what is known to match (AppendEntries 5).
+    """Follows leaderCommit past the matched prefix (AppendEntries 5), committing stale entries.
 
-    A follower commits entries of its own that are not the leader's.
+    The follower's entries beyond that prefix may differ from the leader's.
     """
 
     def follower_commit(self, leader_commit: Index, match_index: Index, commit: Index) -> Index:
@@ -219,14 +229,14 @@ class CommitBeyondMatch(Rules):
 
 
 class CommitGoesBack(Rules):
-    """Takes a lower commitIndex from a late message (AppendEntries 5)."""
+    """Lets a delayed request lower commitIndex (AppendEntries 5), which must only increase."""
 
     def follower_commit(self, leader_commit: Index, match_index: Index, commit: Index) -> Index:
         return min(leader_commit, match_index)
 
 
 class AppliedTwice(Rules):
-    """Gives an entry to the state machine that already had it (§5.3): x += 1 counts double."""
+    """Applies an entry to the state machine twice (§5.3), so x += 1 adds 2."""
 
     def next_to_apply(self, handed_out: Index) -> Index:
         return max(Index(1), handed_out)
@@ -236,16 +246,16 @@ class AppliedTwice(Rules):
 
 
 class ReadWithoutQuorum(Rules):
-    """Answers reads without asking whether it still leads (§8): a deposed one tells the past."""
+    """Serves reads without confirming its leadership (§8), so a deposed leader returns old data."""
 
     def confirmed_round(self, configuration: Configuration, rounds: Mapping[ServerId, int]) -> int:
         return max(rounds.values())
 
 
 class ReadBeforeNoop(Rules):
-    """Answers reads before it has committed an entry of its own term (§8).
+    """Serves reads before committing an entry of its own term (§8), so reads can be stale.
 
-    It does not know yet what its predecessor committed.
+    Until then, a new leader does not know how much its predecessor committed.
     """
 
     def may_read(self, commit_term: Term | None, current_term: Term) -> bool:
@@ -253,9 +263,10 @@ class ReadBeforeNoop(Rules):
 
 
 class LeaseFromReply(Rules):
-    """Counts a lease from when the answer came, not from the question (thesis §6.4.1).
+    """Starts its lease when the reply arrives (thesis §6.4.1), so the lease lasts too long.
 
-    The follower's patience began when it heard the question: it may end before the lease does.
+    The follower's election timeout started when it received the request, so it may vote for
+    another server before the lease ends.
     """
 
     def lease_start(self, sent_at: float, received_at: float) -> float:
@@ -266,9 +277,9 @@ class LeaseFromReply(Rules):
 
 
 class JointElectedByNewAlone(Rules):
-    """Needs no majority of the old voters while the configuration is joint (§6).
+    """Ignores the old majority in joint consensus elections (§6), so two leaders can be elected.
 
-    The old voters, who may know nothing of the change, elect another leader.
+    The old voters, which may not know of the change, can elect a leader of their own.
     """
 
     def is_quorum(self, configuration: Configuration, agreeing: Iterable[ServerId]) -> bool:
@@ -276,9 +287,9 @@ class JointElectedByNewAlone(Rules):
 
 
 class JointCommittedByNewAlone(Rules):
-    """Commits what a majority of the new voters has while the configuration is joint (§6).
+    """Commits without the old majority in joint consensus (§6), so committed entries can be lost.
 
-    The old voters can elect a leader that lacks it.
+    The old voters can elect a leader that lacks those entries.
     """
 
     def committed_index(
@@ -288,9 +299,10 @@ class JointCommittedByNewAlone(Rules):
 
 
 class ChangedBeforeNoop(Rules):
-    """Changes the members before it has committed an entry of its term (thesis §4.1).
+    """Changes membership before committing in its term (thesis §4.1), so quorums may be disjoint.
 
-    A change of an earlier leader may come back: the majorities of the two need not meet.
+    An earlier leader's uncommitted change can still take effect, and the majorities of the two
+    configurations need not overlap.
     """
 
     def may_change_members(self, commit_term: Term | None, current_term: Term) -> bool:
@@ -298,16 +310,16 @@ class ChangedBeforeNoop(Rules):
 
 
 class ChangedInOneStep(Rules):
-    """Goes to any configuration directly (§6): old and new majorities need not meet."""
+    """Skips joint consensus (§6), so the old and the new majority may be disjoint."""
 
     def next_configuration(self, now: Configuration, target: Configuration) -> Configuration:
         return target
 
 
 class JointLeftEarly(Rules):
-    """Appends C_new before C_old,new is committed (§6).
+    """Appends C_new before C_old,new is committed (§6), so quorums may be disjoint.
 
-    Some servers still go by C_old when others go by C_new, and those two need not meet.
+    Some servers still use C_old while others already use C_new.
     """
 
     def may_leave_joint(self, configuration_index: Index, commit_index: Index) -> bool:
@@ -318,14 +330,14 @@ class JointLeftEarly(Rules):
 
 
 class PreVoteRaisesTerm(Rules):
-    """Enters the term that it is asked about (thesis §9.6), which unseats the leader after all."""
+    """Adopts the term of a pre-vote request (thesis §9.6), so a pre-vote can depose the leader."""
 
     def term_after_pre_vote(self, asked: Term, current_term: Term) -> Term:
         return max(asked, current_term)
 
 
 class PreVoteDespiteLeader(Rules):
-    """Would vote although it hears from a leader (thesis §9.6): whoever was cut off unseats it."""
+    """Grants pre-votes despite a live leader (thesis §9.6), so a rejoining server deposes it."""
 
     def pre_vote(
         self, request: RequestPreVote, term: Term, alive: LeaderAlive | None, log: Log
@@ -334,9 +346,9 @@ class PreVoteDespiteLeader(Rules):
 
 
 class DisruptionObeyed(Rules):
-    """Votes although it hears from a leader (thesis §4.2.3).
+    """Grants votes despite a live leader (thesis §4.2.3), so removed servers can depose it.
 
-    Servers that were removed unseat one leader after the other, and leases protect nothing.
+    They can do so repeatedly, and leases are no longer safe.
     """
 
     def is_disruptive(self, request: RequestVote) -> bool:
@@ -344,7 +356,7 @@ class DisruptionObeyed(Rules):
 
 
 class LaggingTakesOver(Rules):
-    """Lets a server take over that lacks entries (thesis §3.10): it loses, and nobody leads."""
+    """Transfers leadership to a lagging server (thesis §3.10), which then loses the election."""
 
     def may_take_over(self, match_index: Index, last_index: Index) -> bool:
         return True
@@ -354,16 +366,16 @@ class LaggingTakesOver(Rules):
 
 
 class TermLoweredBySnapshot(Rules):
-    """Takes over the term of a snapshot (§7), in which it may have voted."""
+    """Falls back to the term of an installed snapshot (§7), in which it may already have voted."""
 
     def term_after_snapshot(self, snapshot: Snapshot, current_term: Term) -> Term:
         return snapshot.term
 
 
 class RecoveryNotAwaited(Rules):
-    """Votes at once after it lost entries of its log, as if it had all it acknowledged (Figure 2).
+    """Votes before recovering its damaged log (Figure 2), so committed entries can be lost.
 
-    A server without them is elected by its vote: what was committed with its help is gone.
+    Its vote can elect a leader that lacks entries which this server helped to commit.
     """
 
     def has_recovered(self, fresh_term: Term, committed_term: Term | None) -> bool:
@@ -371,9 +383,9 @@ class RecoveryNotAwaited(Rules):
 
 
 class ForgettingIgnored(Rules):
-    """Goes on with an empty disk as if it had promised nothing (Figure 2): committed entries go.
+    """Rejoins with an empty disk as if it were new (Figure 2), so committed entries can be lost.
 
-    Votes that it gave are given again, and to servers without what it acknowledged.
+    It can vote twice in a term, and for candidates that lack entries which it had acknowledged.
     """
 
     def recovers_from_forgetting(self) -> bool:
@@ -381,9 +393,9 @@ class ForgettingIgnored(Rules):
 
 
 class ForgetfulCounted(Rules):
-    """Counts the copy of a server that forgot its votes (Figure 2): one of them may still elect.
+    """Counts a server that lost its disk toward a commit (Figure 2), so the entry can be lost.
 
-    That leader need not have what was committed by this copy.
+    A vote that the server cast before the loss can still elect a leader without that entry.
     """
 
     def counts(self, recovery: int) -> bool:
@@ -391,9 +403,10 @@ class ForgetfulCounted(Rules):
 
 
 class ForgivenAtOnce(Rules):
-    """Lets a server promise anew before what it forgot can do no harm (Figure 2).
+    """Readmits a server that lost its disk too early (Figure 2), so committed entries can be lost.
 
-    A vote that is still on its way elects a leader without what the server acknowledges now.
+    One of its earlier votes, still in flight, can elect a leader that lacks the entries which
+    the server acknowledges now.
     """
 
     def has_returned(self, first_new: Index, match_index: Index, commit_index: Index) -> bool:
@@ -401,9 +414,9 @@ class ForgivenAtOnce(Rules):
 
 
 class StaleConfigurationKept(Rules):
-    """Keeps its configuration when a snapshot replaces its log (§7).
+    """Ignores the configuration in an installed snapshot (§7), so a term can have two leaders.
 
-    It goes by voters that the cluster left long ago: two leaders in one term.
+    The server keeps counting voters that left the cluster long ago.
     """
 
     def configuration_of(self, snapshot: Snapshot, before: Configuration) -> Configuration:
@@ -414,28 +427,28 @@ class StaleConfigurationKept(Rules):
 
 
 class FixedTimeouts(Rules):
-    """Draws no random election timeouts (§5.2): all become candidates at once, again and again."""
+    """Does not randomize its election timeout (§5.2), so split votes repeat indefinitely."""
 
     def election_timeout(self, random: Random, shortest: float, longest: float) -> float:
         return shortest
 
 
 class RepeatedVoteRefused(Rules):
-    """Refuses the candidate that has its vote already (§5.2): one lost answer wastes the term."""
+    """Refuses to repeat its vote to the same candidate (§5.2), so a lost reply wastes the term."""
 
     def may_vote_for(self, candidate: ServerId, voted_for: ServerId | None) -> bool:
         return voted_for is None
 
 
 class ConflictOneByOne(Rules):
-    """Does not say where the conflicting term begins (end of §5.3): a refusal for every entry."""
+    """Sends no conflict hint (end of §5.3), so the leader backs up one entry per round trip."""
 
     def conflict(self, log: Log, prev_index: Index) -> Mismatch:
         return Mismatch(prev_index, Term(0), prev_index)
 
 
 class HintNotUsed(Rules):
-    """Goes back by one entry whatever the follower says (end of §5.3)."""
+    """Ignores the follower's conflict hint (end of §5.3) and backs up one entry per round trip."""
 
     def retry_from(self, log: Log, conflict: Mismatch) -> Index:
         return conflict.prev_log_index
@@ -488,16 +501,16 @@ MUTANTS: dict[str, type[Rules]] = {
     "conflict-one-by-one": ConflictOneByOne,
     "hint-not-used": HintNotUsed,
 }
-"""The mutants by the name under which tests and the explorer know them."""
+"""The mutants, by the name that tests and commands use."""
 
 CAUGHT = (AssertionError, SafetyViolation, InvariantViolation, NoProgress)
-"""What a test raises that has caught a mutant; anything else is a mistake in the test."""
+"""The exceptions that count as catching a mutant. Any other is a bug in the test."""
 
 
 def fails_with(*names: str) -> Callable[[Callable[[Rules], None]], Callable[[], None]]:
-    """Make a test of a body that takes the rules: it passes with Raft's, and with no mutant named.
+    """Decorate a test that takes ``Rules``: it must pass with Raft and fail with each named mutant.
 
-    A test that a broken rule does not fail proves nothing about that rule.
+    A test that still passes when a rule is broken proves nothing about that rule.
     """
 
     def decorate(body: Callable[[Rules], None]) -> Callable[[], None]:

@@ -1,7 +1,7 @@
-"""Sessions with one mistake, by name: what tests of exactly-once commands must catch.
+"""Mutants of client sessions, which tests of exactly-once semantics must catch.
 
-Each mutant overrides exactly one method of :class:`raft.machine.sessions.Sessions` and says
-what goes wrong then.
+Each mutant overrides exactly one method of :class:`raft.machine.sessions.Sessions`. The first line
+of its docstring is shown to users.
 """
 
 from __future__ import annotations
@@ -10,31 +10,31 @@ from raft.machine.sessions import Sessions, _Session, _SessionState
 
 
 class TableNotInSnapshot(Sessions):
-    """Leaves the sessions out of the snapshot: after it, a retry is an unknown session's."""
+    """Omits the sessions from snapshots, so a retry after a restore finds no session."""
 
     def _states(self) -> tuple[_SessionState, ...]:
         return ()
 
 
 class RetryAppliedTwice(Sessions):
-    """Keeps answers but does not look for them: a retry takes effect again."""
+    """Caches responses but never looks them up, so a retry is applied again."""
 
     def _kept_answer(self, session: _Session, sequence: int) -> bytes | None:
         return None
 
 
 class ExpiredReopened(Sessions):
-    """Opens a session that it does not know: a retry after the expiry takes effect again."""
+    """Reopens an unknown session, so a retry after its expiry is applied again."""
 
     def _use(self, number: int) -> _Session | None:
         return super()._use(number) or self._sessions.setdefault(number, _Session())
 
 
 class NothingExpires(Sessions):
-    """Keeps all sessions for ever: clients that went away fill the memory."""
+    """Never expires sessions, so departed clients fill the memory."""
 
     def _expire(self) -> None:
-        """Keep them."""
+        """Keep every session."""
 
 
 SESSION_MUTANTS: dict[str, type[Sessions]] = {

@@ -1,7 +1,8 @@
-"""The log on disk with one precaution left out, by name: what tests of durability must catch.
+"""Mutants of the write-ahead log, each missing one precaution, which durability tests must catch.
 
-Each mutant overrides exactly one member of :class:`raft.storage.wal.Wal` and says what goes
-wrong then. ("Acknowledged before it is stored" is a mutant of the rules: a store cannot.)
+Each mutant overrides exactly one member of :class:`raft.storage.wal.Wal`. The first line of its
+docstring is shown to users. Replying before a save completes is not the store's decision, so
+``answered-before-saved`` is a mutant of the rules.
 """
 
 from __future__ import annotations
@@ -17,14 +18,14 @@ from raft.storage.wal import Wal
 
 
 class FsyncSkipped(Wal):
-    """Does not wait for the disk: a power cut takes back what was promised."""
+    """Does not fsync the log, so a power cut loses acknowledged entries."""
 
     def _sync(self) -> None:
         """Trust the cache."""
 
 
 class FsyncErrorIgnored(Wal):
-    """Takes an fsync that failed for one that did not: the bytes may be nowhere but in memory."""
+    """Ignores a failed fsync, so acknowledged entries may exist only in memory."""
 
     def _sync(self) -> None:
         with contextlib.suppress(OSError):
@@ -37,7 +38,7 @@ class _CredulousReader(Reader):
 
 
 class TornTailAccepted(Wal):
-    """Believes a batch by its head: what a crash left of one becomes entries of the log."""
+    """Verifies only the head of a batch, so a torn write turns into corrupt log entries."""
 
     _reader = _CredulousReader
 
@@ -50,13 +51,13 @@ class _StrictReader(Reader):
 
 
 class TornTailRefused(Wal):
-    """Takes what a crash left of a batch for damage: a power cut, and the server is lost."""
+    """Treats a torn last write as corruption, so a power cut can disable the server."""
 
     _reader = _StrictReader
 
 
 class NamesNotSynced(Wal):
-    """Does not sync the directory: a new log, with all in it, may be gone after a power cut."""
+    """Does not fsync the directory, so a new log file can vanish in a power cut."""
 
     def _put(self, path: Path, content: bytes) -> int:
         unfinished = path.with_name(path.name + UNFINISHED)
@@ -68,7 +69,7 @@ class NamesNotSynced(Wal):
 
 
 class NamedBeforeSynced(Wal):
-    """Gives a file its name before its bytes are durable: half a log, or half a snapshot."""
+    """Renames a file before syncing it, so a power cut can leave a partial log or snapshot."""
 
     def _put(self, path: Path, content: bytes) -> int:
         unfinished = path.with_name(path.name + UNFINISHED)
@@ -81,7 +82,7 @@ class NamedBeforeSynced(Wal):
 
 
 class OldSnapshotRemovedFirst(Wal):
-    """Removes the old snapshot before the new one counts: a crash leaves a log without one."""
+    """Removes the old snapshot before the new one is durable, so a crash can leave neither."""
 
     def _put_snapshot(self, snapshot: Snapshot) -> SnapshotMark:
         if self._mark is not None:
@@ -90,7 +91,7 @@ class OldSnapshotRemovedFirst(Wal):
 
 
 class VoteKeptOnce(Wal):
-    """Keeps term and vote in the log alone: if that is damaged, a server votes twice in a term."""
+    """Keeps its term and vote only in the log, so after log damage it can vote twice in a term."""
 
     def _write_vote(self, hard_state: HardState) -> None:
         """Trust the log."""

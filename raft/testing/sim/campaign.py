@@ -1,4 +1,4 @@
-"""Many runs, on as many processor cores as are wanted."""
+"""Runs a range of seeds, in this process or in a pool of worker processes."""
 
 from __future__ import annotations
 
@@ -15,31 +15,31 @@ from typing import Any, Generic, Protocol, TypeVar
 from raft.process.signals import interruptible
 
 CHUNK = 10
-"""Seeds that a process runs before it reports."""
+"""The number of seeds that a worker runs per task."""
 
 
 class Ending(enum.Enum):
     """Why a campaign ended."""
 
     DONE = enum.auto()
-    """All seeds were judged, or one failed."""
+    """All seeds ran, or one failed."""
     INTERRUPTED = enum.auto()
-    """The person at the keyboard wants no more."""
+    """The user pressed Ctrl-C."""
     WORKER_LOST = enum.auto()
-    """A process ended without a result: somebody, or the system, killed it."""
+    """A worker process was killed before it returned a result."""
 
 
 class Summary(Protocol):
-    """What came of some seeds, added up."""
+    """The accumulated outcomes of a set of seeds."""
 
     failures: list[Any]
-    """What came of those that failed; each has its ``seed``."""
+    """The outcomes of the failed seeds. Each has a ``seed`` attribute."""
 
     def add(self, outcome: Any) -> None:
-        """Count what came of one seed."""
+        """Add the outcome of one seed."""
 
     def merge(self, other: Any) -> None:
-        """Count all seeds of another summary."""
+        """Add all outcomes of another summary."""
 
 
 _Summary = TypeVar("_Summary", bound=Summary)
@@ -47,27 +47,27 @@ _Empty = TypeVar("_Empty", bound=Summary, covariant=True)
 
 
 class Order(Protocol[_Empty]):
-    """What is done with each seed."""
+    """The work that a campaign does for each seed."""
 
     def run(self, seed: int) -> Any:
-        """Run one seed, and return what came of it."""
+        """Run one seed and return its outcome."""
 
     def summary(self) -> _Empty:
-        """Return a summary of nothing yet."""
+        """Return an empty summary."""
 
 
 @dataclass(slots=True)
 class Campaign(Generic[_Summary]):
-    """What came of many seeds."""
+    """The result of running a range of seeds."""
 
     summary: _Summary
     ending: Ending = Ending.DONE
     unjudged: list[range] = field(default_factory=list)
-    """Of which seeds nothing is known, in order, if it was cut short."""
+    """The seeds without a result, in order, if the campaign was cut short."""
 
 
 def run_seeds(order: Order[_Summary], seeds: Sequence[int]) -> _Summary:
-    """Run some seeds, here and now; stop at the first that fails."""
+    """Run seeds in this process, stopping at the first failure."""
     summary = order.summary()
     for seed in seeds:
         summary.add(order.run(seed))
@@ -79,8 +79,8 @@ def run_seeds(order: Order[_Summary], seeds: Sequence[int]) -> _Summary:
 def campaign(
     order: Order[_Summary], seeds: range, jobs: int, progress: Callable[[_Summary], None]
 ) -> Campaign[_Summary]:
-    """Run all seeds until one fails; the failure that stands first is that of the lowest seed."""
-    interruptible()  # or Ctrl-C would lose what is done
+    """Run seeds until one fails. The summary lists failures by ascending seed."""
+    interruptible()  # otherwise Ctrl-C would discard the results so far
     if jobs == 1:
         return _run_here(order, seeds, progress)
     return _Crew(order, seeds, jobs, progress).run()
@@ -103,7 +103,7 @@ def _run_here(
 
 
 class _Crew(Generic[_Summary]):
-    """Runs seeds in processes of their own."""
+    """Runs seeds in worker processes."""
 
     def __init__(
         self,
@@ -121,10 +121,10 @@ class _Crew(Generic[_Summary]):
         self._result = Campaign(order.summary())
 
     def run(self) -> Campaign[_Summary]:
-        """Run all seeds until one fails, a process is lost, or the person interrupts."""
+        """Run seeds until one fails, a worker is killed, or the user interrupts."""
         result = self._result
         try:
-            # A fresh interpreter for each: threads of the parent must not be forked.
+            # Spawn rather than fork, because the parent may have threads.
             with ProcessPoolExecutor(self._jobs, multiprocessing.get_context("spawn")) as pool:
                 self._collect(pool)
         except (BrokenProcessPool, KeyboardInterrupt) as cut:
@@ -151,7 +151,7 @@ class _Crew(Generic[_Summary]):
             raise
 
     def _feed(self, pool: ProcessPoolExecutor) -> None:
-        """Give the processes enough to do."""
+        """Submit chunks of seeds until there are two per worker."""
         while self._left and len(self._given) < 2 * self._jobs:
             chunk = self._left[:CHUNK]
             with _interrupts_wait():
@@ -168,7 +168,7 @@ class _Crew(Generic[_Summary]):
 
 @contextlib.contextmanager
 def _interrupts_wait() -> Iterator[None]:
-    """Let Ctrl-C wait for a moment. A process that begins in it leaves Ctrl-C to this one."""
+    """Block SIGINT. Workers started meanwhile inherit the mask, so only the parent gets Ctrl-C."""
     before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
         yield
@@ -177,7 +177,7 @@ def _interrupts_wait() -> Iterator[None]:
 
 
 def _joined(ranges: Iterable[range]) -> list[range]:
-    """Return the same seeds in as few ranges as they make."""
+    """Merge adjacent ranges and drop empty ones."""
     joined: list[range] = []
     for seeds in sorted(filter(None, ranges), key=lambda seeds: seeds.start):
         if joined and joined[-1].stop == seeds.start:

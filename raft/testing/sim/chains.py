@@ -1,8 +1,8 @@
-"""Names for logs: a number stands for an entry *and all that lie before it*.
+"""Interns log prefixes: one integer identifies an entry *and all entries before it*.
 
-Two logs are equal up to an index if they have the same number there, so the promises about
-whole logs (Log Matching, Leader Completeness, State Machine Safety) cost one comparison each.
-The numbers are exact, not hashes: equal prefixes are looked up, never compared by chance.
+Two logs are equal up to an index if they have the same ID there, so the invariants about whole
+logs (Log Matching, Leader Completeness, State Machine Safety) cost one comparison each. IDs come
+from a table, not from a hash, so they cannot collide.
 """
 
 from __future__ import annotations
@@ -10,13 +10,13 @@ from __future__ import annotations
 from raft.core.messages import Entry, Index, Term
 
 Prefix = int
-"""Names a log from its beginning to one of its entries; 0 names the empty one."""
+"""The ID of a log from its start to one of its entries. The empty log has ID 0."""
 
 EMPTY: Prefix = 0
 
 
 class Chains:
-    """All the logs that any server of a run has had."""
+    """The table of all log prefixes that any server has had in a run."""
 
     __slots__ = ("_numbers", "entries", "terms")
 
@@ -28,7 +28,7 @@ class Chains:
         """The last entry, by prefix."""
 
     def extend(self, prefix: Prefix, entry: Entry) -> Prefix:
-        """Return the name of ``prefix`` with one entry more."""
+        """Return the ID of ``prefix`` followed by ``entry``."""
         key = (prefix, entry.term, int(entry.kind), entry.data)
         number = self._numbers.get(key)
         if number is None:
@@ -38,7 +38,7 @@ class Chains:
         return number
 
     def shown(self, index: int, prefix: Prefix) -> str:
-        """Return the last entry of a prefix, for a person: ``7/3 b'x 1'``."""
+        """Format the last entry of a prefix, as in ``7/3 b'x 1'``."""
         entry = self.entries[prefix]
         place = f"{Index(index)}/{entry.term}"
         return f"{place} {entry.data!r}" if entry.data else place

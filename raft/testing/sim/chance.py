@@ -1,9 +1,9 @@
-"""Keyed randomness: what chance decides depends on the seed and on what it is about, not on when.
+"""Keyed randomness: a random decision depends on the seed and its subject, not on when it is made.
 
-One generator for everything would make each decision depend on all before it: take one fault
-away, and the rest of the run is another one. Here every kind of decision has its own stream
-for every link or server, so the n-th message over a link meets the same delay whatever happens
-elsewhere. That is what makes a failing run shrinkable.
+With a single generator, each decision would depend on all earlier ones, and removing one fault
+would change the rest of the run. Instead, each kind of decision has its own stream per link or
+server, so the n-th message on a link gets the same delay whatever happens elsewhere. This is what
+makes a failing run shrinkable.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from random import Random
 
 
 class Chance:
-    """The streams of one seed."""
+    """Derives independent random number generators from one seed."""
 
     __slots__ = ("_seed",)
 
@@ -20,7 +20,7 @@ class Chance:
         self._seed = seed
 
     def stream(self, kind: str, *key: int) -> Random:
-        """Return the stream of decisions of ``kind`` about ``key``, from its beginning."""
-        # A string is hashed by the generator itself, alike in every process.
+        """Return a new generator for decisions of ``kind`` about ``key``."""
+        # Random hashes a string seed itself, with the same result in every process.
         name = " ".join(str(part) for part in (self._seed, kind, *key))
         return Random(name)  # noqa: S311 - a seed must give the same run

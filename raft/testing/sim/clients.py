@@ -1,4 +1,4 @@
-"""The clients of a simulated cluster: they write and read registers, and remember everything."""
+"""Simulated clients, which read and write registers and record a history of their operations."""
 
 from __future__ import annotations
 
@@ -23,17 +23,17 @@ from raft.testing.sim.operations import Operation
 from raft.testing.sim.scenario import Scenario
 
 PATIENCE = 12
-"""Election timeouts for which a client waits for an answer; then the outcome is unknown."""
+"""How many election timeouts a client waits for a response before the outcome is unknown."""
 
 RETRIES = 3
-"""How often a client sends a command of a session again."""
+"""How often a client retries a command within a session."""
 
 OPERATIONS_A_KEY = 60
-"""Then the clients go on with fresh keys: to check a history takes longer than its length."""
+"""Clients then switch to new keys, because checking a history takes superlinear time."""
 
 
 class Service(Protocol):
-    """What clients use."""
+    """The part of ``World`` that clients use."""
 
     now: float
     scenario: Scenario
@@ -43,14 +43,14 @@ class Service(Protocol):
     watch: Watch | None
 
     def request_at(self, delay: float, node: Node, operation: Operation) -> None:
-        """Let a request arrive at a server after ``delay``."""
+        """Deliver a request to a server after ``delay``."""
 
     def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Do something later."""
+        """Call ``action`` after ``delay``."""
 
 
 class Client:
-    """One client: one operation at a time, on whichever server it takes for the leader."""
+    """A client that sends one operation at a time to the server that it believes is the leader."""
 
     def __init__(self, number: int, clients: Clients) -> None:
         self.number = number
@@ -65,13 +65,13 @@ class Client:
         self._perform = Perform(0, 0, 0, b"")
 
     def turn(self) -> None:
-        """Begin an operation, try again, or give up: what it is time for."""
+        """Start a new operation, or retry or abandon one that has timed out."""
         world = self._world
         if self._clients.over:
             return
         if self.current is not None and world.now >= self._gives_up:
             self._server = None
-            # In a session the same command may be sent again: it takes effect once.
+            # Within a session, a retry is safe: the command takes effect only once.
             if self.current.in_session and self._retries > 0:
                 self._retries -= 1
                 self._wait(self.current)
@@ -98,7 +98,7 @@ class Client:
         self._send(operation)
 
     def _give_up(self) -> None:
-        """Never learn what became of it: with a new session the old one's retries are over."""
+        """Abandon the current operation, whose outcome stays unknown, and its session."""
         if self.current is not None and self._world.watch is not None:
             line = f"client {self.number} has no answer and gives up: {self.current.wish}"
             self._world.watch(self._world.now, ServerId(0), line)
@@ -120,7 +120,7 @@ class Client:
         index: Index,
         hint: ServerId | None,
     ) -> None:
-        """Take in an answer; a late one, to what is given up, counts no more."""
+        """Handle a response, ignoring a late one to an abandoned operation."""
         world = self._world
         if operation is not self.current:
             return
@@ -146,7 +146,7 @@ class Client:
                 operation.returned = self._world.now
                 operation.position = self._world.invariants.effects[operation.command]
             case _:
-                # The session has expired: nobody knows what became of the command.
+                # The session has expired, so the command's outcome is unknown.
                 self._give_up()
 
     def _again(self, operation: Operation) -> None:
@@ -155,26 +155,25 @@ class Client:
 
 
 class Clients:
-    """All clients, and the history of what they did."""
+    """All clients of a run, and the history of their operations."""
 
     def __init__(self, world: Service, most: int | None) -> None:
         self.world = world
         self.history: list[Operation] = []
         self.open = True
-        """They still begin operations."""
+        """Whether clients may start new operations."""
         self.over = False
-        """They ask for nothing any more."""
+        """Whether clients have stopped sending requests, including retries."""
         self._most = most
         self._keys = world.scenario.keys
         self.clients = [Client(number, self) for number in range(world.scenario.clients)]
 
     def start(self) -> None:
-        """Let all clients begin."""
         for client in self.clients:
             self.world.after(0.0, client.turn)
 
     def new_operation(self, client: Client, drawn: float) -> Operation:
-        """Return the next operation of a client, and note it."""
+        """Create a client's next operation and add it to the history."""
         number = len(self.history)
         epoch = number // (OPERATIONS_A_KEY * self._keys)
         key = b"k%d" % (epoch * self._keys + number % self._keys)
@@ -186,7 +185,7 @@ class Clients:
         return operation
 
     def fresh_write(self) -> Operation:
-        """Return a write of nobody in particular; who asks for it may ask again."""
+        """Create a write that belongs to no client. The caller sends it and handles retries."""
         number = len(self.history)
         operation = Operation(len(self.clients), number, b"last", True, False, self.world.now)
         self.history.append(operation)
@@ -200,7 +199,7 @@ class Clients:
         index: Index,
         hint: ServerId | None,
     ) -> None:
-        """Hand an answer to the client it is for."""
+        """Route a response to its client."""
         if operation.client == len(self.clients):
             if accepted:
                 operation.returned, operation.position = self.world.now, index

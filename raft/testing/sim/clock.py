@@ -1,4 +1,4 @@
-"""The clock of one simulated server, which may run fast, slow, or not at all."""
+"""A simulated server's clock, which can run fast, run slow or stop."""
 
 from __future__ import annotations
 
@@ -15,19 +15,19 @@ class LocalClock:
         self._rate = 1.0
 
     def at(self, now: float) -> float:
-        """Return what the server's clock says at the simulation's ``now``."""
+        """Return the local time at simulation time ``now``."""
         return self._local + (now - self._since) * self._rate
 
     def when(self, local: float) -> float:
-        """Return when the server's clock says ``local``: infinity if it stands still."""
+        """Return the simulation time at which the clock shows ``local``; infinity if frozen."""
         if not self._rate:
             return math.inf
         return self._since + (local - self._local) / self._rate
 
     def set_rate(self, rate: float, now: float) -> None:
-        """Let the clock run ``rate`` times as fast from ``now`` on; it does not jump."""
+        """Run the clock at ``rate`` times simulation speed from ``now`` on, without a jump."""
         self._local, self._since, self._rate = self.at(now), now, rate
 
     def jump(self, by: float, now: float) -> None:
-        """Let the clock jump forward by some seconds; a monotonic one never goes back."""
+        """Advance the clock by ``by`` seconds. It is monotonic, so a negative jump is ignored."""
         self._local, self._since = self.at(now) + max(0.0, by), now

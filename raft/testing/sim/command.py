@@ -1,4 +1,4 @@
-"""What ``raft sim`` does; ``raft.cli.sim`` describes its command line."""
+"""The implementation of ``raft sim``. ``raft.cli.sim`` defines its command line."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from raft.testing.sim.run import Outcome
 from raft.testing.sim.shrink import shrink
 
 ESCAPED = 1
-"""Exit status if a mutant is caught by nothing."""
+"""The exit status if a mutant is not caught."""
 MUTANT_SEEDS = 1000
 
 MUTANTS_HEAD = ("| mutant | what it breaks | caught by | seeds |", "| --- | --- | --- | --- |")
@@ -38,7 +38,7 @@ def run_command(options: argparse.Namespace) -> int:
         return _list({name: kind.description for name, kind in KINDS.items()})
     if options.mutant == "list":
         return _list({name: (mutant.__doc__ or "") for name, mutant in ALL_MUTANTS.items()})
-    if options.mutant == "wiped-disk-kept":  # Servers survive this now: it is an ordinary fault.
+    if options.mutant == "wiped-disk-kept":  # Servers survive this, so it is an ordinary fault.
         from raft.deprecated.lookup import warn_about
 
         warn_about("raft sim --mutant wiped-disk-kept")
@@ -91,7 +91,7 @@ def _order(options: argparse.Namespace, mutant: str | None) -> Order:
 
 
 def _tell(outcome: Outcome, order: Order) -> None:
-    """Shrink a failure, and print how to repeat it and what happens in it."""
+    """Shrink a failure, then print the command that reproduces it and its last events."""
     assert outcome.failure is not None
     print(f"\nseed {outcome.plan.scenario.seed}: {outcome.failure.text}\n")
     if order.keep is None:
@@ -111,7 +111,7 @@ def _tell(outcome: Outcome, order: Order) -> None:
 
 
 def _mutants(options: argparse.Namespace) -> int:
-    """Print the table mutant → caught by → after how many seeds, as Markdown."""
+    """Print a Markdown table of the mutants, with the invariant and first seed that catch each."""
     print(*MUTANTS_HEAD, sep="\n")
     escaped = []
     for name, mutant in ALL_MUTANTS.items():
@@ -137,7 +137,7 @@ def what_it_breaks(mutant: type) -> str:
 
 
 def caught_by(first: Outcome) -> tuple[str, str]:
-    """Return what catches a mutant, and the first seed that shows it."""
+    """Return the invariant that caught a mutant, and the seed."""
     assert first.failure is not None
     invariant = first.failure.invariant
     return "the core itself" if invariant == "core" else invariant, str(first.plan.scenario.seed)

@@ -1,4 +1,4 @@
-"""Where simulated servers keep their state, and how it is lost."""
+"""The disks of simulated servers, and their faults."""
 
 from __future__ import annotations
 
@@ -30,61 +30,61 @@ class ServerDisk(Protocol):
     """The disk of one server. It outlives the server's crashes."""
 
     harm: Harm
-    """Whether what it holds can still be trusted. A store that has read all of it has judged."""
+    """The worst damage since a server last started from this disk."""
     known: KnownDisks
-    """By which disks the servers are known, as the last one that opened it read it."""
+    """The disk IDs, as of the last ``open``."""
 
     def open(self) -> tuple[LogStore, Recovered]:
-        """Return the store of a server that starts, loaded.
+        """Open and load the store for a starting server.
 
-        Raises StorageError, and Violation if the disk gave no reason for one.
+        Raises StorageError, or Violation if the store fails although the disk had no fault.
         """
 
     def kill(self) -> None:
         """End the process that uses the disk."""
 
     def power_loss(self, under_way: Save | None, store: LogStore | None) -> bool:
-        """Lose what is not synced, in the middle of a save; tell whether that was done before."""
+        """Cut the power during a save, losing unsynced data. Return whether the save completed."""
 
     def flip_bit(self, place: float) -> None:
-        """Damage what is stored, at ``place`` from 0 (the beginning) to 1 (the end).
+        """Corrupt the stored data at ``place``, from 0 (the start) to 1 (the end).
 
-        The next store begins to recover from it, if it cannot read all that was stored.
+        If that makes data unreadable, the server starts recovery after the next ``open``.
         """
 
     def set_full(self, full: bool) -> None:
-        """Let every write fail, or let writes succeed again."""
+        """Make every write fail with a full disk, or stop doing so."""
 
     def fail_sync(self) -> None:
-        """Let the next fsync fail."""
+        """Make the next fsync fail."""
 
     def fail_write(self) -> None:
-        """Let the next write fail."""
+        """Make the next write fail."""
 
     def fail_opening(self) -> None:
-        """Let a call fail that the next opening makes."""
+        """Make one file system call of the next ``open`` fail."""
 
     def cut_opening(self, calls: int) -> None:
-        """Let the power fail during the next opening, after ``calls`` that change something."""
+        """Cut the power during the next ``open``, after ``calls`` modifying calls."""
 
     def limit_writes(self, longest: int | None) -> None:
-        """Let a call write no more bytes than these, or as many as it is given."""
+        """Limit each write call to ``longest`` bytes. None removes the limit."""
 
     def spoil(self, how: str, place: float) -> bool:
-        """Damage a sector or a file at ``place``, from 0 to 1; False: there is none of that."""
+        """Corrupt a sector or file at ``place``, from 0 to 1. Return False if nothing changed."""
 
     def copy(self) -> object:
-        """Return a copy of all that it holds."""
+        """Return a backup of the disk's content."""
 
     def replace(self, copy: object) -> None:
-        """Put a copy of an older state in its place."""
+        """Restore a backup made by ``copy``."""
 
     def lose(self) -> None:
-        """Put an empty disk in its place."""
+        """Replace the disk with an empty one."""
 
 
 class WalDisk:
-    """A disk as ``raft serve`` uses it: a ``Wal``, on a machine whose power can be cut."""
+    """A ``ServerDisk`` that runs the real ``Wal`` on a ``SimulatedDisk``."""
 
     def __init__(
         self,
@@ -102,10 +102,9 @@ class WalDisk:
         self._machine = SimulatedDisk(random)
         self._calls_left: int | None = None
         self._before: dict[Path, bytes] = {}
-        """The files as the last process found them."""
+        """The files as of the last ``open``: the source of stale sectors."""
 
     def open(self) -> tuple[LogStore, Recovered]:
-        """Return the log, loaded."""
         machine = self._machine
         refusals = machine.refusals
         machine.calls_left, self._calls_left = self._calls_left, None
@@ -138,7 +137,6 @@ class WalDisk:
         return {path: self._machine.content(path) for path in self._machine.paths()}
 
     def power_loss(self, under_way: Save | None, store: LogStore | None) -> bool:
-        """Cut the power somewhere in the middle of a save; tell whether it was done before."""
         done = False
         if under_way is not None and store is not None:
             self._machine.calls_left = self._random.randrange(4)
@@ -153,16 +151,16 @@ class WalDisk:
         return done
 
     def kill(self) -> None:
-        """End the process: what it wrote is there."""
+        """End the process. Its writes survive."""
         self._machine.kill()
 
     def flip_bit(self, place: float) -> None:
-        """Flip a bit of a file."""
+        """Flip a bit of a random file."""
         files = self._files()
         if not files:
             return
         path = self._random.choice(sorted(files))
-        # Mostly where something is written.
+        # Usually aim at written data rather than at the preallocated zeros.
         content = files[path]
         end = len(content.rstrip(b"\0")) if self._random.random() < 0.9 else len(content)
         self._machine.flip(path, int(place * end * 8))
@@ -170,7 +168,7 @@ class WalDisk:
             self.harm = Harm.NOTICED
 
     def spoil(self, how: str, place: float) -> bool:
-        """Damage a file, if there is one with anything in it."""
+        """Corrupt a random non-empty file. ``how`` is the name of the fault."""
         files = {path: content for path, content in self._files().items() if content}
         if not files:
             return False
@@ -200,45 +198,37 @@ class WalDisk:
         return True
 
     def copy(self) -> object:
-        """Return all files."""
         return self._files()
 
     def replace(self, copy: object) -> None:
-        """Put other files in place of these."""
         assert isinstance(copy, dict)
         self._machine.replace_all(copy)
 
     def lose(self) -> None:
-        """Put an empty directory in place of this one."""
         self._machine.replace_all({})
         self.known = KnownDisks()
         self.harm = Harm.LOST
 
     def set_full(self, full: bool) -> None:
-        """Leave no room for another byte, or all there is."""
         self._machine.capacity = 0 if full else None
 
     def fail_sync(self) -> None:
-        """Let the next fsync fail."""
         self._machine.fail("sync")
 
     def fail_write(self) -> None:
-        """Let the next write fail."""
         self._machine.fail("write_at")
 
     def fail_opening(self) -> None:
-        """Let a file not be read, not be opened for want of a descriptor, or not be found."""
+        """Make a read, an open or a directory listing fail."""
         call, error = self._random.choice(
             (("read", errno.EIO), ("open", errno.EMFILE), ("names", errno.EIO))
         )
         self._machine.fail(call, error)
 
     def cut_opening(self, calls: int) -> None:
-        """Cut the power then."""
         self._calls_left = calls
 
     def limit_writes(self, longest: int | None) -> None:
-        """Let writes be short."""
         self._machine.longest_write = longest
 
 
@@ -247,7 +237,7 @@ def _over(content: bytes, start: int, sector: bytes) -> bytes:
 
 
 class MemoryDisk:
-    """A disk that is a ``MemoryStore``: a save is on it at once, or not at all."""
+    """A ``ServerDisk`` backed by a ``MemoryStore``, on which saves are atomic."""
 
     def __init__(self) -> None:
         self.harm = Harm.NONE
@@ -256,7 +246,6 @@ class MemoryDisk:
         self._full = self._fails = self._fails_to_open = False
 
     def open(self) -> tuple[LogStore, Recovered]:
-        """Return the store, as it was left."""
         if self._fails_to_open:
             self._fails_to_open = False
             raise StorageError("input/output error")
@@ -266,11 +255,11 @@ class MemoryDisk:
         """Lose nothing."""
 
     def power_loss(self, under_way: Save | None, store: LogStore | None) -> bool:
-        """Lose nothing: what was saved was synced."""
+        """Lose nothing: every completed save is durable."""
         return False
 
     def flip_bit(self, place: float) -> None:
-        """Lose the entries from there on, and if it is early enough the snapshot, too."""
+        """Lose the entries from ``place`` on, and for a small ``place`` the snapshot too."""
         found = self._store.load()
         hard_state = recovering.begin(found.hard_state)
         if found.snapshot is not None and place < 0.3:
@@ -285,47 +274,40 @@ class MemoryDisk:
         return False
 
     def copy(self) -> object:
-        """Return what is stored."""
         return deepcopy(self._store)
 
     def replace(self, copy: object) -> None:
-        """Put another store in place of this one."""
         assert isinstance(copy, MemoryStore)
         self._store = copy
 
     def lose(self) -> None:
-        """Put an empty store in place of this one."""
         self._store, self.known = self._new()
         self.harm = Harm.LOST
 
     def _new(self) -> tuple[MemoryStore, KnownDisks]:
-        # Numbers of different servers are never compared.
+        # The IDs of different servers' disks are never compared, so they may coincide.
         return MemoryStore(), KnownDisks(next(self._numbers))
 
     def set_full(self, full: bool) -> None:
-        """Let every save fail, or let them succeed again."""
         self._full = full
 
     def fail_sync(self) -> None:
-        """Let the next save fail."""
         self._fails = True
 
     def fail_write(self) -> None:
-        """Let the next save fail."""
         self._fails = True
 
     def fail_opening(self) -> None:
-        """Let the next opening fail."""
         self._fails_to_open = True
 
     def cut_opening(self, calls: int) -> None:
-        """Do nothing: to open it changes nothing."""
+        """Do nothing: opening writes nothing."""
 
     def limit_writes(self, longest: int | None) -> None:
-        """Do nothing: all is written at once."""
+        """Do nothing: saves are atomic."""
 
     def before_save(self) -> None:
-        """Raise what the disk has in store."""
+        """Raise StorageError if a fault is active."""
         if self._full:
             raise StorageError("no space left on the disk")
         if self._fails:
@@ -334,14 +316,13 @@ class MemoryDisk:
 
 
 class _Checked:
-    """A store on a disk that may refuse."""
+    """A ``MemoryStore`` whose saves are subject to the faults of a ``MemoryDisk``."""
 
     def __init__(self, disk: MemoryDisk, store: MemoryStore) -> None:
         self._disk = disk
         self._store = store
 
     def load(self) -> Recovered:
-        """Return what is stored."""
         return self._store.load()
 
     def save(
@@ -351,9 +332,8 @@ class _Checked:
         entries: Sequence[Entry],
         snapshot: Snapshot | None = None,
     ) -> None:
-        """Store it. Raises StorageError if the disk is full, or its fsync fails."""
         self._disk.before_save()
         self._store.save(hard_state, first_index, entries, snapshot)
 
     def close(self) -> None:
-        """Let go of nothing."""
+        """Do nothing: there are no files or locks."""

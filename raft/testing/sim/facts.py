@@ -1,7 +1,7 @@
-"""What is known of simulated servers, and what a broken promise is.
+"""The checker's model of each simulated server.
 
-:class:`Facts` is what is known of one server, from what it told of itself, independently of
-what its core believes.
+:class:`Facts` is derived from a server's events, messages and saves, independently of the state
+inside its core.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from raft.testing.sim.chains import EMPTY, Prefix
 
 
 class Violation(SafetyViolation):
-    """A promise is broken; ``invariant`` names it."""
+    """An invariant is violated. ``invariant`` is its name."""
 
     def __init__(self, invariant: str, what: str) -> None:
         super().__init__(f"{invariant}: {what}")
@@ -30,7 +30,7 @@ class Violation(SafetyViolation):
 
 @value
 class Save:
-    """What a store is asked to keep."""
+    """The arguments of one ``LogStore.save``."""
 
     hard_state: HardState | None
     first_index: Index
@@ -38,44 +38,44 @@ class Save:
     snapshot: Snapshot | None
 
     def to(self, store: LogStore) -> None:
-        """Do it. Raises StorageError."""
+        """Write to ``store``. Raises StorageError."""
         store.save(self.hard_state, self.first_index, self.entries, self.snapshot)
 
 
 class Harm(enum.Enum):
-    """What happened to a disk that no disk may do."""
+    """The kind of damage that a disk has suffered."""
 
     NONE = enum.auto()
-    """Crashes and power cuts at most."""
+    """None beyond crashes and power cuts."""
     NOTICED = enum.auto()
-    """A bit flipped: a store must refuse, or find what was there."""
+    """A flipped bit. The store must detect it, or load the correct state."""
     UNNOTICED = enum.auto()
-    """What is lost may look as if it had never been synced: a store may find an older state."""
+    """Lost data that may look as if it was never synced. The store may load an older state."""
     LOST = enum.auto()
-    """Another disk is in its place, an empty one."""
+    """The disk was replaced with an empty one."""
 
 
 @dataclass(slots=True)
 class Facts:
-    """What one server has told of itself. Lists of prefixes are by index, from 0."""
+    """The observed state of one server. Each log is a list of prefix IDs, indexed from 0."""
 
     server: ServerId
     chain: list[Prefix] = field(default_factory=lambda: [EMPTY])
-    """Its log, since the beginning of time: what it compacted away included."""
+    """The whole log, including compacted entries."""
     durable: list[Prefix] = field(default_factory=lambda: [EMPTY])
-    """Its log as it would be found after a crash."""
+    """The log that would survive a crash."""
     hard_state: HardState = field(default_factory=HardState)
-    """On its disk."""
+    """The hard state on disk."""
     interrupted: tuple[list[Prefix], HardState] | None = None
-    """What its disk would hold if the save had been completed that the power cut off."""
+    """The disk's content if an interrupted save turns out to have completed."""
     damaged: bool = False
-    """Its disk may have lost anything but term and vote, which it has not seen yet."""
+    """Whether the disk has been damaged since the server last started."""
     lost: list[list[Prefix]] = field(default_factory=list)
-    """The logs that were on its disk before each damage from which it still recovers."""
+    """The durable log before each damage from which the server is still recovering."""
     votes: dict[Term, ServerId] = field(default_factory=dict)
-    """The candidates that it has told that it votes for them."""
+    """The votes that the server has sent, by term."""
     forgotten: bool = False
-    """It has forgotten its votes, and does not count again yet."""
+    """Whether the server has lost its votes and does not yet count toward quorums again."""
     forgotten_votes: set[tuple[Term, ServerId]] = field(default_factory=set)
     configurations: list[tuple[Index, Configuration]] = field(default_factory=list)
     term: Term = Term(0)
@@ -84,33 +84,33 @@ class Facts:
     applied: Index = Index(0)
     reads: dict[int, Index] = field(default_factory=dict)
     patient: bool = False
-    """When it was asked for a vote last, it had another leader."""
+    """Whether it knew of another live leader when it last got a vote or pre-vote request."""
     sent_back: Counter[tuple[ServerId, Term]] = field(default_factory=Counter)
-    """How often a follower sent it back in a term that it led."""
+    """How often each follower made it lower nextIndex, per term that it led."""
     transfer_ended_at: Index | None = None
-    """Where its log ended when it gave up to hand over leadership; None while it does so."""
+    """Its last log index when its leadership transfer ended. None while one is in progress."""
 
     @property
     def configuration(self) -> Configuration:
-        """The configuration that counts: the latest in the log."""
+        """The configuration in effect: the latest in the log."""
         return self.configurations[-1][1]
 
     @property
     def may_lack(self) -> bool:
-        """It may lack what was on its disk before that was damaged, or lost."""
+        """Whether the server may lack data that it had before its disk was damaged or lost."""
         return self.damaged or self.forgotten or self.hard_state.recovering > 0
 
     @property
     def copies(self) -> list[list[Prefix]]:
-        """The logs that count as its copy.
+        """The logs that count as this server's replica.
 
-        What a server lost that recovers still counts: no leader is elected by its vote. What it
-        stores meanwhile does not, if it has forgotten its votes.
+        Lost entries still count while the server is recovering, because it does not vote until
+        then. Entries stored in the meantime do not count if it has also lost its votes.
         """
         return self.lost if self.forgotten else [self.durable, *self.lost]
 
     def forget(self) -> None:
-        """Note that it knows nothing of what it promised."""
+        """Record that the server has lost its votes and its log."""
         if not self.forgotten:
             self.lost.append(self.durable)
         self.forgotten = True
@@ -118,7 +118,7 @@ class Facts:
         self.votes = {}
 
     def tell_vote(self, term: Term, candidate: ServerId) -> None:
-        """Note that it tells its vote, and check that it may (7, 16, 33)."""
+        """Record a vote that the server sends, and check that it may send it (7, 16, 33)."""
         if self.forgotten and candidate != self.server:
             raise Violation("33 forgotten promises", f"S{self.server} lost its disk, and votes")
         if (earlier := self.votes.setdefault(term, candidate)) != candidate:
@@ -136,10 +136,10 @@ class Facts:
             )
 
     def has_voted(self, term: Term, candidate: ServerId) -> bool:
-        """Tell whether it told a candidate that it votes for it, forgotten since or not."""
+        """Return whether the server sent this vote, even if it has forgotten it since."""
         return self.votes.get(term) == candidate or (term, candidate) in self.forgotten_votes
 
     def may_count(self, commit: Index) -> list[Configuration]:
-        """Return the configurations that may count when entries behind ``commit`` are lost."""
+        """Return the configurations that could apply if entries after ``commit`` are lost."""
         later = sum(index > commit for index, _ in self.configurations)
         return [configuration for _, configuration in self.configurations[-later - 1 :]]

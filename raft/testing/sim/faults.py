@@ -1,7 +1,7 @@
-"""The faults of a run: an explicit list, drawn from the seed.
+"""The kinds of faults, and the schedule of faults that a seed generates.
 
-A run is a scenario and such a list, so any part of the list is a run too: that is what a
-failing one is shrunk by. Each fault ends by itself, and takes its end with it when it goes.
+A run is a scenario plus an explicit list of faults, so any sublist is also a valid run; shrinking
+relies on this. Each fault carries its own duration, so removing a fault also removes its end.
 """
 
 from __future__ import annotations
@@ -17,24 +17,24 @@ from raft.testing.sim.chance import Chance
 from raft.testing.sim.scenario import MAX_SKEW, Scenario
 
 LEADER = ServerId(0)
-"""In place of a server: the leader at the time when the fault begins."""
+"""A placeholder for whichever server is leader when the fault starts."""
 
 SPARES = 3
-"""Servers that stand by to become members."""
+"""The number of spare servers that can become members."""
 
 CALM = 16
-"""Election timeouts without a new fault, after each ``SHORT`` seconds of faults.
+"""The number of election timeouts without new faults after every ``SHORT`` seconds of faults.
 
-The last faults end in them, and the cluster gets to work. Otherwise a long run with many faults
-would have no leader."""
+This lets the last faults end and the cluster make progress. Otherwise a long run with many faults
+would never have a leader."""
 
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """Something that goes wrong, or that people do, from ``at`` on for ``lasts`` seconds."""
+    """A failure or an operator action that starts at ``at`` and lasts ``lasts`` seconds."""
 
     number: int
-    """In the list of all faults of its seed."""
+    """Identifies the fault among those of its seed."""
     at: float
     kind: str
     lasts: float
@@ -51,23 +51,23 @@ class Fault:
 
 
 Parts = tuple[tuple[ServerId, ...], float, float]
-"""Servers, amount, and how long it lasts."""
+"""A fault's servers, amount and duration."""
 
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """A kind of faults: in words, and how one is drawn."""
+    """A kind of fault: a template for its description, and a function that draws its parameters."""
 
     words: str
     draw: Callable[[Random, Scenario], Parts]
     weight: int = 1
-    """How often it is drawn, compared with others."""
+    """Its relative frequency."""
     extra: bool = False
-    """It is drawn beside the others, so that to know of it changes none of them."""
+    """Whether it is drawn in a separate pass, so that it does not change a seed's other faults."""
 
     @property
     def description(self) -> str:
-        """What it does, to no server in particular."""
+        """The template with generic words in place of servers and amounts."""
         blanks = {"{0}": "a server", "{1}": "another", "{all}": "some servers"}
         return re.sub(r"\{[^}]*\}", lambda blank: blanks.get(blank[0], "N"), self.words)
 
@@ -89,7 +89,7 @@ def _all(draw: Random, scenario: Scenario) -> tuple[ServerId, ...]:
 
 
 def _while(draw: Random, scenario: Scenario) -> float:
-    """From a fraction of an election timeout to several."""
+    """Draw a duration, from a fraction of an election timeout to several."""
     return scenario.election_timeout * float(draw.choice((0.3, 1, 3, 8)))
 
 
@@ -138,68 +138,68 @@ def _extra(words: str, draw: Callable[[Random, Scenario], Parts]) -> Kind:
 
 
 KINDS: Mapping[str, Kind] = {
-    "crash": Kind("{0} is killed, and is down", _on_one(), weight=2),
-    "power": Kind("{0} loses power, at once or when it stores, and is down", _on_one(), weight=2),
-    "blackout": Kind("all servers lose power, at once or when they store, and are down", _on_all),
-    "pause": Kind("{0} is stopped", _on_one()),
-    "freeze": Kind("{0} is stopped, and its clock", _on_one()),
-    "clock": Kind("the clock of {0} runs at {amount:g} of its speed", _skew),
+    "crash": Kind("{0} is killed and stays down", _on_one(), weight=2),
+    "power": Kind("{0} loses power, now or in its next save, and stays down", _on_one(), weight=2),
+    "blackout": Kind("all servers lose power, now or in their next save, and stay down", _on_all),
+    "pause": Kind("{0} is paused", _on_one()),
+    "freeze": Kind("{0} is paused with its clock frozen", _on_one()),
+    "clock": Kind("the clock of {0} runs at {amount:g} times normal speed", _skew),
     "isolate": Kind("{0} is cut off", _on_one()),
-    "deaf": Kind("nothing reaches {0}", _on_one()),
-    "mute": Kind("nothing that {0} sends arrives", _on_one()),
-    "one-way": Kind("nothing arrives from {0} at {1}", _pair),
+    "deaf": Kind("all messages to {0} are dropped", _on_one()),
+    "mute": Kind("all messages from {0} are dropped", _on_one()),
+    "one-way": Kind("all messages from {0} to {1} are dropped", _pair),
     "halves": Kind("{all} are cut off from the others", _on_some),
-    "bridge": Kind("two halves of {all} hear of each other only by {0}", _on_all),
-    "ring": Kind("each of {all} hears only its neighbours", _on_all),
-    "flapping": Kind("{all} are cut off from the others, on and off", _on_some),
-    "swizzle": Kind("{all} are cut off one by one, and come back in another order", _on_all),
-    "stall": Kind("messages of {0} wait", _on_one()),
+    "bridge": Kind("two halves of {all} are connected only through {0}", _on_all),
+    "ring": Kind("each of {all} reaches only its two neighbours", _on_all),
+    "flapping": Kind("{all} are intermittently cut off from the others", _on_some),
+    "swizzle": Kind("{all} are cut off one by one, then reconnected in random order", _on_all),
+    "stall": Kind("messages from {0} are held", _on_one()),
     "loss": Kind("{percent} % of all messages are lost", _everywhere((0.05, 0.3, 0.8))),
-    "duplicate": Kind("{percent} % of all messages come twice", _everywhere((0.1, 0.5))),
+    "duplicate": Kind("{percent} % of all messages are duplicated", _everywhere((0.1, 0.5))),
     "reorder": Kind("messages take up to {amount:g} s longer", _everywhere((0.02, 0.1, 0.5))),
-    "slow-disk": Kind("the disk of {0} takes up to {amount:g} s", _on_one((0.01, 0.1, 0.5))),
+    "slow-disk": Kind("each save of {0} takes up to {amount:g} s", _on_one((0.01, 0.1, 0.5))),
     "full-disk": Kind("the disk of {0} is full", _on_one()),
-    "bad-sync": Kind("the next fsync of {0} fails; it is down", _on_one()),
-    "damage": Kind("a bit on the disk of {0} flips, and it starts again", _at_once),
-    "members": Kind("the members change", _at_once, weight=4),
+    "bad-sync": Kind("the next fsync of {0} fails, and it goes down", _on_one()),
+    "damage": Kind("a bit flips on the disk of {0}, and it restarts", _at_once),
+    "members": Kind("the membership changes", _at_once, weight=4),
     "snapshot": Kind("{0} takes a snapshot", _at_once),
     "lag": Kind("{0} is cut off, and all others take snapshots", _on_one()),
-    "transfer": Kind("leadership goes to {0}", _at_once, weight=2),
+    "transfer": Kind("leadership is transferred to {0}", _at_once, weight=2),
     "campaign": Kind("{0} starts an election", _at_once),
     "forget-leader": Kind("{0} forgets its leader", _at_once),
-    "corrupt": _extra("bytes change in {percent} % of all messages", _everywhere((0.01, 0.1))),
-    "reset": _extra("all connections of {0} are lost, with what is on its way", _at_once),
+    "corrupt": _extra("{percent} % of all messages are corrupted", _everywhere((0.01, 0.1))),
+    "reset": _extra("all connections of {0} are reset, losing the messages in flight", _at_once),
     "bandwidth": _extra(
-        "{0} sends each other server {amount:g} bytes a second", _on_one((1000, 5000, 50_000))
+        "each link from {0} is limited to {amount:g} bytes/s", _on_one((1000, 5000, 50_000))
     ),
     "clock-jump": _extra("the clock of {0} jumps forward by {amount:g} s", _jump),
-    "clock-back": _extra("the time of {0} goes back: its monotonic clock stands still", _on_one()),
+    "clock-back": _extra("the time of {0} is set back: its monotonic clock is frozen", _on_one()),
     "slow-node": _extra("every turn of {0} takes {amount:g} s", _on_one((0.001, 0.01, 0.05))),
-    "power-again": _extra("{0} loses power, and again while it starts", _place),
-    "bad-start": _extra("{0} is killed, and cannot read its disk when it starts", _on_one()),
-    "bad-write": _extra("the next write of {0} fails; it is down", _on_one()),
-    "short-write": _extra("{0} writes at most {amount:g} bytes at once", _on_one((100, 1000))),
-    "bad-sector": _extra("a sector on the disk of {0} is zeros or rubbish", _at_once),
-    "stale-sector": _extra("a sector on the disk of {0} is as it was before", _at_once),
-    "misdirected": _extra("a sector on the disk of {0} was written over another", _at_once),
-    "truncate": _extra("a file on the disk of {0} loses its end", _at_once),
-    "replace": _extra("{0} loses its disk, and a new server takes its place", _place),
-    "members-down": _extra("{all} are down, and the members change", _on_some),
+    "power-again": _extra("{0} loses power, and loses it again during its restart", _place),
+    "bad-start": _extra("{0} is killed, and cannot read its disk when it restarts", _on_one()),
+    "bad-write": _extra("the next write of {0} fails, and it goes down", _on_one()),
+    "short-write": _extra("{0} writes at most {amount:g} bytes per call", _on_one((100, 1000))),
+    "bad-sector": _extra("a sector on the disk of {0} is zeroed or garbled", _at_once),
+    "stale-sector": _extra("a sector on the disk of {0} reverts to older content", _at_once),
+    "misdirected": _extra("a sector on the disk of {0} is written over another", _at_once),
+    "truncate": _extra("a file on the disk of {0} is truncated", _at_once),
+    "replace": _extra("{0} loses its disk, and a new server replaces it", _place),
+    "members-down": _extra("the membership changes while {all} are down", _on_some),
     "backlog": _extra(
-        "{0} is cut off, then stopped while the others take snapshots; what waits comes at once, "
-        "and it is killed",
+        "{0} is cut off, then paused while the others take snapshots; it processes its backlog "
+        "at once and is killed",
         _on_one(),
     ),
-    "lost-disk": _extra("{0} loses its disk, and starts with an empty one", _place),
-    "move": _extra("{0} is killed, and starts at another address", _on_one()),
+    "lost-disk": _extra("{0} loses its disk, and restarts with an empty one", _place),
+    "move": _extra("{0} is killed, and restarts at another address", _on_one()),
 }
-"""All kinds of faults, by the name under which they are known everywhere."""
+"""All kinds of faults, by the name that ``--faults`` accepts."""
 
 
 def plan(scenario: Scenario, kinds: Collection[str] | None = None) -> tuple[Fault, ...]:
-    """Return the faults of a scenario, in the order of their beginnings.
+    """Return the faults of a scenario, sorted by start time.
 
-    Only ``kinds``, if given; else the seed chooses which kinds take part.
+    They are drawn from ``kinds``, or by default from a subset of kinds that the seed chooses.
     """
     chance = Chance(scenario.seed)
     slots = max(1, int(scenario.seconds / scenario.pace))

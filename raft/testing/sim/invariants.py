@@ -1,9 +1,9 @@
-"""What Raft promises, checked after every event, over all servers and across crashes.
+"""Raft's invariants, checked after every event, across all servers and across crashes.
 
-Every promise is a fact that may be stated once (who leads a term, who has a server's vote,
-which log an index and a term name, what is committed at an index); a second, different
-statement breaks it. So each check costs a look-up, however long the run is. The numbers are
-those of the table in ``tests/README.md``.
+Each invariant is a write-once fact: the leader of a term, a server's vote, the log that ends at an
+index and term, the entry committed at an index. Observing a second, different value is a violation,
+so each check costs one lookup however long the run is. The numbers refer to the table of invariants
+in ``tests/README.md``.
 """
 
 from __future__ import annotations
@@ -58,25 +58,25 @@ from raft.testing.safety import majorities_overlap
 from raft.testing.sim.chains import EMPTY, Chains, Prefix
 from raft.testing.sim.facts import Facts, Harm, Save, Violation
 
-# Asked for at nearly every event, and slow to look up (Python 3.11).
+# Used at nearly every event, and enum lookups are slow in Python 3.11.
 _LEADER: Final = Role.LEADER
 _CONFIGURATION: Final = EntryKind.CONFIGURATION
 
 
 class Invariants:
-    """All promises over one run. Methods raise :class:`Violation`."""
+    """Checks all invariants over one run. Its methods raise :class:`Violation`."""
 
     def __init__(self, first: Configuration) -> None:
         self.chains = Chains()
         self.facts: dict[ServerId, Facts] = {}
         self.committed: list[Prefix] = [EMPTY]
-        """What is committed, by index."""
+        """The committed log, as prefix IDs by index."""
         self.configurations: list[tuple[Index, Configuration]] = [(Index(0), first)]
         """The configurations that are committed."""
         self.coverage: Counter[str] = Counter()
-        """How often each remarkable state was reached."""
+        """How often each state in ``STATES`` was reached."""
         self.checked = 0
-        """Events and messages that were looked at."""
+        """The number of events and messages checked."""
         self._committed_in: list[Term] = [Term(0)]
         self._leader: dict[Term, ServerId] = {}
         self._prefix: dict[tuple[int, int], Prefix] = {}
@@ -84,7 +84,7 @@ class Invariants:
         self._states: dict[Index, bytes] = {}
         self._floor: dict[int, Index] = {}
         self.effects: dict[bytes, Index] = {}
-        """At which index each command took effect."""
+        """The index at which each command took effect."""
         self._on_event: Mapping[type, Callable[[Facts, Core, Any], None]] = {
             RoleChanged: self._role_changed,
             TermChanged: self._term_changed,
@@ -115,9 +115,9 @@ class Invariants:
     # --- Inputs ------------------------------------------------------------------------------
 
     def started(self, server: ServerId, found: Recovered, first: Configuration, harm: Harm) -> bool:
-        """Note that a server starts from what its disk holds, and check that it is all there.
+        """Record that a server starts, and check that it loaded everything that it had synced.
 
-        False: it is an older state of a disk that was harmed so that this could not be noticed.
+        Return False if it loaded an older state because of damage that no store can detect.
         """
         facts = self.facts.setdefault(server, Facts(server))
         if harm is Harm.LOST:
@@ -129,7 +129,7 @@ class Invariants:
         allowed = [(facts.durable, facts.hard_state)]
         if facts.interrupted is not None:
             (durable, hard_state), facts.interrupted = facts.interrupted, None
-            # All of it, or term and vote alone.
+            # An interrupted save may have stored everything, or only the hard state.
             allowed += [(durable, hard_state), (facts.durable, hard_state)]
         states = [hard_state for _, hard_state in allowed]
         if (
@@ -153,7 +153,7 @@ class Invariants:
     def _check_older(
         self, server: ServerId, chain: list[Prefix], found: HardState, newest: list[HardState]
     ) -> None:
-        """Check that a harmed disk holds nothing that never was there."""
+        """Check that a damaged disk yields only a state that once existed."""
         index = len(chain) - 1
         term = self.chains.terms[chain[index]]
         known = (
@@ -166,7 +166,7 @@ class Invariants:
         self.coverage["older state found on a harmed disk"] += 1
 
     def happened(self, core: Core, events: Sequence[CoreEvent]) -> None:
-        """Check what one server just did."""
+        """Check a server's latest events."""
         facts = self.facts[core.config.server]
         handlers = self._on_event
         self.checked += len(events)
@@ -176,7 +176,7 @@ class Invariants:
                 handler(facts, core, event)
 
     def said(self, server: ServerId, message: Message) -> None:
-        """Check a message that leaves a server."""
+        """Check an outgoing message."""
         self.checked += 1
         facts = self.facts[server]
         if message.src != server or (
@@ -188,7 +188,7 @@ class Invariants:
             handler(facts, message)
 
     def stored(self, server: ServerId, save: Save) -> bool:
-        """Note what a server's disk holds from now on; tell whether it has recovered by that."""
+        """Record a completed save. Return whether it ends the server's recovery."""
         facts = self.facts[server]
         before = facts.hard_state
         facts.hard_state = self._after_save(facts.durable, save) or before
@@ -198,14 +198,14 @@ class Invariants:
         return over
 
     def interrupted(self, server: ServerId, save: Save) -> None:
-        """Note a save that the power cut off: all of it is there, or nothing."""
+        """Record an interrupted save, which the next start may or may not find on disk."""
         facts = self.facts[server]
         durable = list(facts.durable)
         hard_state = self._after_save(durable, save) or facts.hard_state
         facts.interrupted = durable, hard_state
 
     def applied(self, server: ServerId, first_index: Index, entries: tuple[Entry, ...]) -> None:
-        """Check what a server gives to its state machine."""
+        """Check the entries that a server applies to its state machine."""
         facts = self.facts[server]
         if first_index != facts.applied + 1:
             raise Violation(
@@ -225,11 +225,11 @@ class Invariants:
         facts.applied = last
 
     def restored(self, server: ServerId, index: Index) -> None:
-        """Note that a server's state machine starts anew from a snapshot."""
+        """Record that a server's state machine is restored from a snapshot."""
         self.facts[server].applied = index
 
     def digest(self, server: ServerId, index: Index, digest: int) -> None:
-        """Check the state of a state machine after ``index``: the same on all servers."""
+        """Check that the state machine's digest after ``index`` is the same on all servers."""
         known = self._digest.setdefault(index, digest)
         if known != digest:
             raise Violation(
@@ -238,7 +238,7 @@ class Invariants:
             )
 
     def whole_state(self, server: ServerId, index: Index, state: bytes) -> None:
-        """Check a snapshot: one state for each index, sessions included, taken or restored (22)."""
+        """Check that all snapshots at ``index`` are identical, including their sessions (22)."""
         known = self._states.setdefault(index, state)
         if known != state:
             raise Violation(
@@ -246,7 +246,7 @@ class Invariants:
             )
 
     def took_effect(self, server: ServerId, index: Index, command: bytes) -> None:
-        """Check that a command takes effect once, at one place of the log (20)."""
+        """Check that a command takes effect at only one index (20)."""
         known = self.effects.setdefault(command, index)
         if known != index:
             raise Violation(
@@ -255,7 +255,7 @@ class Invariants:
             )
 
     def read_asked(self, context: int) -> None:
-        """Note when a read began: it must see all that was committed then."""
+        """Record the start of a read, which must see everything committed by now."""
         self._floor[context] = self.commit
 
     def read_answered(self, server: ServerId, read: ReadState) -> None:
@@ -263,7 +263,7 @@ class Invariants:
         self._check_read(server, read.index, self._floor[read.context], "read")
 
     def lease_used(self, server: ServerId, index: Index) -> None:
-        """Check a read that asked nobody (thesis §6.4.1)."""
+        """Check the index from which a lease read is answered (thesis §6.4.1)."""
         self.coverage["lease read"] += 1
         self._check_read(server, index, self.commit, "lease read")
 
@@ -303,7 +303,7 @@ class Invariants:
             raise Violation("1 Election Safety", f"S{other} and S{server} both lead term {term}")
         known = (self.facts.get(s) for s in facts.configuration.members)
         votes = {f.server for f in known if f is not None and f.has_voted(term, server)}
-        # A cluster of one asks nobody, so nothing tells of the leader's vote for itself.
+        # A single-server cluster sends no RequestVote, so its own vote is never observed.
         votes.add(server)
         if not facts.configuration.is_quorum(votes, majority):
             raise Violation(
@@ -351,7 +351,7 @@ class Invariants:
             self.coverage["pre-vote refused"] += 1
 
     def _check_impatient(self, facts: Facts, candidate: ServerId, term: Term) -> None:
-        """Check that a vote, or the promise of one, is not given while a leader is alive (27)."""
+        """Check that no vote or pre-vote is granted while a leader is alive (27)."""
         if facts.patient:
             raise Violation(
                 "27 a leader is not disturbed",
@@ -360,7 +360,7 @@ class Invariants:
             )
 
     def vote_asked(self, request: RequestVote, core: Core, voted_before: ServerId | None) -> None:
-        """Check a vote that was just decided on: the candidate's log is no older (8)."""
+        """Check that a newly granted vote went to a candidate with an up-to-date log (8)."""
         if core.voted_for != request.src or core.term != request.term or voted_before is not None:
             return
         chain = self.facts[core.config.server].chain
@@ -464,7 +464,7 @@ class Invariants:
         elif follower.hard_state.term > leader.term:
             return
         if follower.forgotten:
-            return  # The leader may not have heard of it yet; until then what was lost counts.
+            return  # The leader may not know of the loss yet; until then the lost log counts.
         raise Violation(
             "18 matchIndex",
             f"S{leader.server} leads term {leader.term} and takes S{follower.server} to have "
@@ -472,10 +472,10 @@ class Invariants:
         )
 
     def sent_back(self, refusal: AppendEntriesReply) -> None:
-        """Check that a leader finds where two logs agree in a round trip for each term (29).
+        """Check that a leader finds a follower's matching prefix in one round trip per term (29).
 
-        Each refusal takes a whole term of one of the two logs out of the question (end of
-        §5.3); one more tells how long the follower's log is.
+        Each rejection rules out a whole term of one of the two logs (end of §5.3). One more
+        rejection reports the length of the follower's log.
         """
         leader, follower = self.facts[refusal.dst], self.facts[refusal.src]
         key = (refusal.src, refusal.term)
@@ -490,10 +490,10 @@ class Invariants:
             )
 
     def _handed_over(self, facts: Facts, message: TimeoutNow) -> None:
-        """Check that who is told to take over has the whole log (thesis §3.10) (30).
+        """Check that the target of a TimeoutNow has the leader's whole log (thesis §3.10) (30).
 
-        A turn's messages leave at its end. If the leader gave the transfer up meanwhile, its log
-        was whole as it was then: nothing is appended before.
+        Messages are sent at the end of a turn. If the leader aborted the transfer earlier in the
+        turn, compare with its log at that moment, since it appends nothing during a transfer.
         """
         target, ended_at = self.facts[message.dst], facts.transfer_ended_at
         index = len(facts.chain) - 1 if ended_at is None else ended_at
@@ -544,7 +544,7 @@ class Invariants:
             ]
 
     def _check_durable(self, facts: Facts, index: Index) -> None:
-        """Check that a majority has on disk what is committed for the first time (14)."""
+        """Check that a majority has a newly committed entry on disk (14)."""
         prefix = facts.chain[index]
         holders = []
         for server in facts.configuration.members:
@@ -612,7 +612,7 @@ class Invariants:
             )
 
     def _configuration_changed(self, facts: Facts, core: Core, event: ConfigurationChanged) -> None:
-        # Not what the core follows by now: more may have come up in the same turn.
+        # Compare the event, not the core, which may have moved on within the same turn.
         index, known = next(p for p in reversed(facts.configurations) if p[0] <= event.index)
         follows = (event.index, event.voters, event.outgoing, event.learners)
         if follows != (index, known.voters, known.outgoing, known.learners):
@@ -654,7 +654,7 @@ class Invariants:
         return chain, configurations
 
     def _recovers(self, facts: Facts, found: HardState, allowed: Sequence[HardState]) -> bool:
-        """Tell whether a server has lost entries and says so, in a term of its own (31)."""
+        """Return whether a server starts a new recovery, and check its hard state if so (31)."""
         damaged, facts.damaged = facts.damaged, False
         if found.recovering in (0, *(state.recovering for state in allowed)):
             return False
@@ -672,7 +672,7 @@ class Invariants:
         return True
 
     def _has_recovered(self, facts: Facts) -> None:
-        """Check that a server that votes again has what it ever helped to commit (31)."""
+        """Check that a recovered server has every entry that it helped to commit (31)."""
         durable, committed = facts.durable, self.committed
         for lost in facts.lost:
             for index, (had, prefix) in enumerate(zip(lost, committed, strict=False)):

@@ -8,22 +8,20 @@ import zlib
 class Registers:
     """A ``StateMachine`` of registers. Commands are ``KEY VALUE``, queries ``KEY``.
 
-    ``digest`` stands for the whole state: equal states have equal ones, whichever way they
-    were reached, so it can be compared after every entry.
+    ``digest`` summarizes the whole state. It is updated incrementally and is independent of the
+    order of writes, so it can be compared after every entry.
     """
 
     def __init__(self) -> None:
         self._values: dict[bytes, bytes] = {}
         self.digest = 0
         self.effects = 0
-        """How many commands took effect since the machine was made."""
+        """The number of commands applied since the machine was created."""
 
     def check(self, command: bytes) -> str | None:
-        """Refuse what ``apply`` could not carry out."""
         return None if command.count(b" ") == 1 else "a command is KEY VALUE"
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Store a value."""
         self.effects += 1
         key, _, value = command.partition(b" ")
         before = self._values.get(key)
@@ -42,7 +40,6 @@ class Registers:
         return b"\n".join(key + b" " + value for key, value in sorted(self._values.items()))
 
     def restore(self, snapshot: bytes) -> None:
-        """Take over the registers of a snapshot."""
         self._values = {}
         self.digest = 0
         for line in snapshot.splitlines():

@@ -1,4 +1,4 @@
-"""What lets faults happen to a cluster, and takes them back."""
+"""Injects faults into a simulated cluster, and ends them."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ Action = Callable[[Fault, tuple[Node, ...]], None]
 
 
 class Battlefield(Protocol):
-    """What the nemesis works on."""
+    """The part of ``World`` that the nemesis uses."""
 
     now: float
     scenario: Scenario
@@ -47,22 +47,22 @@ class Battlefield(Protocol):
     nodes: dict[ServerId, Node]
 
     def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Do something later."""
+        """Call ``action`` after ``delay``."""
 
     def leader(self) -> Node | None:
-        """Return who leads the highest term that has a leader."""
+        """Return the running leader with the highest term, or None."""
 
     def add_node(self, server: ServerId) -> Node:
-        """Return a server that may become a member, running if it can."""
+        """Return a spare server, creating and starting it if necessary."""
 
 
 class Nemesis:
-    """Begins and ends faults. ``counts`` tells how often each kind found something to break."""
+    """Starts and ends faults. ``counts`` records how often each kind took effect."""
 
     def __init__(self, world: Battlefield) -> None:
         self.counts: Counter[str] = Counter()
         self.enabled = True
-        """False: all faults are over, those included that would still begin or end."""
+        """Once False, no scheduled action runs: faults neither start nor end."""
         self._world = world
         self._actions: Mapping[str, Action] = {
             "crash": self._crash,
@@ -116,7 +116,7 @@ class Nemesis:
         }
 
     def begin(self, fault: Fault) -> None:
-        """Let a fault happen, if there is what it happens to."""
+        """Inject a fault, unless one of its target servers does not exist."""
         if not self.enabled:
             return
         nodes = []
@@ -159,7 +159,7 @@ class Nemesis:
         self._later(delay, lambda: self.start(node) if node.life == life else None)
 
     def start(self, node: Node) -> None:
-        """Start a server that is down. One that may have forgotten its vote never starts again."""
+        """Start a stopped server. One whose disk is damaged beyond recovery never runs again."""
         if node.core is not None or node.gone:
             return
         try:
@@ -172,9 +172,9 @@ class Nemesis:
             self.start_soon(node)
 
     def start_soon(self, node: Node) -> None:
-        """Start a server again that its disk has stopped: whoever looks after it does so.
+        """Restart a server that a disk error stopped, as a process supervisor would.
 
-        When a fault of a disk ends, the disk may not have failed yet.
+        The fault's own restart is not enough: the disk may fail only after the fault has ended.
         """
         self._start_after(self._world.scenario.election_timeout, node)
 
@@ -190,7 +190,7 @@ class Nemesis:
         self._later(delay, lambda: node.resume() if node.life == life else None)
 
     def _freeze(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        # A lease rests on clocks that run: with leases only the process stops.
+        # Leases assume that clocks run, so with leases only the process is paused.
         if not self._world.scenario.leases:
             self._clock_for(nodes, 0.0, fault.lasts)
         self._pause(fault, nodes)
@@ -205,7 +205,7 @@ class Nemesis:
             self._later(lasts, partial(node.set_clock_rate, 1.0))
 
     def _clock_jump(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        # A lease rests on clocks that do not jump.
+        # Leases assume that clocks do not jump.
         if not self._world.scenario.leases:
             self._happens(fault)
             for node in nodes:
@@ -236,9 +236,9 @@ class Nemesis:
                 self._start_after(fault.lasts, node)
 
     def _can_call_all(self, node: Node, core: Core) -> bool:
-        """Tell whether a server's log says where all members are: else nobody might find it again.
+        """Return whether a server's log has every member's current address.
 
-        It calls them from its new address, and they call it back.
+        A server that moves must connect to its peers first, or they might never find it again.
         """
         nodes = self._world.nodes
         members = set(core.configuration.members)
@@ -455,14 +455,14 @@ class Nemesis:
             self.start(node)
 
     def _can_damage(self, node: Node) -> bool:
-        """Tell whether the others can make it good; not on a disk that has just taken its place."""
+        """Return whether the cluster can repair damage to this disk, and the disk is not new."""
         is_new = node.disk.harm is Harm.LOST or self._world.invariants.facts[node.server].forgotten
         return not node.gone and not is_new and self._can_lose(node.server)
 
     def _can_lose(self, server: ServerId) -> bool:
-        """Tell whether, without it, every set of voters that may count still has a majority.
+        """Return whether every configuration that may apply has a majority without ``server``.
 
-        The others must know where it is, too: it may forget where they are.
+        The committed configuration must also have its address, since it may forget its peers'.
         """
         invariants, node = self._world.invariants, self._world.nodes[server]
         return node.address == invariants.configurations[-1][1].address(server) and all(
@@ -479,18 +479,18 @@ class Nemesis:
         return True
 
     def _is_gone(self, server: ServerId) -> bool:
-        """Tell whether a server is of no use for now, or for ever."""
+        """Return whether a server is recovering or permanently down."""
         node, facts = self._world.nodes.get(server), self._world.invariants.facts.get(server)
         return (facts is not None and facts.may_lack) or (node is not None and node.gone)
 
-    # --- What people do ------------------------------------------------------------------------
+    # --- Operator actions ----------------------------------------------------------------------
 
     def _members(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         if self._change_members(fault, force=True):
             self._happens(fault)
 
     def _members_down(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        """Ask for a change that may need servers which are down."""
+        """Kill servers, then propose a membership change that may need them."""
         self._happens(fault)
         for node in nodes:
             if node.core is not None:
@@ -516,7 +516,7 @@ class Nemesis:
             node.gone = True
 
     def change(self, leader: Node, changes: list[Change], *, force: bool = True) -> bool:
-        """Ask a leader for a change that does not leave the cluster without a majority for ever."""
+        """Propose a change, unless it would lose the majority. Return whether it was accepted."""
         core = leader.core
         assert core is not None
         before = core.configuration
@@ -538,7 +538,7 @@ class Nemesis:
         return not isinstance(answer, Declined)
 
     def _check_alive(self, leader: Node, before: Configuration, after: Configuration) -> None:
-        """Check that those have answered lately whom a change needs that was not forced (32)."""
+        """Check that the servers which an unforced change needs have responded recently (32)."""
         since = leader.now - 2 * self._world.scenario.election_timeout
         alive = {server for server, at in leader.answered_at.items() if at >= since}
         promoted = set(before.learners) & set(after.voters)
@@ -568,10 +568,10 @@ class Nemesis:
         return changes[: len(set(servers))] if len(set(servers)) == len(servers) else changes[:1]
 
     def _replace(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        """Do what is right when a disk is lost, or only an old copy of it is left.
+        """Replace a server whose disk is lost, or survives only as an old backup.
 
-        A server that forgot its votes and what it acknowledged must not come back under its
-        name: it is removed, and a new one, with an empty disk, is added under another name.
+        Such a server has forgotten votes and acknowledged entries, so it must not return under its
+        ID. The operator removes it and adds an empty server with a new ID.
         """
         for node in nodes:
             if not node.gone and self._can_lose(node.server):
@@ -582,7 +582,7 @@ class Nemesis:
                 self._later(fault.lasts, partial(self._put_in_place, node, fault.lasts))
 
     def _put_in_place(self, node: Node, wait: float) -> None:
-        """Ask the leader to replace a server, again and again until it is done."""
+        """Ask the leader to replace a server, retrying every ``wait`` seconds."""
         self._later(wait, partial(self._put_in_place, node, wait))
         leader = self._world.leader()
         if leader is None or leader.core is None:
@@ -595,7 +595,7 @@ class Nemesis:
             self._world.invariants.coverage["server replaced"] += 1
 
     def _lose_disk(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        """Let a server start with an empty disk under its old number, once all others know it."""
+        """Restart a server with an empty disk under its old ID, if all peers know its disk ID."""
         for node in nodes:
             others = [n for n in self._world.nodes.values() if n is not node and not n.gone]
             known = all(node.server in other.disk.known.others for other in others)
@@ -611,7 +611,7 @@ class Nemesis:
             self._later(fault.lasts, partial(self.start, node))
 
     def _new_numbers(self, free: Callable[[ServerId], bool]) -> list[ServerId]:
-        """Return numbers of servers that stand by to become members."""
+        """Return the IDs of the next spare servers that satisfy ``free``."""
         later = map(ServerId, itertools.count(self._world.scenario.size + 1))
         return list(itertools.islice(filter(free, later), SPARES))
 
@@ -628,9 +628,10 @@ class Nemesis:
             self._later(fault.lasts * 0.9, partial(node.compact, 0))
 
     def _backlog(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        """Let a server get, in one turn, what another leader has for it: entries, and a snapshot.
+        """Make a server receive a new leader's entries and snapshot in a single turn.
 
-        It may have led, with entries that these replace. What it has stored then shows at once.
+        It may be a former leader whose entries these replace. Killing it right afterwards checks
+        what it stored.
         """
         (node,) = nodes
         if not node.running:
@@ -666,7 +667,7 @@ class Nemesis:
 
     def _campaign(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
-            # A server that campaigns although it hears its leader breaks the leader's lease.
+            # Campaigning despite a live leader would invalidate that leader's lease.
             if node.core is None or (self._world.scenario.leases and node.is_patient):
                 continue
             if node.running and node.core.campaign(node.now):
@@ -685,5 +686,4 @@ class Nemesis:
 
 
 def leads(core: Core | None) -> bool:
-    """Tell whether this server leads."""
     return core is not None and core.role is Role.LEADER

@@ -1,4 +1,4 @@
-"""The simulated network: what becomes of a message between two servers."""
+"""The simulated network, which delays, drops, duplicates and corrupts messages."""
 
 from __future__ import annotations
 
@@ -19,52 +19,52 @@ from raft.wire.encoding import AppendEncoder, DecodeError, FrameSplitter, decode
 Schedule = Callable[[float, Callable[[Any], None], Any], None]
 
 MOST_QUEUED = 16_384
-"""Bytes that wait for a narrow link; then the oldest are lost."""
+"""The bytes that can queue on a rate-limited link. Beyond that, the oldest message is dropped."""
 
 MOST_FLYING = 100_000
-"""Messages under way. More there are only if messages call forth ever more messages.
+"""The limit on messages in flight. Only a message storm exceeds it.
 
-That a follower far behind gets the same entries again and again, while messages overtake each
-other as they never do on a connection, makes some ten thousand.
+A correct cluster can reach some tens of thousands: when messages are reordered, which never happens
+on a real connection, a lagging follower is sent the same entries repeatedly.
 """
 
 
 class Link:
-    """One direction between two servers. Counts of faults in force, so that they may overlap."""
+    """One direction between two servers. Cuts and stalls are counters, so faults can overlap."""
 
     def __init__(self, chance: Chance, src: ServerId, dst: ServerId) -> None:
         self.cuts = 0
-        """Nothing arrives."""
+        """While positive, messages are dropped."""
         self.stalls = 0
-        """Nothing arrives before the stall is over; then all of it does, as with TCP."""
+        """While positive, messages are held. They all arrive afterwards, as with TCP."""
         self.held: list[Message] = []
         self.loss = 0.0
         self.duplicate = 0.0
         self.slow = 0.0
-        """Seconds of further delay, at most, each message its own: they overtake each other."""
+        """The maximum extra delay in seconds. It is drawn per message, so it reorders them."""
         self.corrupt = 0.0
-        """The share of messages whose bytes change on the way."""
+        """The fraction of messages that are corrupted."""
         self.rate = 0
-        """Bytes a second; 0: as many as there are."""
+        """The bandwidth in bytes per second, or 0 for unlimited."""
         self.queue: deque[tuple[Message, int]] = deque()
-        """What waits for a narrow link, with its bytes; the first is on its way into it."""
+        """The messages waiting for bandwidth, with their sizes. The first is being transmitted."""
         self.resets = 0
-        """How often the connection was lost, with all that was under way."""
+        """How often the connection was reset. A reset loses all messages in flight."""
         self.broken = False
-        """It was lost and is not opened again yet; that counts as a cut."""
+        """Whether the connection is waiting to be reopened. This counts as one of ``cuts``."""
         self._chance = chance
         self._ends = src, dst
 
-    # A stream takes as long to make as half an event, and many links are never used.
+    # Created lazily: a generator costs half as much as an event, and many links are never used.
 
     @cached_property
     def delays(self) -> Random:
-        """How long each message is under way."""
+        """The generator for message delays."""
         return self._chance.stream("delay", *self._ends)
 
     @cached_property
     def fate(self) -> Random:
-        """What becomes of each message while a fault is in force."""
+        """The generator for what active faults do to each message."""
         return self._chance.stream("fate", *self._ends)
 
 
@@ -84,7 +84,7 @@ class Network:
         self.connect(servers)
         self.counts: Counter[str] = Counter()
         self.flying = 0
-        """Messages under way."""
+        """The number of messages in flight."""
         self._delay = scenario.delay
         self._jitter = scenario.jitter
         self._codec = scenario.codec
@@ -93,13 +93,13 @@ class Network:
         self._deliver = deliver
 
     def connect(self, servers: Iterable[ServerId]) -> None:
-        """Make the links between these servers that are not there yet."""
+        """Create any missing links between these servers."""
         for src, dst in itertools.permutations(servers, 2):
             if (src, dst) not in self.links:
                 self.links[src, dst] = Link(self._chance, src, dst)
 
     def send(self, message: Message) -> None:
-        """Let a message leave its server."""
+        """Send a message, subject to its link's faults."""
         link = self.links[message.src, message.dst]
         if link.cuts:
             self.counts["cut"] += 1
@@ -133,7 +133,7 @@ class Network:
         self._schedule(delay, self._arrive, (link, link.resets, message))
 
     def _arrive(self, what: tuple[Link, int, Message]) -> None:
-        """Let a message arrive, unless the link is cut or the connection that it left on lost."""
+        """Deliver a message, unless its link is cut or was reset since it was sent."""
         self.flying -= 1
         link, connection, message = what
         if link.cuts:
@@ -163,10 +163,10 @@ class Network:
             for message in held:
                 self._put(link, message)
 
-    # --- Narrow links --------------------------------------------------------------------------
+    # --- Rate-limited links --------------------------------------------------------------------
 
     def _queue(self, link: Link, message: Message) -> None:
-        """Let a message wait for its turn, as ``raft.transport.PeerLink`` does."""
+        """Queue a message for a rate-limited link, as ``raft.transport.PeerLink`` does."""
         link.queue.append((message, len(encode(message))))
         if len(link.queue) == 1:
             self._schedule(link.queue[0][1] / link.rate, self._pass, link)
@@ -175,7 +175,7 @@ class Network:
             del link.queue[1]
 
     def _pass(self, link: Link) -> None:
-        """Let the first of those that wait have passed a narrow link."""
+        """Finish transmitting the first queued message, and start on the next."""
         if not link.queue:
             return
         self.counts["passed a narrow link"] += 1
@@ -184,7 +184,7 @@ class Network:
             self._schedule(link.queue[0][1] / link.rate, self._pass, link)
 
     def widen(self, link: Link) -> None:
-        """Let a link be as wide as it was, and all that waits pass."""
+        """Remove a link's rate limit and send its queued messages."""
         link.rate = 0
         while link.queue:
             self._put(link, link.queue.popleft()[0])
@@ -192,7 +192,7 @@ class Network:
     # --- Connections ---------------------------------------------------------------------------
 
     def reset(self, link: Link) -> None:
-        """Lose the connection, and all that is under way on it; it is opened again soon."""
+        """Reset a link's connection, losing the messages in flight, and schedule a reconnect."""
         self.counts["reset"] += 1
         link.resets += 1
         link.held.clear()
@@ -217,12 +217,11 @@ class Network:
             link.cuts = 0
 
     def _corrupt(self, link: Link, message: Message) -> None:
-        """Lose a message some bytes of which were changed on the way, and its connection.
+        """Corrupt a message, then drop it and reset its connection.
 
-        The bytes go through the decoder, which must refuse them or make another frame of them,
-        and do nothing else. Such a frame is not delivered: a server trusts what comes over an
-        authenticated connection, so that it arrives as it was sent is for the connection to see
-        to (the checksums of TCP, the seals of TLS records); it breaks then.
+        The corrupted bytes go through the decoder, which must either reject them or decode another
+        frame. That frame is not delivered. A server trusts an authenticated connection, so
+        integrity is the connection's job (TCP checksums, TLS record MACs), and it fails instead.
         """
         data = bytearray(encode(message))
         for _ in range(link.fate.choice((1, 1, 2, 8))):
@@ -237,7 +236,7 @@ class Network:
         self.reset(link)
 
     def _as_sent(self, message: Message) -> Message:
-        """Return a message as it comes out of its encoding, done as by ``raft.server.peers``."""
+        """Encode and decode a message, the same way as ``raft.server.peers``."""
         if type(message) is AppendEntries:
             decoded = decode(self._copies[message.src].encode(message))
         else:

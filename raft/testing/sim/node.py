@@ -1,7 +1,7 @@
 """One simulated server: the core, its store, its state machine and its clock, with their faults.
 
-It does what ``raft.server.server`` does, in the same order, but time and everything else that comes
-from outside comes from the simulation.
+It performs the same steps as ``raft.server.server``, in the same order, but time and all other
+inputs come from the simulation.
 """
 
 from __future__ import annotations
@@ -47,16 +47,16 @@ from raft.testing.sim.operations import Operation
 from raft.testing.sim.scenario import Scenario
 
 TOGETHER = 0.2
-"""How often two saves are done at once, and told of in the wrong order."""
+"""The probability that two saves complete together and are reported in reverse order."""
 
 _COMMAND: Final = EntryKind.COMMAND  # slow to look up (Python 3.11)
 
 Watch = Callable[[float, ServerId, object], None]
-"""Is told when something happens, to which server (0: to several), and what."""
+"""An observer, called with the time, the server (0 for no single one) and what happened."""
 
 
 class Surroundings(Protocol):
-    """What a server finds around it."""
+    """The part of ``World`` that a node uses."""
 
     now: float
     scenario: Scenario
@@ -66,16 +66,16 @@ class Surroundings(Protocol):
     watch: Watch | None
 
     def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Do something later."""
+        """Call ``action`` after ``delay``."""
 
     def send(self, node: Node, message: Message) -> None:
-        """Let a message leave."""
+        """Send a message from ``node``."""
 
     def wake_at(self, node: Node, when: float) -> None:
-        """Call ``node.wake`` then."""
+        """Call ``node.wake`` at time ``when``."""
 
     def saved_at(self, node: Node, when: float) -> None:
-        """Call ``node.save_done`` then."""
+        """Call ``node.save_done`` at time ``when``."""
 
     def reply(
         self, node: Node, operation: Operation, accepted: bool, result: bytes, index: Index
@@ -83,28 +83,28 @@ class Surroundings(Protocol):
         """Answer a client."""
 
     def next_context(self) -> int:
-        """Return a number for a read that no other read has."""
+        """Return a unique context for a read."""
 
     def lease_used(self, node: Node, index: Index) -> None:
-        """Look at a read that asked nobody."""
+        """Check a lease read."""
 
     def connect(self, node: Node) -> None:
-        """Let a server that starts, and those that run, greet each other."""
+        """Open the connections between a starting server and the running ones."""
 
     def failed(self, node: Node, error: StorageError) -> None:
-        """Note that a server stopped because of its disk."""
+        """Stop a server whose disk failed."""
 
 
 @dataclass(slots=True)
 class _Pending:
-    """A Ready whose promises wait for the disk."""
+    """A Ready whose ``messages_after_persist`` are waiting for the disk."""
 
     ready: Ready
     save: Save | None
 
 
 class Node:
-    """A server, through all its lives. ``core`` is None while it is down."""
+    """A simulated server, across all its restarts. ``core`` is None while it is down."""
 
     def __init__(
         self, world: Surroundings, server: ServerId, members: tuple[ServerId, ...], disk: ServerDisk
@@ -114,29 +114,30 @@ class Node:
         self.clock = LocalClock()
         self.core: Core | None = None
         self.life = 0
+        """Incremented at every start and stop, which invalidates scheduled callbacks."""
         self.paused = False
-        """It takes nothing in: it is stopped, or still busy with its last turn."""
+        """Whether inputs are queued, because it is stopped or still busy with its last turn."""
         self.stopped = False
         self.turn_time = 0.0
-        """Seconds that every turn takes, when its processor is slow."""
+        """The duration of each turn in seconds, to simulate a slow CPU."""
         self.greeted: dict[ServerId, int] = {}
-        """In which of their lives others have opened a connection to this life of it."""
+        """The incarnation of each peer that has connected since this server started."""
         self.address = ""
-        """Where it listens; empty until it moves."""
+        """Its listening address; empty until it moves."""
         self.said: dict[ServerId, str] = {}
-        """Where others said that they listen, when they last opened a connection."""
+        """The address that each peer announced when it last connected."""
         self.gone = False
-        """Its vote is damaged, or it was removed: it never runs again."""
+        """Whether it never runs again, because it was removed or its disk is beyond recovery."""
         self.registers = Registers()
         self.machine: StateMachine = self.registers
         self.inbox: list[Message | Operation] = []
         self.pending: deque[_Pending] = deque()
         self.wake_due = math.inf
         self.heard: ServerId | None = None
-        """The leader that spoke last in this life, and when (None: it may have been before)."""
+        """The last leader heard since the start, at ``heard_at``. None if unknown."""
         self.heard_at = -math.inf
         self.answered_at: dict[ServerId, float] = {}
-        """When each follower answered last."""
+        """When each follower last replied."""
         self._patience = world.scenario.election_timeout
         self._world = world
         self._scenario = world.scenario
@@ -145,32 +146,30 @@ class Node:
         self._disk_delays = world.chance.stream("disk", server)
         self.disk_slowness = 0.0
         self.power_fails = False
-        """It will in the middle of the next save."""
+        """Whether the power fails during the next save."""
         self._store: LogStore | None = None
         self._save_waits = self._catching_up = False
         self._proposals: dict[Index, tuple[Term, Operation]] = {}
         self._reads: dict[int, Operation] = {}
         self._confirmed: list[tuple[Index, Operation]] = []
 
-    # --- Life ----------------------------------------------------------------------------------
+    # --- Lifecycle -----------------------------------------------------------------------------
 
     @property
     def running(self) -> bool:
-        """It takes part: it is neither down nor stopped."""
+        """Whether the server is neither down nor stopped."""
         return self.core is not None and not self.stopped
 
     @property
     def now(self) -> float:
-        """What its clock says."""
+        """The time on the server's own clock."""
         return self.clock.at(self._world.now)
 
     def set_clock_rate(self, rate: float) -> None:
-        """Let its clock run faster or slower than others from now on."""
         self.clock.set_rate(rate, self._world.now)
         self._arm_anew()
 
     def jump_clock(self, by: float) -> None:
-        """Let its clock jump forward by some seconds."""
         self.clock.jump(by, self._world.now)
         self._arm_anew()
 
@@ -180,7 +179,7 @@ class Node:
             self._arm(self.core)
 
     def start(self) -> None:
-        """Start from the disk. Raises StorageError, and the server stays down."""
+        """Start from the disk. On StorageError, the server stays down."""
         world, scenario = self._world, self._scenario
         self._store, found = self.disk.open()
         if not world.invariants.started(self.server, found, self._first, self.disk.harm):
@@ -205,13 +204,13 @@ class Node:
         self.turn()
 
     def kill(self, kept: int) -> None:
-        """End the process; of the saves under way ``kept`` are done, and the others not begun."""
+        """Kill the process. The first ``kept`` pending saves complete; the rest never start."""
         self._keep(kept)
         self.disk.kill()
         self._end()
 
     def lose_power(self, kept: int) -> None:
-        """Cut the power after ``kept`` of the saves under way, in the middle of the next."""
+        """Cut the power after ``kept`` pending saves, in the middle of the next one."""
         self._keep(kept)
         under_way = next((p.save for p in self.pending if p.save is not None), None)
         if under_way is not None:
@@ -220,7 +219,7 @@ class Node:
         self._end()
 
     def _keep(self, kept: int) -> None:
-        """Let the first saves under way reach the disk, as far as it lets them."""
+        """Write the first ``kept`` pending saves, stopping at a disk error."""
         try:
             while kept and self.pending:
                 kept -= 1
@@ -244,13 +243,13 @@ class Node:
         self.said.clear()
 
     def pause(self) -> None:
-        """Stop working, but not existing: what arrives waits."""
+        """Stop the process, as SIGSTOP does. Inputs queue up in ``inbox``."""
         self.stopped = self.paused = True
 
     def resume(self) -> None:
-        """Go on, with all that has come up meanwhile at once."""
+        """Continue the process, handling all queued inputs at once."""
         self.stopped = self.paused = False
-        # What was due while nobody listened has gone by.
+        # A wake-up that came due during the pause was dropped.
         self.wake_due = math.inf
         self._catching_up = True
         self._take_waiting()
@@ -277,7 +276,7 @@ class Node:
                 self._step(core, what, self.now)
 
     def finds(self, other: Node) -> bool:
-        """Tell whether it calls another server where that one is."""
+        """Return whether this server knows the current address of ``other``."""
         if not other.address:
             return True  # No address is used twice, and most servers never move.
         said = self.said.get(other.server)
@@ -286,7 +285,7 @@ class Node:
         return said == other.address
 
     def _write_down_moves(self, core: Core, now: float) -> None:
-        """As leader, let the log say where members are that have moved."""
+        """As leader, propose the new addresses of members that have moved."""
         known = {**self.said, self.server: self.address}
         written = core.configuration
         moves = [
@@ -298,7 +297,7 @@ class Node:
             core.propose_change(moves, now)
 
     def greet(self, other: Node) -> None:
-        """Hear where a server is that opens a connection, and by which disks both are known."""
+        """Handle the handshake of a connecting peer: its address and both disk IDs."""
         self.greeted[other.server] = other.life
         self.said[other.server] = other.address
         known = self.disk.known
@@ -309,7 +308,7 @@ class Node:
     # --- Inputs --------------------------------------------------------------------------------
 
     def take(self, message: Message) -> None:
-        """Take in a message from another server."""
+        """Handle a message from another server."""
         core = self.core
         if core is None:
             return
@@ -348,7 +347,7 @@ class Node:
                 self.heard, self.heard_at = message.src, now
 
     def _note_patience(self, core: Core, request: Message, now: float) -> None:
-        """Tell of a server that is asked for a vote while it has a leader (thesis §4.2.3)."""
+        """Record whether a vote request arrives while a leader is alive (thesis §4.2.3)."""
         leads = core.role is Role.LEADER
         alive = self.server if leads else self.heard
         self._world.invariants.facts[self.server].patient = (
@@ -356,20 +355,20 @@ class Node:
             and alive not in (None, request.src)
             and (self._scenario.check_quorum or isinstance(request, RequestPreVote))
             and not (isinstance(request, RequestVote) and request.transfer)
-            # Of what waited, nobody can tell afterwards what was decided in between.
+            # Queued inputs are checked as one batch, so the state at each of them is unknown.
             and not self._catching_up
         )
 
     def is_patient_with(self, leader: ServerId) -> bool:
-        """Tell whether it would still refuse to vote for anyone else than this leader.
+        """Return whether this server would still refuse to vote for any server but ``leader``.
 
-        One that is down will be patient when it starts: it does not know whom it heard.
+        A server that is down counts: after a restart it assumes that it just heard from a leader.
         """
         return self.core is None or (self.heard in (None, leader) and self.is_patient)
 
     @property
     def is_patient(self) -> bool:
-        """It heard a leader within the shortest election timeout, or may have."""
+        """Whether it may have heard from a leader within the minimum election timeout."""
         return self.now - self.heard_at < self._patience
 
     def _take_refusal(self, core: Core, reply: AppendEntriesReply, now: float) -> None:
@@ -380,7 +379,7 @@ class Node:
             self._world.invariants.sent_back(reply)
 
     def wake(self) -> bool:
-        """Let the timer fire if it is due; tell whether it was."""
+        """Fire the timer if it is due, and return whether it fired."""
         core, world = self.core, self._world
         if core is None or self.paused or world.now != self.wake_due:
             return False
@@ -396,7 +395,7 @@ class Node:
         return True
 
     def request(self, operation: Operation) -> None:
-        """Take in a client's request."""
+        """Handle a client's request."""
         core, world = self.core, self._world
         if core is None:
             return
@@ -425,7 +424,7 @@ class Node:
     # --- The turn ------------------------------------------------------------------------------
 
     def turn(self) -> None:
-        """Do all that has come up."""
+        """Process the core's pending Readys and events."""
         assert self.core is not None
         self._turn(self.core, self.now)
 
@@ -452,7 +451,7 @@ class Node:
         self._arm(core)
 
     def _be_busy(self) -> None:
-        """Take nothing in before the time of a turn is over; what a turn sends leaves at once."""
+        """Queue inputs for ``turn_time``. The turn's own messages are sent without delay."""
         if not self.paused:
             self.paused = True
             self._world.after(self.turn_time, partial(self._turn_over, self.life))
@@ -464,14 +463,14 @@ class Node:
             self.resume()
 
     def _arm(self, core: Core) -> None:
-        # One wake-up at a time: most deadlines move on before they are reached.
+        # Keep only the earliest wake-up: most deadlines are postponed before they are reached.
         due = self.clock.when(core.deadline)
         if due < self.wake_due:
             self.wake_due = due = max(due, self._world.now)
             self._world.wake_at(self, due)
 
     def _work_off(self, core: Core, ready: Ready, now: float) -> bool:
-        """Do one Ready; tell whether more may have come up by doing it."""
+        """Process one Ready. Return whether that may have produced another."""
         world = self._world
         for message in ready.messages:
             world.send(self, message)
@@ -480,7 +479,7 @@ class Node:
             save = Save(ready.hard_state, ready.first_index, ready.entries, ready.snapshot)
         more = False
         if save is None and not self.pending:
-            # Nothing to wait for, as for most.
+            # The common case: there is nothing to wait for.
             for message in ready.messages_after_persist:
                 world.send(self, message)
         elif self.pending or self._scenario.disk_delay or self.disk_slowness:
@@ -577,7 +576,7 @@ class Node:
         self._world.saved_at(self, self._world.now + delay)
 
     def save_done(self) -> None:
-        """Note that the oldest save under way is done, and now and then the next one too."""
+        """Complete the oldest pending save, and with probability TOGETHER the next one too."""
         if self.core is None or not self.pending:
             return
         if self.paused:
@@ -593,7 +592,7 @@ class Node:
         self.turn()
 
     def _finish(self, core: Core, done: Sequence[_Pending]) -> bool:
-        """Store, and keep the promises that waited for it; False: the disk stopped the server."""
+        """Write the saves and send the messages that wait for them. Return False on an error."""
         try:
             for pending in done:
                 if pending.save is not None:
@@ -601,8 +600,8 @@ class Node:
         except StorageError as error:
             self._world.failed(self, error)
             return False
-        # The disk does one after the other, but tells in any order; no promise is kept before
-        # all that it rests on is told of.
+        # Saves are written in order but may be reported in any order. No message is sent until
+        # every save that it depends on has been reported.
         now = self.clock.at(self._world.now)
         for pending in reversed(done):
             core.persisted(pending.ready.number, now)
@@ -621,7 +620,7 @@ class Node:
                 raise StorageError("the power failed")
             save.to(self._store)
         except StorageError:
-            # What was written may be there after all.
+            # The failed save may still have reached the disk.
             self._world.invariants.interrupted(self.server, save)
             raise
         if self._world.invariants.stored(self.server, save):
@@ -630,7 +629,7 @@ class Node:
 
 @lru_cache(1024)
 def _performed(request: bytes) -> bytes:
-    """Return what a session's request performs: each server is about to apply the same one."""
+    """Return the command inside a session request. Cached: every server applies the same one."""
     decoded = decode_request(request)
     assert isinstance(decoded, Perform)
     return decoded.command

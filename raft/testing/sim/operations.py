@@ -1,4 +1,4 @@
-"""What a client asked for, and what it learnt of it."""
+"""A client operation, as recorded in the history."""
 
 from __future__ import annotations
 
@@ -12,39 +12,39 @@ class Operation:
 
     client: int
     number: int
-    """Over all clients, from 0: also the value that a write stores."""
+    """Unique across all clients, from 0. A write stores this number as its value."""
     key: bytes
     is_write: bool
     by_lease: bool
-    """A read that may be answered without asking anybody."""
+    """Whether a read may be served from the leader's lease."""
     invoked: float
     returned: float = math.inf
-    """Infinity: its outcome is unknown, so it may take effect at any time."""
+    """Infinite if the outcome is unknown; the operation may then take effect at any time."""
     result: bytes = b""
     """What a read returned."""
     position: int = 0
-    """The index at which a write took effect, or up to which a read saw them."""
+    """The index at which a write took effect, or the applied index that a read saw."""
     in_session: bytes = b""
-    """What is proposed instead of the command itself, if a session numbers it."""
+    """The session request that wraps the command, if the client uses a session."""
 
     @property
     def value(self) -> bytes:
-        """What a write stores: no other write stores the same."""
+        """The value that a write stores, unique to that write."""
         return b"%d" % self.number
 
     @property
     def command(self) -> bytes:
-        """The entry of a write."""
+        """The state machine command of a write."""
         return self.key + b" " + self.value
 
     @property
     def proposal(self) -> bytes:
-        """What a server is asked to append."""
+        """The data that is proposed to the server."""
         return self.in_session or self.command
 
     @property
     def wish(self) -> str:
-        """What the client asks for, in words."""
+        """A description of the request."""
         if self.number < 0:
             return "open a session"
         key = self.key.decode()
@@ -53,7 +53,7 @@ class Operation:
 
     @property
     def done(self) -> bool:
-        """The client has its answer."""
+        """Whether the client has received the response."""
         return self.returned != math.inf
 
     def __str__(self) -> str:

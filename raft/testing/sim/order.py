@@ -1,4 +1,4 @@
-"""The settings of ``raft sim``: what it does with each seed."""
+"""The settings that ``raft sim`` applies to each seed."""
 
 from __future__ import annotations
 
@@ -32,11 +32,9 @@ class Order:
         return MUTANTS[self.mutant]() if self.mutant in MUTANTS else Rules()
 
     def summary(self) -> Summary:
-        """Return a summary of nothing yet."""
         return Summary()
 
     def run(self, seed: int) -> Outcome:
-        """Run one seed."""
         made = scenario(seed, self.servers, self.seconds)
         if self.mutant in STORE_MUTANTS:
             made = replace(made, durable=True, store=self.mutant)

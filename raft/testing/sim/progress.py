@@ -1,4 +1,4 @@
-"""What a person sees of a campaign while it runs, and of one that was cut short."""
+"""A campaign's progress bar, and the report on a campaign that was cut short."""
 
 from __future__ import annotations
 
@@ -9,19 +9,19 @@ from typing import Any, Protocol
 from raft.testing.sim.campaign import Campaign, Ending
 
 OK, VIOLATED, CUT_SHORT, INTERRUPTED = 0, 1, 3, 130
-"""Exit statuses; 2 is that of a wrong command line."""
+"""Exit statuses. Status 2 is a usage error."""
 BAR = 30
 
 
 class Counts(Protocol):
-    """How many seeds were judged, and how many events they had."""
+    """The number of completed seeds, and of their events."""
 
     seeds: int
     events: int
 
 
 class Progress:
-    """A bar on a terminal; nothing anywhere else."""
+    """A progress bar on stderr, shown only if that is a terminal."""
 
     def __init__(self, seeds: int) -> None:
         self._seeds = seeds
@@ -30,11 +30,11 @@ class Progress:
 
     @property
     def seconds(self) -> float:
-        """Real time since the beginning."""
+        """The wall-clock time since the start."""
         return max(1e-9, time.perf_counter() - self._begin)
 
     def show(self, summary: Counts) -> None:
-        """Draw the bar anew."""
+        """Redraw the bar."""
         if self._shown:
             done = BAR * summary.seeds // max(1, self._seeds)
             bar = "█" * done + "░" * (BAR - done)
@@ -43,13 +43,13 @@ class Progress:
             print(text, end="", file=sys.stderr, flush=True)
 
     def end(self) -> None:
-        """Leave the bar's line."""
+        """Move the cursor below the bar."""
         if self._shown:
             print(file=sys.stderr)
 
 
 def tell_what_is_missing(result: Campaign[Any]) -> int:
-    """Tell which seeds were not judged, if any; return the exit status of a run without failure."""
+    """Print which seeds did not run, if any. Return the exit status for when no seed failed."""
     if result.ending is Ending.DONE:
         return OK
     missing = ", ".join(f"{seeds[0]}..{seeds[-1]}" for seeds in result.unjudged)

@@ -1,4 +1,4 @@
-"""What came of runs, for a person: coverage, the command that repeats a run, its story."""
+"""Formats results: coverage, the command that reproduces a run, and the run's last events."""
 
 from __future__ import annotations
 
@@ -18,14 +18,14 @@ from raft.testing.sim.states import STATES
 from raft.testing.transcripts.words import full_message_line, happening_line
 
 STORY_LINES = 200
-"""Lines that are told of the end of a run: most runs that were shrunk have no more."""
+"""How many of a run's last lines are printed. Most shrunk runs have no more."""
 
 _MASK = (1 << 64) - 1
 
 
 @dataclass(slots=True)
 class Summary:
-    """Many outcomes, added up."""
+    """The accumulated outcomes of many runs."""
 
     seeds: int = 0
     events: int = 0
@@ -34,13 +34,12 @@ class Summary:
     operations: int = 0
     answered: int = 0
     trace: int = 0
-    """Of one run its trace; of many one that is the same in whichever order they came."""
+    """The sum of the runs' trace hashes, which does not depend on their order."""
     faults: Counter[str] = field(default_factory=Counter)
     states: Counter[str] = field(default_factory=Counter)
     failures: list[Outcome] = field(default_factory=list)
 
     def add(self, outcome: Outcome) -> None:
-        """Count one run."""
         self.seeds += 1
         self.events += outcome.events
         self.checked += outcome.checked
@@ -54,7 +53,6 @@ class Summary:
             self.failures.append(outcome)
 
     def merge(self, other: Summary) -> None:
-        """Count all runs of another summary."""
         self.seeds += other.seeds
         self.events += other.events
         self.checked += other.checked
@@ -67,7 +65,7 @@ class Summary:
         self.failures += other.failures
 
     def lines(self, seconds: float) -> Iterator[str]:
-        """Tell what was covered, in ``seconds`` of real time."""
+        """Yield the coverage report. ``seconds`` is the elapsed wall-clock time."""
         yield (
             f"{self.seeds:,} seeds, {self.events:,} events "
             f"({self.events / seconds:,.0f} a second), "
@@ -80,13 +78,13 @@ class Summary:
             yield "no fault of kind: " + ", ".join(missing)
         if missing := [state for state in STATES if state not in self.states]:
             yield "states not reached: " + ", ".join(missing)
-        # Which seeds are judged before one that fails stops them depends on the processes.
+        # After a failure, the set of completed seeds depends on the timing of the workers.
         if self.seeds == 1 or not self.failures:
             yield trace_line(self.trace)
 
 
 def trace_line(trace: int) -> str:
-    """Return the line by which two runs are compared: equal runs have equal ones."""
+    """Format a trace hash. Identical runs print the same line."""
     return f"trace: {trace & _MASK:016x}"
 
 
@@ -95,7 +93,7 @@ def _counted(counts: Counter[str]) -> str:
 
 
 def command(outcome: Outcome, mutant: str | None) -> str:
-    """Return the command line that repeats a run, event for event."""
+    """Return the command line that reproduces a run exactly."""
     plan = outcome.plan
     seed = plan.scenario.seed
     words = [f"raft sim --seeds {seed}"]
@@ -117,7 +115,7 @@ def command(outcome: Outcome, mutant: str | None) -> str:
 
 
 def story(outcome: Outcome, rules: Rules | None = None) -> list[str]:
-    """Run a plan once more and tell its end, a line for everything that happened."""
+    """Replay an outcome's plan. Return its settings, its faults and its last events as lines."""
     told: deque[str] = deque(maxlen=STORY_LINES)
     happened = 0
 

@@ -1,4 +1,4 @@
-"""One run: faults, then none, then proof that the cluster is well and lost nothing."""
+"""One run: inject faults, heal them, then check that the cluster recovers and lost nothing."""
 
 from __future__ import annotations
 
@@ -21,16 +21,16 @@ from raft.testing.sim.world import World
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """All that decides a run: the same plan gives the same run, event for event."""
+    """Everything that determines a run. The same plan gives the same events."""
 
     scenario: Scenario
     faults: tuple[Fault, ...]
     until: float | None = None
-    """The faults end then, instead of after ``scenario.seconds``."""
+    """When the faults end, if not after ``scenario.seconds``."""
     operations: int | None = None
-    """The most operations that clients begin."""
+    """The maximum number of client operations."""
     kinds: tuple[str, ...] | None = None
-    """The faults were drawn from these kinds alone."""
+    """The kinds that the faults were drawn from, if restricted."""
 
     @property
     def end(self) -> float:
@@ -49,30 +49,29 @@ class Failure:
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What came of a run."""
+    """The result and statistics of a run."""
 
     plan: Plan
     failure: Failure | None
     events: int
     checked: int
-    """Core events and messages that the invariants looked at."""
+    """The number of core events and messages checked."""
     committed: int
     operations: int
     answered: int
     trace: int
     faults: Counter[str] = field(default_factory=Counter)
-    """How often each kind of fault, and what became of messages."""
+    """How often each kind of fault took effect."""
     states: Counter[str] = field(default_factory=Counter)
-    """How often each remarkable state was reached."""
+    """How often each state in ``STATES`` was reached."""
 
     @property
     def seed(self) -> int:
-        """The seed of the run."""
         return self.plan.scenario.seed
 
 
 def run(plan: Plan, rules: Rules | None = None, watch: Watch | None = None) -> Outcome:
-    """Let a plan happen, and tell what came of it. ``watch`` is told everything."""
+    """Execute a plan and return its outcome. ``watch`` is called for everything that happens."""
     faults = [fault for fault in plan.faults if fault.at < plan.end]
     world = World(plan.scenario, faults, rules, plan.operations, watch)
     failure = None
@@ -88,7 +87,7 @@ def run(plan: Plan, rules: Rules | None = None, watch: Watch | None = None) -> O
     except InvariantViolation as violation:
         failure = Failure("core", f"core: {violation}", world.now)
     except Exception as error:
-        # A broken rule may lead anywhere; what matters to the reader is where it led.
+        # A mutant can cause any exception, so report the innermost frames.
         failure = Failure(type(error).__name__, traceback.format_exc(limit=-4), world.now)
     return _outcome(plan, world, failure)
 
@@ -116,7 +115,7 @@ def planned(
     until: float | None = None,
     operations: int | None = None,
 ) -> Plan:
-    """Return the plan of a scenario: with all its faults, or those whose numbers are kept."""
+    """Return a scenario's plan. ``keep`` restricts it to the faults with those numbers."""
     faults = plan(scenario, kinds)
     if keep is not None:
         faults = tuple(fault for fault in faults if fault.number in keep)

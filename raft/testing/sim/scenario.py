@@ -1,7 +1,7 @@
-"""What one seed decides, besides the faults: a cluster, its settings, its load.
+"""The cluster, settings and load that a seed generates. ``faults`` generates its faults.
 
-Every seed draws its own mix ("swarm testing"): what a cluster with all features on hides, one
-with few of them shows.
+Every seed draws its own mix of features ("swarm testing"), because a cluster with few features
+enabled exposes bugs that one with all of them hides.
 """
 
 from __future__ import annotations
@@ -14,55 +14,55 @@ from raft.testing.sim import SHORT
 from raft.testing.sim.chance import Chance
 
 MAX_SKEW = 0.05
-"""Clocks run at 1 ± this. Two that differ by all of it are within ``Config.clock_drift``."""
+"""With leases, clocks run at 1 ± MAX_SKEW. Both extremes are within ``Config.clock_drift``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """A cluster before its first event. Times are in seconds."""
+    """The parameters of a simulated cluster. Times are in seconds."""
 
     seed: int
     size: int
     seconds: float
     """How long faults happen; then everything heals."""
     election_timeout: float
-    """The shortest; the longest is twice that, a heartbeat a sixth."""
+    """The minimum. The maximum is twice that, and the heartbeat interval a sixth."""
     delay: float
     jitter: float
     """A message takes ``delay`` to ``delay + jitter``: more jitter, more reordering."""
     disk_delay: float
-    """The longest that a write takes. 0: the server waits for it, as the real one does."""
+    """The maximum duration of a save. With 0, saves complete synchronously."""
     pre_vote: bool
     check_quorum: bool
     leases: bool
-    """Some reads ask nobody; clocks then keep to what leases assume."""
+    """Whether some reads use leases. Clock faults then stay within what leases assume."""
     append_bytes: int
     inflight_messages: int
     uncommitted_bytes: int
     compact_every: int
-    """Entries that a server applies before it takes the next snapshot; 0: only when told."""
+    """The number of applied entries between snapshots. With 0, only faults trigger snapshots."""
     keep_entries: int
-    """Entries that stay in the log when a snapshot stands for them."""
+    """The number of entries that compaction keeps although the snapshot covers them."""
     chunk_bytes: int
     clients: int
     think: float
     """The longest that a client waits between two operations."""
     keys: int
     codec: bool
-    """Every message is encoded and decoded, as between real servers."""
+    """Whether every message is encoded and decoded, as between real servers."""
     durable: bool
-    """Servers keep their state in a Wal on a simulated disk; else in memory."""
+    """Whether servers use a Wal on a simulated disk, rather than an in-memory store."""
     pace: float
-    """The time between the beginnings of two faults, on average."""
+    """The mean time between the starts of two faults."""
     sessions: int = 0
-    """Sessions that a server remembers (``raft.machine.sessions``); clients send a command again
-    when its answer does not come. 0: commands without sessions, sent once."""
+    """The maximum number of sessions (``raft.machine.sessions``), within which clients retry
+    unanswered commands. With 0, clients use no sessions and never retry such a command."""
     session_mutant: str | None = None
-    """The name of a mutant of the sessions, if they are to be one."""
+    """The name of a session mutant (``raft.testing.mutants.sessions``), if any."""
     operator_mutant: str | None = None
-    """The name of a mutant of the people (``raft.testing.mutants.operators``), if any."""
+    """The name of an operator mutant (``raft.testing.mutants.operators``), if any."""
     store: str | None = None
-    """The name of a mutant of the Wal (``raft.testing.mutants.store``), if it is to be one."""
+    """The name of a store mutant (``raft.testing.mutants.store``), if any."""
 
     def config(self, server: ServerId, members: tuple[ServerId, ...]) -> Config:
         """Return the core's configuration of one server."""
@@ -82,10 +82,10 @@ class Scenario:
 
 
 def scenario(seed: int, servers: int | None = None, seconds: float = SHORT) -> Scenario:
-    """Return what ``seed`` stands for, with the number of servers that is asked for, if any."""
+    """Generate the scenario of ``seed``. ``servers`` overrides its cluster size."""
     draw = Chance(seed).stream("scenario")
     choice = draw.choice
-    # Every value is drawn, wanted or not, so that an option leaves the others as they are.
+    # Draw the size even if it is overridden, so that the other values stay the same.
     size = choice((1, 2, 3, 3, 3, 4, 5, 5, 5, 6, 7))
     check_quorum = choice((False, True))
     return Scenario(

@@ -1,7 +1,7 @@
-"""The end of a run: nothing is broken any more, and the cluster must come to rest.
+"""The end of a run: all faults are healed, and the cluster must converge.
 
-That is the other half of what Raft promises (§5.6): with a majority of servers that talk to
-each other in time, there is a leader, it serves, and all servers come to hold the same.
+This checks liveness (§5.6): once a majority can communicate in time, the cluster elects a leader,
+serves requests, and brings all servers to the same state.
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ if TYPE_CHECKING:
     from raft.testing.sim.world import World
 
 BOUND = 20
-"""Longest election timeouts until there is a leader, and again for each thing it must do."""
+"""The time limit for each liveness condition, in maximum election timeouts."""
 
 QUIET_DELAY = 0.0005
 
 
 def settle(world: World) -> None:
-    """End all faults and see the cluster recover. Raises Violation L1 to L4."""
+    """End all faults and check that the cluster recovers. Raises Violation (L1 to L4, 19)."""
     _heal(world)
     settling = _Settling(world)
     settling.wait("L1 a leader", settling.has_leader)
@@ -50,12 +50,12 @@ def _heal(world: World) -> None:
         node.set_clock_rate(1.0)
         if node.stopped:
             node.resume()
-        # An fsync that is still to fail fails now; the server starts again below.
+        # A pending fsync fault may fail this start; ``_Settling.wait`` retries it.
         world.nemesis.start(node)
 
 
 class _Settling:
-    """What a cluster at rest must reach, asked again and again."""
+    """The conditions that a healed cluster must reach, and the loop that polls them."""
 
     def __init__(self, world: World) -> None:
         self._world = world
@@ -65,9 +65,9 @@ class _Settling:
         self._write_due = 0.0
 
     def wait(self, what: str, reached: Callable[[], bool]) -> None:
-        """Let time pass until it is reached. Raises Violation if that takes too long."""
+        """Run until ``reached`` returns True. Raises Violation ``what`` after the time limit."""
         world = self._world
-        # One entry a round trip is all that the smallest window allows.
+        # The smallest window replicates only one entry per round trip.
         backlog = world.invariants.commit * 10 * QUIET_DELAY + self._scenario.disk_delay * 100
         give_up = world.now + BOUND * self._longest + backlog
         while not reached():
@@ -86,7 +86,7 @@ class _Settling:
         return [nodes[server] for server in members if not nodes[server].gone]
 
     def has_leader(self) -> bool:
-        """Tell whether one server leads, and all running members follow it in its term."""
+        """Return whether there is a leader, and all running members follow it in its term."""
         leader = self._world.leader()
         if leader is None or leader.core is None:
             return False
@@ -96,7 +96,7 @@ class _Settling:
         return all(core.leader == me and core.term == leader.core.term for core in cores)
 
     def _stop_strangers(self, leader: Node) -> None:
-        """Switch off servers that were removed: without check-quorum they would disturb."""
+        """Stop removed servers, which would disrupt the leader without check-quorum."""
         core = leader.core
         assert core is not None
         unfinished = core.configuration_index > core.commit_index or core.configuration.is_joint
@@ -106,13 +106,13 @@ class _Settling:
             if node.core is not None and node.server not in core.configuration.members:
                 node.kill(0)
                 node.gone = True
-                # What it has sent may be under way for long, and would still disturb.
+                # Its messages could stay in flight for a long time and still disrupt.
                 for (src, _), link in self._world.network.links.items():
                     if src == node.server:
                         self._world.network.reset(link)
 
     def is_whole(self) -> bool:
-        """Tell whether no member is damaged; people remove such a server."""
+        """Return whether no member is permanently down. If one is, propose its removal."""
         leader = self._world.leader()
         if leader is None or leader.core is None:
             return False
@@ -130,7 +130,7 @@ class _Settling:
         return False
 
     def is_found(self) -> bool:
-        """Tell whether the log says where each member is: one that moves next must find it."""
+        """Return whether the configuration has every member's current address."""
         leader = self._world.leader()
         if leader is None or leader.core is None:
             return False
@@ -138,7 +138,7 @@ class _Settling:
         return all(written.address(s) == nodes[s].address for s in written.members)
 
     def has_written(self) -> bool:
-        """Tell whether a write that is asked for now is acknowledged."""
+        """Return whether a new write was acknowledged, sending one if necessary."""
         world = self._world
         if self._write is not None and self._write.done:
             return True
@@ -151,7 +151,7 @@ class _Settling:
         return False
 
     def is_equal(self) -> bool:
-        """Tell whether all members have the same log, stored, committed and applied to its end."""
+        """Return whether all members have stored, committed and applied the same whole log."""
         invariants = self._world.invariants
         members = self._members()
         ends = set[tuple[Index, Index, Index, int]]()
@@ -168,7 +168,7 @@ class _Settling:
         )
 
     def check_calm(self) -> None:
-        """Check that while nothing happens nothing changes: no new term, no growing queue."""
+        """Check that an idle cluster keeps its leader and term, and that no queue grows."""
         world, leader = self._world, self._world.leader()
         assert leader is not None
         assert leader.core is not None
@@ -186,7 +186,7 @@ class _Settling:
 
 
 def _check_acknowledged(world: World) -> None:
-    """Every write that a client was told of is where it was said to be (19)."""
+    """Check that every acknowledged write is in the committed log at its reported index (19)."""
     invariants = world.invariants
     for operation in world.clients.history:
         if operation.is_write and operation.done:

@@ -1,8 +1,8 @@
-"""From a run that fails to the smallest one that fails alike.
+"""Shrinks a failing run to a smaller one that violates the same invariant.
 
-Because chance is keyed (``chance.py``), taking a fault away leaves the rest of a run much as it
-was, so most of what a run does not need can go: first whatever comes after the failure, then
-faults (Zeller's ddmin), then time, then the clients' operations.
+Randomness is keyed (see ``randomness``), so removing a fault leaves the rest of a run largely
+unchanged. The shrinker removes, in order: everything after the failure, faults (Zeller's ddmin),
+time, and client operations.
 """
 
 from __future__ import annotations
@@ -15,16 +15,16 @@ from raft.core.rules import Rules
 from raft.testing.sim.run import Outcome, Plan, run
 
 MOST_RUNS = 400
-"""Then what has been reached is good enough."""
+"""The shrinker's budget of runs. After that it returns the best result so far."""
 
 
 _Part = TypeVar("_Part")
 
 
 def drop_needless(parts: Sequence[_Part], still_fails: Callable[[Sequence[_Part]], bool]) -> None:
-    """Leave out as many parts as possible, half of them at first (Zeller's ddmin).
+    """Remove as many parts as possible, starting with halves (Zeller's ddmin).
 
-    ``still_fails`` tries what is left, and remembers it if it fails.
+    ``still_fails`` tests a subset. It must record each failing one, since nothing is returned.
     """
     kept, pieces = parts, 2
     while kept:
@@ -41,7 +41,7 @@ def drop_needless(parts: Sequence[_Part], still_fails: Callable[[Sequence[_Part]
 
 
 def shrink(outcome: Outcome, rules: Rules | None = None) -> Outcome:
-    """Return the outcome of a smaller plan that breaks the same promise."""
+    """Return the outcome of a smaller plan that violates the same invariant."""
     assert outcome.failure is not None
     return _Shrinker(outcome, rules).shrink()
 
@@ -62,7 +62,7 @@ class _Shrinker:
         return self._best
 
     def _fails(self, plan: Plan) -> bool:
-        """Run a smaller plan; if it fails alike, it is the best one from now on."""
+        """Run a smaller plan. If it violates the same invariant, keep it and return True."""
         if self._runs_left <= 0:
             return False
         self._runs_left -= 1
@@ -73,7 +73,7 @@ class _Shrinker:
         return True
 
     def _shorten(self) -> None:
-        """End the faults when the promise is broken; or, if that is later, sooner by halves."""
+        """End the faults at the violation or, if that comes after them, bisect their end time."""
         assert self._best.failure is not None
         plan = self._best.plan
         if self._best.failure.at < plan.end:
@@ -93,7 +93,7 @@ class _Shrinker:
         )
 
     def _ask_less(self) -> None:
-        """Find how few operations are enough, by halves; fewer need not fail where more do."""
+        """Bisect the number of operations. Failure is not monotonic, so this may miss the least."""
         low, high = 0, self._best.operations
         while low < high:
             middle = (low + high) // 2

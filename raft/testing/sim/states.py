@@ -1,4 +1,4 @@
-"""Every remarkable state that a run counts, so that those which no run reached can be named."""
+"""The states that runs count for coverage, listed so that a report can name those never reached."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""The simulation itself: one queue of what is due, and a cluster that it happens to.
+"""The discrete-event simulation: a priority queue of scheduled actions, and the cluster.
 
-An event is what is taken from the queue and does something: a message arrives at a server that
-runs, a timer fires, a disk completes a save, a client's request, answer or turn, a fault
-begins or ends. After each of them every invariant has been checked.
+An event is a dequeued action that has an effect: a message reaches a running server, a timer fires,
+a save completes, a client sends a request, gets a response or takes a turn, or a fault starts or
+ends. All invariants are checked after each event.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _Answer = tuple[Operation, bool, bytes, Index, ServerId | None]
 
 
 def _said(operation: Operation, result: bytes, index: Index) -> str:
-    """Return what a server answers to a client, in words."""
+    """Format a server's response to a client."""
     if operation.in_session:
         return f"{decode_answer(result)}, by entry {index}"
     if operation.is_write:
@@ -48,7 +48,7 @@ def _said(operation: Operation, result: bytes, index: Index) -> str:
 
 
 class World:
-    """A cluster, its network, its clients and its bad luck. ``run`` lets it all happen."""
+    """A simulated cluster with its network, clients and faults. ``run_until`` advances it."""
 
     def __init__(
         self,
@@ -58,14 +58,14 @@ class World:
         operations: int | None = None,
         watch: Watch | None = None,
     ) -> None:
-        """Prepare a run of at most ``operations``; ``watch`` is told what happens."""
+        """Prepare a run of at most ``operations`` client operations, observed by ``watch``."""
         self.scenario = scenario
         self.chance = Chance(scenario.seed)
         self.rules = rules or Rules()
         self.now = 0.0
         self.events = 0
         self.trace = 0
-        """Stands for all that happened: equal runs have equal ones."""
+        """A hash of all events so far. Identical runs have the same hash."""
         self.watch = watch
         self._queue: list[tuple[float, int, Callable[[Any], None], Any]] = []
         self._sequence = 0
@@ -100,11 +100,11 @@ class World:
         heappush(self._queue, (self.now + delay, self._sequence, action, what))
 
     def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Do something later."""
+        """Call ``action`` after ``delay``."""
         self._push(self.now + delay, self._do, action)
 
     def run_until(self, end: float) -> None:
-        """Let everything happen that is due by then."""
+        """Execute all actions due by ``end``, and advance the time to ``end``."""
         queue = self._queue
         while queue and queue[0][0] <= end:
             self.now, _, action, what = heappop(queue)
@@ -112,12 +112,12 @@ class World:
         self.now = end
 
     def _note(self, kind: int, server: int, detail: int) -> None:
-        """Count an event, and let the trace stand for it too."""
+        """Count an event and add it to the trace hash."""
         self.events += 1
-        # Of numbers alone: what a hash of them is does not depend on the process.
+        # Hash only numbers: unlike strings, they hash the same in every process.
         self.trace = hash((self.trace, self.now, kind, server, detail))
 
-    # --- What happens --------------------------------------------------------------------------
+    # --- Events --------------------------------------------------------------------------------
 
     def _arrive(self, message: Message) -> None:
         node = self.nodes.get(message.dst)
@@ -145,7 +145,7 @@ class World:
         self.nemesis.begin(fault)
 
     def wake_at(self, node: Node, when: float) -> None:
-        """Call ``node.wake`` then."""
+        """Call ``node.wake`` at time ``when``."""
         if when < math.inf:
             self._push(when, self._wake, (node, node.life))
 
@@ -155,7 +155,7 @@ class World:
             self._note(22, node.server, 0)
 
     def saved_at(self, node: Node, when: float) -> None:
-        """Call ``node.save_done`` then, unless it crashes before."""
+        """Call ``node.save_done`` at time ``when``, unless the node crashes first."""
         self._push(when, self._saved, (node, node.life))
 
     def _saved(self, what: tuple[Node, int]) -> None:
@@ -165,7 +165,7 @@ class World:
             node.save_done()
 
     def send(self, node: Node, message: Message) -> None:
-        """Let a message leave, after a look at what it promises."""
+        """Check a message and send it. It is lost if it goes to an outdated address."""
         self.invariants.said(node.server, message)
         other = self.nodes[message.dst]
         if node.finds(other) or self._is_called_by(other, node):
@@ -174,7 +174,7 @@ class World:
             self.network.counts["sent to an old address"] += 1
 
     def _is_called_by(self, moved: Node, node: Node) -> bool:
-        """Let a server that has moved call another one, as it does until it gets through."""
+        """Connect ``moved`` to ``node``, as its retries would. Return whether that succeeded."""
         cut = self.network.links[moved.server, node.server].cuts
         if not moved.running or cut or not moved.finds(node):
             return False
@@ -182,10 +182,10 @@ class World:
         return True
 
     def lease_used(self, node: Node, index: Index) -> None:
-        """Look at a read that asked nobody: those who would elect another must be no quorum.
+        """Check a lease read: the servers that are free to elect another must not be a quorum.
 
-        Nor is it one if a voter that is joining has heard of nobody yet: while the configuration
-        is joint, a majority of the old voters is needed as well.
+        A joining voter that has heard from no leader does not make one, because a joint
+        configuration also needs a majority of the old voters.
         """
         self.invariants.lease_used(node.server, index)
         assert node.core is not None
@@ -207,7 +207,7 @@ class World:
     # --- Clients -------------------------------------------------------------------------------
 
     def request_at(self, delay: float, node: Node, operation: Operation) -> None:
-        """Let a request arrive at a server after ``delay``."""
+        """Deliver a request to a server after ``delay``."""
         self._after(delay, self._request, (node, operation))
 
     def _request(self, what: tuple[Node, Operation]) -> None:
@@ -224,7 +224,7 @@ class World:
     def reply(
         self, node: Node, operation: Operation, accepted: bool, result: bytes, index: Index
     ) -> None:
-        """Let a server's answer reach its client."""
+        """Send a server's response to its client."""
         hint = node.core.leader if node.core is not None else None
         answer = (operation, accepted, result, index, hint if hint in self.nodes else None)
         self._after(self.scenario.delay, self._answer, (node.server, answer))
@@ -240,14 +240,14 @@ class World:
         self.clients.answered(*answer)
 
     def next_context(self) -> int:
-        """Return a number for a read that no other read has."""
+        """Return a unique context for a read."""
         self._contexts += 1
         return self._contexts
 
     # --- The cluster ---------------------------------------------------------------------------
 
     def connect(self, node: Node) -> None:
-        """Let a server that starts, and those that run, open their connections."""
+        """Open the connections between a starting server and the running ones."""
         links = self.network.links
         for other in self.nodes.values():
             if other is not node and other.core is not None:
@@ -265,12 +265,12 @@ class World:
         return node
 
     def add_node(self, server: ServerId) -> Node:
-        """Return a server that may become a member, running if it can."""
+        """Return a spare server, creating and starting it if necessary."""
         node = self.nodes.get(server) or self._add(server, ())
         self.nemesis.start(node)
         return node
 
     def leader(self) -> Node | None:
-        """Return who leads the highest term that has a leader, of those that run."""
+        """Return the running leader with the highest term, or None."""
         leaders = [node for node in self.nodes.values() if node.running and leads(node.core)]
         return max(leaders, key=lambda node: node.core.term if node.core else 0, default=None)

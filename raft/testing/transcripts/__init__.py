@@ -1,1 +1,1 @@
-"""Conversations between cores as text files: written by hand, played, and compared."""
+"""How is an exchange between cores written as a text file, replayed and compared?"""

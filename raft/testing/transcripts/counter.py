@@ -1,7 +1,7 @@
-"""What transcripts have for a state machine: it counts, behind sessions (thesis §6.3).
+"""The state machine of transcripts: a counter wrapped in client sessions (thesis §6.3).
 
-A transcript is a conversation of cores. What a server's state machine answered follows from the
-entries that it committed, so it is worked out when it is asked for.
+A transcript runs only cores. A server's responses follow from its committed entries, so they are
+computed from the log on demand.
 """
 
 from __future__ import annotations
@@ -30,22 +30,22 @@ MOST_SESSIONS = 2
 
 
 class Tally:
-    """A ``StateMachine`` that counts how often each command was carried out."""
+    """A ``StateMachine`` that counts how often each command was applied."""
 
     def __init__(self) -> None:
         self._times = Counter[bytes]()
 
     def check(self, command: bytes) -> str | None:
-        """Refuse nothing."""
+        """Accept every command."""
         return None
 
     def apply(self, index: int, command: bytes) -> bytes:
-        """Count a command; answer how often it was carried out now."""
+        """Increment a command's count and return the new count."""
         self._times[command] += 1
         return b"%d" % self._times[command]
 
     def query(self, query: bytes) -> bytes:
-        """Answer how often a command was carried out."""
+        """Return a command's count."""
         return b"%d" % self._times[query]
 
     def snapshot(self) -> bytes:
@@ -53,8 +53,8 @@ class Tally:
         return repr(sorted(self._times.items())).encode()
 
     def restore(self, snapshot: bytes) -> None:
-        """Refuse: transcripts work the state out from the log."""
-        raise ValueError("a tally is worked out from the log")
+        """Raise ValueError: transcripts compute the state from the log."""
+        raise ValueError("a tally is computed from the log")
 
 
 def open_session() -> bytes:
@@ -63,12 +63,12 @@ def open_session() -> bytes:
 
 
 def perform(session: int, number: int, command: str) -> bytes:
-    """Return the command that asks for another one in a session, for the first time or again."""
+    """Return the request that executes or retries ``command`` as ``number`` of ``session``."""
     return encode_request(Perform(session, number, 1, command.encode()))
 
 
 def answers(core: Core) -> Iterator[str]:
-    """Tell what a server's state machine answered to each command that is committed."""
+    """Yield one line per committed command, with the response of the server's state machine."""
     machine = Sessions(Tally(), MOST_SESSIONS)
     for index, entry in enumerate(core.log.entries(1, core.commit_index), 1):
         if entry.kind is EntryKind.COMMAND:

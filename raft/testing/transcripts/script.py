@@ -1,48 +1,49 @@
-"""The commands of a transcript: each does one thing to a :class:`Network` and says what happened.
+"""The commands of a transcript. Each acts on a :class:`Network` and returns what happened as text.
 
 ::
 
-    servers N [one entry a message]    a new cluster, all logs empty
-    pre-vote on    check-quorum on     set the scene: what all servers do (they start again)
-    pieces of N bytes                  set the scene: how snapshots are sent
-    window of N messages (or bytes)    and how much of the log may be out without an answer
-    tail of N bytes                    and how much of it may wait to be committed
-    log N: TERM …                      set the scene: a server's log, by terms
-    term N: TERM     vote N: M         set the scene: currentTerm, votedFor
-    timeout N        heartbeat N       a timer fires: an election; a round of heartbeats
-    heartbeats N for 400ms             time passes, in which N leads and is answered
-    heartbeat N->M after INDEX         the paper's empty AppendEntries (Figure 2)
-    elect N by M …                     timeout N, and only these others get to vote
-    campaign N                         a server is told to start an election now
-    propose N COMMAND                  a client speaks to a server
+    servers N [one entry a message]    create a cluster with empty logs
+    pre-vote on    check-quorum on     setup: switch a feature on all servers (they restart)
+    pieces of N bytes                  setup: the size of snapshot chunks
+    window of N messages (or bytes)    setup: the limit on unacknowledged AppendEntries
+    tail of N bytes                    setup: the limit on uncommitted entries
+    log N: TERM …                      setup: a server's log, as the terms of its entries
+    term N: TERM     vote N: M         setup: currentTerm, votedFor
+    timeout N        heartbeat N       fire the election timer; the heartbeat timer
+    heartbeats N for 400ms             advance time while N sends heartbeats and gets replies
+    heartbeat N->M after INDEX         send the paper's empty AppendEntries (Figure 2)
+    elect N by M …                     timeout N, delivering its requests only to these servers
+    campaign N                         make N start an election now
+    propose N COMMAND                  propose a client command
     open-session N   request N SESSION/NUMBER COMMAND
-                                       it wants a command to be carried out once, however often
-                                       it asks (thesis §6.3)
-    answers N                          what N's state machine answered: it counts each command
-    read N           lease-read N      a client reads at a server; and trusts its lease
-    stale-read N                       and takes what the server has, however old that is
+                                       open a session; propose a command that is applied once
+                                       however often it is retried (thesis §6.3)
+    answers N                          show the responses of N's state machine, a counter
+    read N           lease-read N      read with ReadIndex; read with the leader's lease
+    stale-read N                       read N's local state, however old
     add N  add-learner N  promote N  demote N  remove N
-                                       the leader is asked to change the members
+                                       propose a membership change to the leader
     change add N remove M … [as of INDEX]
-                                       … in several ways at once; only if the members are still
-                                       those of that entry
-    … by force                         … even if servers that this needs do not answer
-    transfer N       transfer          the leader is asked to hand over to N, to the best one
-    forget-leader N                    a server is told that its leader is gone
-    compact N [keep COUNT]             a snapshot takes the place of N's log
-    deliver [one] [N->M] [KIND]        messages now in flight arrive: all that fit, or the oldest
-    drop … hold … duplicate … release  they are lost; held back; a copy is; no longer. * fits all
-    damage N->M                        a byte of the piece of a snapshot between them changes
-    settle [N M]                       deliver until nothing is in flight (between these two)
-    tick 50ms                          time passes; timers that are due fire
-    cut N [M …]      heal              these servers reach only each other; all reach all again
+                                       … several changes at once; only if the configuration is
+                                       still the one at INDEX
+    … by force                         … even if servers that it needs are not responding
+    transfer N       transfer          transfer leadership to N; to the best candidate
+    forget-leader N                    make N forget its leader
+    compact N [keep COUNT]             take a snapshot and compact N's log
+    deliver [one] [N->M] [KIND]        deliver all matching messages in flight, or the oldest
+    drop … hold … duplicate … release  drop them; hold them; hold a copy; release held ones.
+                                       * matches any server
+    damage N->M                        flip a bit in the snapshot chunks in flight from N to M
+    settle [N M]                       deliver until nothing is in flight (between N and M)
+    tick 50ms                          advance time, firing the timers that are due
+    cut N [M …]      heal              partition these servers from the rest; remove all cuts
     crash N    restart N    disk N slow    disk N save [last]
-    lose N from INDEX                  what N, which is down, has stored cannot be read any more
-    wipe N                             N, which is down, gets an empty disk
-    logs       state N      flight     draw all logs, tell a state, list what is in flight
+    lose N from INDEX                  make the log of stopped server N unreadable from INDEX on
+    wipe N                             give stopped server N an empty disk
+    logs       state N      flight     show all logs; N's state; the messages in flight
 
-At the margin stands what was done, indented beneath it what that made happen. ``quietly`` at
-the end of a command keeps all of it back.
+In the output, each action is unindented and its effects are indented beneath it. Append
+``quietly`` to a command to suppress its output.
 """
 
 from __future__ import annotations
@@ -116,7 +117,7 @@ LIMITS = {
 
 
 class ScriptError(Exception):
-    """A command cannot be understood or carried out; the text says what would be right."""
+    """A command is malformed or cannot be executed. The message says what was expected."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,7 +128,7 @@ class _Command:
 
 
 class Script:
-    """Carries out commands one after the other, beginning with ``servers N``."""
+    """Executes transcript commands one at a time. The first must be ``servers N``."""
 
     def __init__(self, rules: Rules | None = None, judge: type[Safety] = Strict) -> None:
         self._rules = rules
@@ -142,9 +143,9 @@ class Script:
         return self._network
 
     def do(self, text: str) -> list[str]:
-        """Carry out one command and return what happened, a line each.
+        """Execute one command and return its output lines.
 
-        Raises ScriptError for a wrong command, and what the rules make the servers raise.
+        Raises ScriptError for an invalid command. Violations propagate from the network.
         """
         quietly = text.strip().endswith(" quietly")
         command = text.strip().removesuffix(" quietly")
@@ -158,7 +159,7 @@ class Script:
                 return [] if quietly else lines
         raise ScriptError(_what_is_right(command))
 
-    # --- The scene -------------------------------------------------------------------------------
+    # --- Setup -----------------------------------------------------------------------------------
 
     def _servers(self, count: str, one_entry: str | None) -> list[str]:
         size = int(count)
@@ -247,7 +248,7 @@ class Script:
         self.network.advance(int(milliseconds) / 1000)
         return self._happened(f"{milliseconds} ms pass")
 
-    # --- Clients, and people in charge -----------------------------------------------------------
+    # --- Clients and operators -------------------------------------------------------------------
 
     def _propose(self, server: str, command: str) -> list[str]:
         index = self.network.propose(int(server), command.encode())
@@ -389,7 +390,7 @@ class Script:
         chosen = [f for f in self.network.in_flight if f.held is held and fits(f.message)]
         return chosen[:1] if one else chosen
 
-    # --- Faults, and looking at it ---------------------------------------------------------------
+    # --- Faults and inspection -------------------------------------------------------------------
 
     def _crash(self, server: str) -> list[str]:
         self.network.crash(int(server))
@@ -454,10 +455,10 @@ class Script:
 
 
 def draw_logs(network: Network) -> list[str]:
-    """Return all logs, one row a server and one column an index.
+    """Return all logs as a table, with one row per server and one column per index.
 
-    [ ] encloses what is committed, · stands for what was compacted away. Of a server that is
-    down its disk is drawn.
+    [ ] encloses a committed entry, and · marks a compacted one. The row of a stopped server shows
+    the log on its disk.
     """
     rows = []
     for server in network.servers:

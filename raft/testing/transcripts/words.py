@@ -1,4 +1,4 @@
-"""What servers do and say, one line each, as the transcripts show it."""
+"""Formats events, messages and server state as the lines of a transcript."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ from raft.testing.network import Happening
 
 
 def full_message_line(message: Message) -> str:
-    """Return a message in one line, with the commitIndex, for which a screen has no room."""
+    """Format a message on one line, including the commitIndex that ``message_line`` omits."""
     line = message_line(message)
     return f"{line}, commit {message.leader_commit}" if isinstance(message, AppendEntries) else line
 
@@ -62,7 +62,7 @@ _TOLD = (
 
 
 def happening_line(happening: Happening) -> str | None:
-    """Return what a server did in words, None for what a transcript leaves out."""
+    """Format one item of a trace. Return None for items that transcripts omit."""
     me = f"S{happening.server}"
     match happening.what:
         case message if isinstance(message, Message):
@@ -80,10 +80,11 @@ def happening_line(happening: Happening) -> str | None:
 
 
 def happening_lines(happenings: Sequence[Happening]) -> list[str]:
-    """Return the lines of what happened at one moment, without what goes without saying.
+    """Format the trace of one step, omitting redundant items.
 
-    A new role names its term, a candidate votes for itself, a new leader knows nothing yet;
-    a decision that is told at once is told once, and of a leader's notes on a follower the last.
+    Omitted are a term change that a role change implies, a candidate's vote for itself, a vote that
+    its reply already shows, a new leader's initial progress, and all but the last progress update
+    for each follower.
     """
     roles = {(h.server, h.what.term) for h in happenings if isinstance(h.what, RoleChanged)}
     new_leaders = {
@@ -115,7 +116,7 @@ def happening_lines(happenings: Sequence[Happening]) -> list[str]:
 
 
 def state_lines(core: Core) -> list[str]:
-    """Return all of Figure 2's state of one server."""
+    """Format a server's state, as listed in Figure 2."""
     log = core.log
     behind = f" behind {log.prev_index}/{log.prev_term}" if log.prev_index else ""
     lines = [
@@ -140,7 +141,7 @@ def state_lines(core: Core) -> list[str]:
 
 
 def cell(entry: Entry) -> str:
-    """Return an entry as the drawing of a log shows it: its term and its command."""
+    """Format an entry for a table of logs: its term and its command."""
     if entry.kind is EntryKind.NOOP:
         return f"{entry.term} –"
     if entry.kind is EntryKind.CONFIGURATION:

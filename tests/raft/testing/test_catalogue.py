@@ -23,7 +23,7 @@ def test_it_lists_every_mutant_of_raft_and_of_its_log_with_what_it_breaks_and_wh
         )
     twice = catalogue()["vote-twice"]
     assert twice.section == "§5.2"
-    assert twice.what.startswith("Votes for whoever asks, even after voting for another: two")
+    assert twice.what.startswith("Votes for more than one candidate per term, so a term")
 
 
 @pytest.mark.parametrize("name", sorted(catalogue()))
