@@ -21,9 +21,9 @@ def flipped_bit(difference: int, size: int) -> int | None:
     """
     if not difference:
         return None
-    for place in range(size - 1, -1, -1):
+    for offset in range(size - 1, -1, -1):
         if difference in _ONE_BIT:
-            return place * 8 + _ONE_BIT[difference]
+            return offset * 8 + _ONE_BIT[difference]
         byte = _BY_HIGHEST[difference >> 24]
         difference = ((difference ^ _TABLE[byte]) << 8 | byte) & 0xFFFFFFFF
     return None

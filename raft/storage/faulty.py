@@ -61,7 +61,7 @@ class _File:
 
 
 @dataclass(frozen=True, slots=True)
-class _Naming:
+class _DirectoryChange:
     """An unsynced change to a directory's entries, and how to undo it."""
 
     directory: Path
@@ -105,7 +105,7 @@ class FaultyDisk(RealDisk):
         self._delay = 0.0
         self._full = self._fails = self._tears = False
         self._files: dict[tuple[int, int], _File] = {}
-        self._namings: list[_Naming] = []
+        self._directory_changes: list[_DirectoryChange] = []
 
     # --- Fault injection, called by the observer ---------------------------------------------
 
@@ -136,7 +136,7 @@ class FaultyDisk(RealDisk):
     def create(self, path: Path) -> int:
         """Open a new, empty file."""
         file = super().create(path)
-        self._namings.append(_Naming(path.parent, lambda: _unlink(path)))
+        self._directory_changes.append(_DirectoryChange(path.parent, lambda: _unlink(path)))
         return file
 
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
@@ -166,7 +166,7 @@ class FaultyDisk(RealDisk):
 
     def rename(self, old: Path, new: Path) -> None:
         """Rename a file, replacing ``new`` if it exists."""
-        replaced = _open_if_there(new)
+        replaced = _open_if_exists(new)
         super().rename(old, new)
 
         def undo() -> None:
@@ -174,18 +174,18 @@ class FaultyDisk(RealDisk):
             if replaced >= 0:
                 _put_back(new, replaced)
 
-        self._namings.append(_Naming(new.parent, undo, replaced))
+        self._directory_changes.append(_DirectoryChange(new.parent, undo, replaced))
 
     def remove(self, path: Path) -> None:
         """Unlink a file."""
-        removed = _open_if_there(path)
+        removed = _open_if_exists(path)
         try:
             super().remove(path)
         except OSError:
             os.close(removed)
             raise
-        undo = _Naming(path.parent, lambda: _put_back(path, removed), removed)
-        self._namings.append(undo)
+        undo = _DirectoryChange(path.parent, lambda: _put_back(path, removed), removed)
+        self._directory_changes.append(undo)
 
     def sync_directory(self, path: Path) -> None:
         """Mark the directory's entries as durable, unless the sync is set to fail."""
@@ -222,17 +222,19 @@ class FaultyDisk(RealDisk):
 
     def _settle_names(self, directory: Path) -> None:
         """Discard the undo log of a directory's entries."""
-        synced = [naming for naming in self._namings if naming.directory == directory]
-        self._namings = [naming for naming in self._namings if naming.directory != directory]
-        for naming in synced:
-            if naming.replaced >= 0:
-                os.close(naming.replaced)
+        synced = [change for change in self._directory_changes if change.directory == directory]
+        self._directory_changes = [
+            change for change in self._directory_changes if change.directory != directory
+        ]
+        for change in synced:
+            if change.replaced >= 0:
+                os.close(change.replaced)
 
     def _undo(self) -> None:
         for known in self._files.values():
             known.undo()
-        for naming in reversed(self._namings):
-            naming.undo()
+        for change in reversed(self._directory_changes):
+            change.undo()
 
 
 def _identity(file: int) -> tuple[int, int]:
@@ -240,7 +242,7 @@ def _identity(file: int) -> tuple[int, int]:
     return status.st_dev, status.st_ino
 
 
-def _open_if_there(path: Path) -> int:
+def _open_if_exists(path: Path) -> int:
     try:
         return os.open(path, os.O_RDONLY)
     except FileNotFoundError:

@@ -43,13 +43,14 @@ def check_founders(directory: Path, core: Core, disk: Disk | None = None) -> Non
         known = given if written is None or (is_new and not written) else _decode(written)
         if known is None:
             raise StorageDamaged(
-                f"{path}: damaged; it should name the servers that founded the cluster. If these "
-                f"are {_told(given)}, remove the file and start the server again"
+                f"{path}: damaged; it should list the cluster's initial members. If they "
+                f"are {_format(given)}, remove the file and start the server again"
             )
         if known != given and not is_new:
             raise StorageError(
-                f"{directory}: its cluster was founded by {_told(known)}, and now the members are "
-                f"{_told(given)}: start it with those of before; they are changed while it runs"
+                f"{directory}: its cluster was founded by {_format(known)}, and now the members "
+                f"are {_format(given)}: start it with the original members, then change them "
+                "while it runs"
             )
         disk.close(put_file(disk, path, _encode(given)))
     except OSError as error:
@@ -85,5 +86,5 @@ def _decode(data: bytes) -> tuple[ServerId, ...] | None:
     return members if match[2] is None or data == _encode(members) else None
 
 
-def _told(members: Iterable[ServerId]) -> str:
+def _format(members: Iterable[ServerId]) -> str:
     return " ".join(map(str, members)) or "none of its own (it waits to be added)"

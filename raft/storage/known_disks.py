@@ -25,7 +25,7 @@ NAME = "disks"
 RECORD = 24
 """The size of a record in bytes."""
 
-_FACTS = struct.Struct("<QQI")
+_FIELDS = struct.Struct("<QQI")
 _CHECK = struct.Struct("<I")
 
 
@@ -77,8 +77,8 @@ _ME = ServerId(0)
 
 
 def _encode(server: ServerId, number: int, *, complete: bool = False) -> bytes:
-    facts = _FACTS.pack(server, number, complete)
-    return facts + _CHECK.pack(zlib.crc32(facts))
+    fields = _FIELDS.pack(server, number, complete)
+    return fields + _CHECK.pack(zlib.crc32(fields))
 
 
 def decode(data: bytes) -> KnownDisks:
@@ -86,7 +86,7 @@ def decode(data: bytes) -> KnownDisks:
     known = KnownDisks()
     for at in range(0, len(data) - RECORD + 1, RECORD):
         record = data[at : at + RECORD]
-        server, number, complete = _FACTS.unpack_from(record)
+        server, number, complete = _FIELDS.unpack_from(record)
         if record != _encode(server, number, complete=complete):
             continue
         if server == _ME:

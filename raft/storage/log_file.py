@@ -251,16 +251,16 @@ def decode_header(data: bytes) -> tuple[Header, bytes]:
     The header was durable before the file got its name, so a bad one is never a torn write.
     """
     if data[: len(MAGIC)] != MAGIC:
-        raise DamagedError(0, "this is not a log of raft")
+        raise DamagedError(0, "this is not a raft log")
     if len(data) < _FILE_HEAD.size:
-        raise DamagedError(len(data), "the header ends here, too early")
+        raise DamagedError(len(data), "the header is truncated")
     _, version, length, server, sequence, salt, *before = _FILE_HEAD.unpack_from(data)
     if 0 < version < VERSION:
         # Older versions have a different layout. No single bit flip turns VERSION into one of them.
         return Header("", ServerId(0), sequence=0, salt=0, version=version), b""
     body_end = _FILE_HEAD.size + length + -length % 8
     if body_end + _CHECKSUM.size > len(data):
-        raise DamagedError(len(data), "the header ends here, too early")
+        raise DamagedError(len(data), "the header is truncated")
     body, checks = data[:body_end], data[body_end : body_end + _CHECKSUM.size]
     if checks != _CHECKSUM.pack(zlib.crc32(body), 0):
         raise DamagedError(0, "the header's checksum does not match it")
@@ -317,7 +317,9 @@ class Reader:
             raise DamagedError(offset, "the first batch is missing")
         sealed = self._sealed_end
         if sealed is not None and (offset, chain) != (sealed, self._sealed_chain):
-            raise DamagedError(offset, f"this ends here; the next segment continues byte {sealed}")
+            raise DamagedError(
+                offset, f"the segment ends here, but the next one continues from byte {sealed}"
+            )
 
     def _batch(self, offset: int, chain: int) -> Batch | None:
         """Return the batch at ``offset`` if it is intact. A valid head's length is trusted."""
@@ -374,7 +376,7 @@ class Reader:
         fields = self._fields(head, offset)
         what = "no batch starts here"
         if fields is not None:
-            what = "the batch's checksum does not match it, or it belongs elsewhere"
+            what = "the batch's checksum does not match, or the batch is misplaced"
         if offset == self._start or self._sealed_end is not None:
             raise DamagedError(offset, what)
         if used_bytes(self._data, offset) == 0:

@@ -33,7 +33,7 @@ from raft.storage.founders import read_founders
 from raft.storage.reading import Damage, read_directory
 from raft.storage.wal import Wal
 
-_TOGETHER = 1000
+_ENTRIES_PER_SAVE = 1000
 """The number of entries per save."""
 
 
@@ -99,7 +99,7 @@ def begin_cluster(remains: Remains, cluster: str, address: str, directory: Path)
     directory exists, or the disk fails.
     """
     if cluster == remains.cluster:
-        raise StorageError(f"the new cluster needs another name than {cluster!r}, the old one's")
+        raise StorageError(f"the new cluster needs a different name from the old one, {cluster!r}")
     disk, parent = RealDisk(), directory.absolute().parent
     with _readable(directory):
         if os.path.lexists(directory):
@@ -131,17 +131,17 @@ def _fill(wal: Wal, remains: Remains, address: str) -> None:
     me, snapshot = remains.server, remains.snapshot
     terms = {entry.term for entry in remains.entries} | ({snapshot.term} if snapshot else set())
     # Renumber the terms from 1: those of the old cluster may be too high to be accepted.
-    anew = {old: Term(new) for new, old in enumerate(sorted(terms), 1)}
+    renumbered = {old: Term(new) for new, old in enumerate(sorted(terms), 1)}
     last = Term(len(terms) + 1)
     alone = Configuration((me,), addresses=((me, address),), removed=remains.others)
-    entries = [Entry(anew[entry.term], entry.kind, entry.data) for entry in remains.entries]
+    entries = [Entry(renumbered[entry.term], entry.kind, entry.data) for entry in remains.entries]
     entries.append(Entry(last, EntryKind.CONFIGURATION, alone.encode()))
     first = remains.last_index - len(remains.entries) + 1
     if snapshot is not None:
-        snapshot = replace(snapshot, term=anew[snapshot.term])
+        snapshot = replace(snapshot, term=renumbered[snapshot.term])
     wal.save(HardState(last), Index(0), (), snapshot)
-    for at in range(0, len(entries), _TOGETHER):
-        wal.save(None, Index(first + at), entries[at : at + _TOGETHER])
+    for at in range(0, len(entries), _ENTRIES_PER_SAVE):
+        wal.save(None, Index(first + at), entries[at : at + _ENTRIES_PER_SAVE])
 
 
 @contextlib.contextmanager

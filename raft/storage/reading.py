@@ -148,10 +148,12 @@ class Reading:
         path = self.directory / VOTE_NAME
         if self.vote is None:
             return [] if self.is_new else [Damage(path, None, "missing")]
-        bad = [Damage(path, at, "this copy of term and vote is not whole") for at in self.vote.bad]
+        bad = [Damage(path, at, "this copy of term and vote is corrupt") for at in self.vote.bad]
         logged, slot = self.replay.hard_state, self.vote.newest
         if logged and slot and _age(logged) > _age(slot.hard_state):
-            bad.append(Damage(path, slot.offset, "this is older than what the log says"))
+            bad.append(
+                Damage(path, slot.offset, "this copy of term and vote is older than the log's")
+            )
         return bad
 
 
@@ -222,15 +224,15 @@ def _read_directory(disk: Disk, directory: Path, reader: type[Reader]) -> Readin
 
 def _chain_of_segments(disk: Disk, reading: Reading) -> Iterator[Segment]:
     """Yield the live segments, newest first."""
-    there = set(numbers(reading.names, LOG_NAME))
+    present = set(numbers(reading.names, LOG_NAME))
     slot = reading.vote.newest if reading.vote else None
     wanted = max(reading.newest, slot.newest_segment if slot else 0)
     if not wanted and (reading.vote or numbers(reading.names, SNAPSHOT_NAME)):
         raise DamageFound(Damage(reading.directory / f"{LOG_NAME}1", None, "missing"))
-    if wanted and wanted not in there:
+    if wanted and wanted not in present:
         path = reading.directory / f"{LOG_NAME}{wanted}"
         raise DamageFound(Damage(path, None, "missing, the newest part of the log"))
-    while wanted in there:
+    while wanted in present:
         path = reading.directory / f"{LOG_NAME}{wanted}"
         data = read_file(disk, path)
         with damage_in(path):
@@ -265,14 +267,16 @@ def _check_end(reading: Reading, last: Segment) -> None:
     """
     if len(last.data) < last.header.size:
         raise DamagedError(
-            len(last.data), f"the file ends here; it was made with {last.header.size} bytes"
+            len(last.data), f"the file ends here; it was created with {last.header.size} bytes"
         )
     logged, vote = reading.replay.hard_state or HardState(), reading.vote
     if vote is None or vote.older is None or vote.newest is None:
         return
     older = vote.older.hard_state
     if logged != vote.newest.hard_state and _age(logged) < _age(older):
-        raise DamagedError(last.end, f"the log ends here, though it once said term {older.term}")
+        raise DamagedError(
+            last.end, f"the log ends here, although it had reached term {older.term}"
+        )
 
 
 def _read_segment(
@@ -308,7 +312,7 @@ def _read_snapshot(disk: Disk, reading: Reading) -> None:
         return
     path = reading.directory / f"{SNAPSHOT_NAME}{mark.index}"
     if path.name not in reading.names:
-        raise DamageFound(Damage(path, None, "missing, though the log continues it"))
+        raise DamageFound(Damage(path, None, "missing, although the log refers to it"))
     with damage_in(path):
         reading.snapshot = decode_snapshot(read_file(disk, path), mark.check)
 

@@ -58,11 +58,11 @@ class Replay:
         if batch.hard_state is not None:
             self.hard_state = batch.hard_state
         if batch.snapshot is not None:
-            self._stand_for(batch, batch.snapshot)
+            self._apply_snapshot(batch, batch.snapshot)
         if batch.first_index:
-            self._put(batch, batch.first_index)
+            self._apply_entries(batch, batch.first_index)
 
-    def _stand_for(self, batch: Batch, snapshot: SnapshotMark) -> None:
+    def _apply_snapshot(self, batch: Batch, snapshot: SnapshotMark) -> None:
         if self.snapshot is not None and snapshot.index < self.snapshot.index:
             raise DamagedError(
                 batch.position,
@@ -73,7 +73,7 @@ class Replay:
             self._pieces.clear()
             self.last_index = snapshot.index
 
-    def _put(self, batch: Batch, first: int) -> None:
+    def _apply_entries(self, batch: Batch, first: int) -> None:
         before = first - 1
         if not (self.snapshot.index if self.snapshot else 0) <= before <= self.last_index:
             what = f"entry {first} cannot follow entry {self.last_index}"

@@ -71,28 +71,28 @@ def decode_snapshot(file: bytes, wanted_check: int) -> Snapshot:
     Raises DamagedError or VersionError.
     """
     if file[: len(MAGIC)] != MAGIC:
-        raise DamagedError(0, "this is not a snapshot of raft")
+        raise DamagedError(0, "this is not a raft snapshot")
     if len(file) < _FIXED.size:
-        raise DamagedError(len(file), "the header ends here, too early")
-    _, version, length, index, term, size, placed, chunk, _ = _FIXED.unpack_from(file)
+        raise DamagedError(len(file), "the header is truncated")
+    _, version, length, index, term, size, config_index, chunk, _ = _FIXED.unpack_from(file)
     chunks = -(-size // chunk) if chunk else 0
     checksums_at = _FIXED.size + length + -length % 8
     header_end = checksums_at + 4 * (chunks + chunks % 2)
     start = header_end + _CHECKSUM.size
     if start > len(file):
-        raise DamagedError(len(file), "the header ends here, too early")
+        raise DamagedError(len(file), "the header is truncated")
     check = zlib.crc32(memoryview(file)[:header_end])
     if file[header_end:start] != _CHECKSUM.pack(check, 0):
         raise DamagedError(0, "the header's checksum does not match it")
     if version != VERSION:
         raise VersionError(version, VERSION)
     if check != wanted_check:
-        raise DamagedError(0, "this is another snapshot than the log continues")
+        raise DamagedError(0, "this is not the snapshot that the log refers to")
     checksums = struct.unpack_from(f"<{chunks}I", file, checksums_at)
     data = file[start:]
     _check_data(data, size, chunk, checksums, start)
     configuration = Configuration.decode(file[_FIXED.size : _FIXED.size + length])
-    return Snapshot(Index(index), Term(term), configuration, data, Index(placed))
+    return Snapshot(Index(index), Term(term), configuration, data, Index(config_index))
 
 
 def _check_data(data: bytes, size: int, chunk: int, checksums: tuple[int, ...], start: int) -> None:

@@ -155,14 +155,14 @@ class Wal:
             self._check_owner(reading)
             refuse_foreign_files(self._disk, reading)
             if reading.vote is not None and not reading.vote.is_whole:
-                self.notices += [f"{one}; it is written anew" for one in reading.remarks()]
+                self.notices += [f"{one}; it is rewritten" for one in reading.remarks()]
             hard_state = reading.hard_state
             if reading.is_new:
                 hard_state = HardState()
             if reading.damage is not None or hard_state is None:
                 hard_state = self._begin_to_recover(reading, hard_state)
             self._remove(unfinished)  # the first change, so a refused directory stays untouched
-            self._know_disks(is_new=reading.is_new)
+            self._load_disk_ids(is_new=reading.is_new)
             self._take_over(reading, hard_state)
         self._unusable = ""
         return Recovered(hard_state, tuple(reading.entries), reading.snapshot)
@@ -178,14 +178,14 @@ class Wal:
     def _begin_to_recover(self, reading: Reading, certain: HardState | None) -> HardState:
         """Return the hard state with which recovery begins. Raises StorageDamaged if it cannot."""
         damage = reading.damage or next(iter(reading.remarks()))
-        if not self._others_are_enough(reading):
+        if not self._others_form_majority(reading):
             raise StorageDamaged(
                 f"{damage}; no other servers are known that could elect a leader without this "
-                "one, and give its log back. The files were left as they are"
+                "one and restore its log. No file was changed"
             )
-        what = "the log is" if certain else "a vote may be forgotten, and the log is"
+        what = "the log is" if certain else "a vote may be lost, and the log is"
         self.notices.append(
-            f"{damage}; {what} got back from the other servers. Until that is done this one "
+            f"{damage}; {what} being recovered from the other servers. Until then this one "
             f"neither votes nor leads. The damaged files are kept as {SET_ASIDE}…"
         )
         if certain is None or certain.term > highest(time.time()):
@@ -194,7 +194,7 @@ class Wal:
             return HardState(reading.last_term, None, FORGOTTEN)
         return recovering.begin(certain)
 
-    def _others_are_enough(self, reading: Reading) -> bool:
+    def _others_form_majority(self, reading: Reading) -> bool:
         """Return whether the other voters, per the settings or the log, form a majority."""
         if not self._members:
             return True
@@ -241,7 +241,7 @@ class Wal:
             self._starts_at(self._header.sequence, first_index)
         self._put_vote_file(slot)
         self._set_evidence_aside(self._header)
-        self._remove_rest()
+        self._remove_obsolete()
 
     def _set_evidence_aside(self, newest: Header) -> None:
         """Rename the damaged files, and those that depend on them."""
@@ -263,22 +263,22 @@ class Wal:
         others = [n for n in numbers(names, SNAPSHOT_NAME) if n != current]
         return [f"{SNAPSHOT_NAME}{number}" for number in others]
 
-    def _remove_rest(self) -> None:
+    def _remove_obsolete(self) -> None:
         """Remove obsolete files. This comes last: until now, a crash could have made them live."""
         names = self._disk.names(self.path)
         rest = [n for n in numbers(names, LOG_NAME) if n not in self._segments]
         obsolete = [f"{LOG_NAME}{number}" for number in rest] + self._other_snapshots(names)
         self._remove_own(obsolete)
 
-    def _know_disks(self, *, is_new: bool) -> None:
+    def _load_disk_ids(self, *, is_new: bool) -> None:
         """Load the disk IDs, and assign one to this disk if it has none.
 
         The ID must be durable before any other file. Otherwise, after a power cut in between, a new
         disk would be mistaken for one that was already in use.
         """
         path = self.path / KNOWN_NAME
-        there = path.name in self._disk.names(self.path)
-        known = decode_known(read_small_file(self._disk, path) if there else b"")
+        exists = path.name in self._disk.names(self.path)
+        known = decode_known(read_small_file(self._disk, path) if exists else b"")
         if not known.mine:
             known.mine, known.complete = self._disk.salt() or 1, not is_new
         content = known.encode()
@@ -324,7 +324,7 @@ class Wal:
             if hard_state is not None:
                 self._write_vote(hard_state)
             self._append(first_index, body)
-            self._note(hard_state, first_index, len(entries), mark)
+            self._record_save(hard_state, first_index, len(entries), mark)
             if mark is not None:
                 self._compact(mark)
             if self._replaced:
@@ -410,13 +410,13 @@ class Wal:
     def _sync(self) -> None:
         self._disk.sync(self._file)
 
-    def _note(
+    def _record_save(
         self, hard_state: HardState | None, first_index: int, count: int, mark: SnapshotMark | None
     ) -> None:
         """Update the in-memory description of the log after a save."""
         if hard_state is not None:
             if self._hard_state.recovering and not hard_state.recovering:
-                _log.info("%s: the log is whole again; this server votes", self.path)
+                _log.info("%s: the log is recovered; this server votes again", self.path)
             self._hard_state = hard_state
         if mark is not None and mark.index >= self._last_index:
             self._starts.clear()
@@ -468,7 +468,7 @@ class Wal:
         except NoRoomError as error:
             raise StorageFull(
                 f"{self.path}: {error.strerror}; nothing was stored. "
-                "Free some, then start the server again"
+                "Free some space, then start the server again"
             ) from error
         except OSError as error:
             self._unusable = f"failed before: {error.strerror}"

@@ -1,4 +1,4 @@
-"""The disk of a held server: what each fault does, and what a power cut takes back."""
+"""The disk of a server in lockstep: what each fault does, and what a power cut loses."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from raft.testing.mutants.store import STORE_MUTANTS
 
 
 class PowerIsOff(Exception):
-    """Ends the test's process, as it were."""
+    """Stands in for the end of the process."""
 
 
 def turn_off() -> None:
@@ -52,9 +52,7 @@ def durable(disk: FaultyDisk, path: Path, content: bytes) -> int:
 # --- Power cuts --------------------------------------------------------------------------------
 
 
-def test_a_power_cut_takes_back_what_was_not_synced(
-    disk: FaultyDisk, tmp_path: Path, cut: Cut
-) -> None:
+def test_a_power_cut_loses_unsynced_writes(disk: FaultyDisk, tmp_path: Path, cut: Cut) -> None:
     file = durable(disk, tmp_path / "file", b"before")
     write_all(disk, file, b"BEF", 0)
     write_all(disk, file, b"ORE and after", 3)
@@ -64,7 +62,7 @@ def test_a_power_cut_takes_back_what_was_not_synced(
     assert (tmp_path / "file").read_bytes() == b"before"
 
 
-def test_it_takes_back_nothing_that_was(disk: FaultyDisk, tmp_path: Path, cut: Cut) -> None:
+def test_a_power_cut_keeps_synced_writes(disk: FaultyDisk, tmp_path: Path, cut: Cut) -> None:
     file = durable(disk, tmp_path / "file", b"before")
     write_all(disk, file, b"BEFORE", 0)
     disk.sync(file)
@@ -120,7 +118,7 @@ def test_a_full_disk_takes_nothing_new_and_loses_nothing(disk: FaultyDisk, tmp_p
     assert disk.read(file) == b"12abcmore"
 
 
-def test_what_an_fsync_failed_with_is_lost_though_later_ones_succeed(
+def test_data_of_a_failed_fsync_is_lost_although_later_ones_succeed(
     disk: FaultyDisk, tmp_path: Path, cut: Cut
 ) -> None:
     file = durable(disk, tmp_path / "file", b"12345")
@@ -148,9 +146,9 @@ def test_the_power_fails_in_the_middle_of_the_next_write(disk: FaultyDisk, tmp_p
 @pytest.mark.parametrize(
     ("rate", "in_order_after", "seconds"),
     [(2.0, None, 1800.0), (0.0, 60.0, 60.0), (2.0, 60.0, 60.0)],
-    ids=["slow by its clock", "never done while time stands still", "not once it is in order"],
+    ids=["slow by its clock", "never done while time is frozen", "not once it is in order"],
 )
-def test_a_slow_disk_is_slow_by_the_clusters_time(
+def test_a_slow_disk_delays_in_cluster_time(
     disk: FaultyDisk, tmp_path: Path, rate: float, in_order_after: float | None, seconds: float
 ) -> None:
     file = durable(disk, tmp_path / "file", b"12345")
@@ -171,7 +169,7 @@ def test_a_slow_disk_is_slow_by_the_clusters_time(
 
 
 @pytest.mark.parametrize(("after", "left"), [(5.0, b"12345"), (15.0, b"1234567")])
-def test_a_power_cut_takes_back_what_a_slow_disk_is_at_work_on(
+def test_a_power_cut_loses_a_slow_sync_in_progress(
     disk: FaultyDisk, tmp_path: Path, cut: Cut, after: float, left: bytes
 ) -> None:
     file = durable(disk, tmp_path / "file", b"12345")
@@ -200,7 +198,7 @@ def opened(kind: type[Wal], home: Path, disk: FaultyDisk | None) -> Wal:
     return kind(home, "demo", ServerId(1), disk)
 
 
-def test_a_log_keeps_all_that_it_promised_and_one_that_does_not_sync_none(tmp_path: Path) -> None:
+def test_saves_survive_a_power_cut_only_with_fsync(tmp_path: Path) -> None:
     for name, kind, kept in (
         ("sound", Wal, (ENTRY, NEXT)),
         ("broken", STORE_MUTANTS["fsync-skipped"], (ENTRY,)),

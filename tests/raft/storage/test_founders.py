@@ -1,4 +1,4 @@
-"""The file that tells who founded the cluster: what it says is believed only if it is whole."""
+"""The file of the cluster's initial members, which is trusted only if it is intact."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def test_a_flipped_bit_is_noticed_wherever_it_is(tmp_path: Path) -> None:
         assert path.read_bytes() == damaged
 
 
-def test_a_file_of_before_checksums_is_believed_and_gets_one(tmp_path: Path) -> None:
+def test_a_file_without_a_checksum_is_accepted_and_gets_one(tmp_path: Path) -> None:
     (tmp_path / NAME).write_text("1 2 3\n")
     with pytest.raises(StorageError, match="was founded by 1 2 3, and now the members are 1:"):
         start(tmp_path, 1)
@@ -52,6 +52,6 @@ def test_a_file_of_before_checksums_is_believed_and_gets_one(tmp_path: Path) -> 
 def test_a_new_server_does_not_replace_another_file_of_that_name(tmp_path: Path) -> None:
     (tmp_path / NAME).write_text("A list of names\n")
     core = Core(Config(ServerId(1), THREE), HardState(), [], Random(1), 0.0)
-    with pytest.raises(StorageDamaged, match="should name the servers that founded"):
+    with pytest.raises(StorageDamaged, match="should list the cluster's initial members"):
         check_founders(tmp_path, core)
     assert (tmp_path / NAME).read_text() == "A list of names\n"

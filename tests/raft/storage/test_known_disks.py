@@ -1,4 +1,4 @@
-"""By which disk a server is known: what is remembered, and what damage to that leads to."""
+"""Disk IDs: which ones a server stores, and how it handles damage to them."""
 
 from __future__ import annotations
 
@@ -29,16 +29,16 @@ def test_each_new_disk_has_a_number_and_keeps_it() -> None:
     assert opened(SimulatedDisk(2)).mine != number
 
 
-def test_the_first_number_that_is_heard_of_a_server_is_remembered() -> None:
+def test_a_peers_first_disk_id_is_remembered() -> None:
     disk = SimulatedDisk()
     known = opened(disk)
     known.meet(TWO, 7)
     known.meet(TWO, 8)
-    known.meet(THREE, 0)  # It does not say.
+    known.meet(THREE, 0)  # It has no disk ID.
     assert opened(disk).others == {TWO: 7}
 
 
-def test_a_server_known_by_another_disk_has_lost_it_until_the_new_one_has_all() -> None:
+def test_a_disk_counts_as_lost_until_its_replacement_is_complete() -> None:
     disk = SimulatedDisk()
     known = opened(disk)
     assert not known.has_lost(known.mine)
@@ -53,7 +53,7 @@ def test_a_store_without_a_number_has_lost_nothing() -> None:
     assert not KnownDisks().has_lost(7)
 
 
-def test_damage_makes_no_new_disk_of_an_old_one() -> None:
+def test_damage_does_not_make_a_used_disk_look_new() -> None:
     """The server would give no vote for a while, though it has forgotten nothing."""
     disk = SimulatedDisk()
     known = opened(disk)
@@ -70,7 +70,7 @@ def test_damage_makes_no_new_disk_of_an_old_one() -> None:
     assert not opened(disk).has_lost(known.mine), "a log from before there was such a file"
 
 
-def test_a_file_says_what_its_whole_records_say() -> None:
+def test_only_intact_records_are_decoded() -> None:
     known = KnownDisks(5, {TWO: 7}, complete=True)
     data = known.encode()
     found = decode(data + b"half a record")

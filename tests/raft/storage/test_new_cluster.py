@@ -1,4 +1,4 @@
-"""What is left of a cluster becomes a new one, and the old one stays out of it."""
+"""A survivor's data becomes a new cluster, which the old one cannot join."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ def test_a_snapshot_and_the_members_that_it_names_go_along(old: Path, tmp_path: 
     assert Configuration.decode(found.entries[-1].data).removed == (2, 3, 4, 5)
 
 
-def test_terms_that_nobody_believes_stay_behind(old: Path, tmp_path: Path) -> None:
+def test_implausibly_high_terms_are_renumbered(old: Path, tmp_path: Path) -> None:
     """An older version may have stored them, and elected leaders in them."""
     with closing(Wal(old, "old", ONE)) as wal:
         wal.load()
@@ -101,7 +101,7 @@ def test_terms_that_nobody_believes_stay_behind(old: Path, tmp_path: Path) -> No
 
 
 def test_no_server_of_the_old_cluster_can_use_the_new_directory(old: Path, tmp_path: Path) -> None:
-    with pytest.raises(StorageError, match="needs another name than 'old', the old one's"):
+    with pytest.raises(StorageError, match="needs a different name from the old one, 'old'"):
         begin_cluster(read_remains(old), "old", HERE, tmp_path / "new")
     begin_cluster(read_remains(old), "new", HERE, tmp_path / "new")
     with pytest.raises(StorageError, match="belongs to server 1 of cluster 'new'"):
@@ -152,7 +152,7 @@ def test_the_server_must_not_run(old: Path) -> None:
         read_remains(old)
 
 
-def test_what_is_no_directory_of_a_server(tmp_path: Path) -> None:
+def test_a_directory_without_a_log_is_refused(tmp_path: Path) -> None:
     with pytest.raises(StorageError, match="no server has its log here"):
         read_remains(tmp_path)
     with pytest.raises(StorageError, match="none: No such file"):
@@ -172,7 +172,7 @@ def test_what_comes_before_damage_is_saved(old: Path, tmp_path: Path) -> None:
     assert [entry.data for entry in load(tmp_path / "new").entries[3:-1]] == [b"fine"]
 
 
-def test_where_nothing_can_be_read_nothing_is_begun(old: Path) -> None:
+def test_an_unreadable_log_creates_no_cluster(old: Path) -> None:
     for log in old.glob("log-*"):
         log.write_bytes(b"")
     with pytest.raises(StorageDamaged, match="nothing else can be read"):

@@ -1,4 +1,4 @@
-"""What every LogStore owes the core, asked of each store we ship."""
+"""The LogStore contract, tested on each built-in store."""
 
 from __future__ import annotations
 
@@ -190,7 +190,7 @@ def test_a_newer_snapshot_replaces_an_older_one(stores: tuple[LogStore, Reopen])
 
 @pytest.mark.parametrize("index", [1, 2])
 def test_a_snapshot_never_goes_back(stores: tuple[LogStore, Reopen], index: int) -> None:
-    """18: a snapshot at or below what is there is an error of whoever offers it."""
+    """18: saving a snapshot that is not newer than the stored one is the caller's error."""
     store, reopen = stores
     store.load()
     store.save(None, Index(1), [entry(1), entry(1), entry(1)])

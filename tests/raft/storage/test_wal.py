@@ -54,7 +54,7 @@ def entry(term: int, data: bytes) -> Entry:
     return Entry(Term(term), EntryKind.COMMAND, data)
 
 
-# A small life: votes, entries, a conflict that cuts entries 2 and 3, an empty command, a removal.
+# The workload: votes, entries, a conflict that cuts entries 2 and 3, an empty command, a removal.
 SAVES: list[tuple[HardState | None, int, list[Entry]]] = [
     (HardState(Term(1), ONE), 0, []),
     (None, 1, [Entry(Term(1), EntryKind.NOOP), entry(1, b"x=1")]),
@@ -140,7 +140,7 @@ def test_bugs_41_43_a_crash_at_any_byte_leaves_whole_batches(rest: bytes) -> Non
         assert recover(disk) == (states[complete], 0), "the tail is gone"
 
 
-def test_the_log_goes_on_after_a_torn_tail() -> None:
+def test_the_log_continues_after_a_torn_tail() -> None:
     whole, states, lengths = life()
     disk = holding(whole[:-1], -2)
     wal = new(disk)
@@ -186,7 +186,7 @@ def test_an_unfinished_creation_is_started_over() -> None:
 # --- Damage ----------------------------------------------------------------------------------
 
 
-def test_no_flipped_bit_is_believed_or_loses_a_batch() -> None:
+def test_no_flipped_bit_is_accepted_or_loses_a_batch() -> None:
     """Every single bit of a log, the last batch not excepted."""
     whole, states, _ = life()
     for bit in range((len(whole) + 8) * 8):
@@ -230,17 +230,19 @@ def test_a_file_cut_short_is_damage() -> None:
     whole, _, lengths = life()
     for cut in (lengths[2], lengths[-1], ROOM - 1):
         file = whole.ljust(ROOM, b"\0")[:cut]
-        with pytest.raises(StorageDamaged, match=f"at byte {cut}: the file ends here; it was made"):
+        with pytest.raises(
+            StorageDamaged, match=f"at byte {cut}: the file ends here; it was created"
+        ):
             recover(SimulatedDisk(files={LOG: file, VOTE: votes()[-1]}))
 
 
-def test_zeros_in_the_place_of_a_term_that_the_vote_file_knows_are_damage() -> None:
+def test_a_zeroed_term_that_the_vote_file_knows_is_damage() -> None:
     """The log said the older copy's term before the newer copy was written."""
     whole, states, lengths = life()
     votes_given = [number for number, save in enumerate(SAVES) if save[0] is not None]
     assert votes_given == [0, 3, 4]
     with pytest.raises(
-        StorageDamaged, match=f"at byte {lengths[3]}: the log ends here, though it once"
+        StorageDamaged, match=f"at byte {lengths[3]}: the log ends here, although it had"
     ):
         recover(holding(whole[: lengths[3]]))
     assert recover(holding(whole[: lengths[4]]))[0].entries == states[4].entries, "a crash, perhaps"
@@ -254,7 +256,7 @@ def test_rubbish_in_the_first_batch_is_damage() -> None:
     assert recover(disk)[0].hard_state == HardState(Term(7), ONE)
     whole = written(disk, HOME / "log-2")
     damaged = SimulatedDisk(files={HOME / "log-2": whole[:-60], VOTE: disk.content(VOTE)})
-    with pytest.raises(StorageDamaged, match="the batch's checksum does not match it"):
+    with pytest.raises(StorageDamaged, match="the batch's checksum does not match"):
         recover(damaged)
 
 
@@ -290,7 +292,7 @@ def test_a_batch_of_another_history_is_damage() -> None:
         recover(holding(whole[:start] + past + whole[end:]))
 
 
-def test_batches_of_another_log_are_not_believed() -> None:
+def test_batches_of_another_log_are_rejected() -> None:
     """The salt: what a client stores, be it a copy of a log, never looks like a batch."""
     other, _, lengths = life()
     disk = SimulatedDisk(1)
@@ -356,12 +358,12 @@ def test_a_gap_in_the_file_is_damage() -> None:
 
 def test_a_foreign_file_is_refused() -> None:
     disk = holding(b"%PDF-1.7 something else altogether, long enough")
-    with pytest.raises(StorageDamaged, match="byte 0: this is not a log of raft"):
+    with pytest.raises(StorageDamaged, match="byte 0: this is not a raft log"):
         recover(disk)
 
 
 def test_an_older_version_is_no_damage() -> None:
-    """To get a log back from servers that read it no more either would lose it."""
+    """Recovering the log from peers that cannot read it either would lose it."""
     for version in range(1, log_file.VERSION):
         with pytest.raises(StorageError, match=f"format version {version}; this program reads 4"):
             recover(holding(log_file.MAGIC + struct.pack("<I", version) + b"x" * 200))
@@ -394,7 +396,7 @@ def test_a_snapshot_is_the_only_one() -> None:
 
 
 @pytest.mark.parametrize("size", [0, 1, 27, 70_000])
-def test_no_flipped_bit_in_a_snapshot_is_believed(size: int) -> None:
+def test_every_flipped_bit_in_a_snapshot_is_detected(size: int) -> None:
     data = bytes(range(256)) * (size // 256) + bytes(size % 256)
     disk = with_snapshot(Snapshot(Index(2), Term(1), MEMBERS, data))
     path = HOME / "snapshot-2"
@@ -437,7 +439,7 @@ def test_a_snapshot_of_another_length_is_damage() -> None:
 def test_a_snapshot_that_is_not_there_is_damage() -> None:
     disk = with_snapshot()
     disk.remove(HOME / "snapshot-2")
-    with pytest.raises(StorageDamaged, match="snapshot-2: missing, though the log continues it"):
+    with pytest.raises(StorageDamaged, match="snapshot-2: missing, although the log refers to it"):
         recover(disk)
 
 
@@ -446,7 +448,7 @@ def test_another_snapshot_is_damage() -> None:
     disk = with_snapshot()
     other = with_snapshot(Snapshot(Index(2), Term(1), MEMBERS, b"of another server's"))
     files = {LOG: disk.content(LOG), HOME / "snapshot-2": other.content(HOME / "snapshot-2")}
-    with pytest.raises(StorageDamaged, match="this is another snapshot than the log continues"):
+    with pytest.raises(StorageDamaged, match="this is not the snapshot that the log refers to"):
         recover(SimulatedDisk(files=files))
 
 
@@ -477,7 +479,7 @@ def test_what_a_crash_left_behind_is_removed(name: str) -> None:
 def test_a_foreign_or_newer_snapshot_is_refused() -> None:
     disk = with_snapshot()
     files, path = {LOG: disk.content(LOG)}, HOME / "snapshot-2"
-    with pytest.raises(StorageDamaged, match="byte 0: this is not a snapshot of raft"):
+    with pytest.raises(StorageDamaged, match="byte 0: this is not a raft snapshot"):
         recover(SimulatedDisk(files={**files, path: b"%PDF-1.7" + bytes(200)}))
 
 
@@ -517,7 +519,7 @@ def test_a_batch_larger_than_a_segment_has_one_of_its_own() -> None:
 
 
 @pytest.mark.parametrize("index", [1, 7, 19, 20])
-def test_a_snapshot_lets_the_segments_go_that_it_stands_for(index: int) -> None:
+def test_a_snapshot_removes_the_segments_that_it_covers(index: int) -> None:
     disk, wal = filled()
     before = logs(disk)
     wal.save(None, Index(0), [], Snapshot(Index(index), Term(1), MEMBERS, b"state"))
@@ -559,7 +561,7 @@ def test_a_missing_segment_is_damage() -> None:
             recover(SimulatedDisk(files=gone))
 
 
-def test_no_flipped_bit_in_a_sealed_segment_is_believed() -> None:
+def test_no_flipped_bit_in_a_sealed_segment_is_accepted() -> None:
     """Nor is one harmless in what stands behind its end: that is not looked at."""
     disk, _ = filled()
     files = {path: disk.content(path) for path in disk.paths()}
@@ -609,7 +611,7 @@ def test_every_bit_of_the_vote_file_may_flip() -> None:
         assert decode_file(damaged.content(VOTE)).is_whole
 
 
-def test_a_vote_file_that_is_gone_or_cut_is_written_anew() -> None:
+def test_a_missing_or_truncated_vote_file_is_rewritten() -> None:
     disk = SimulatedDisk()
     opened(disk).save(HardState(Term(7), ServerId(2)), Index(1), [entry(7, b"x")])
     files = {path: disk.content(path) for path in disk.paths()}
@@ -645,7 +647,7 @@ def test_a_vote_that_may_be_forgotten_is_not_given_again() -> None:
     assert found.hard_state.recovering == FORGOTTEN
 
 
-def test_an_older_copy_of_the_vote_file_is_not_believed() -> None:
+def test_a_stale_vote_file_is_not_trusted() -> None:
     whole, states, _ = life()
     assert recover(holding(whole, 0))[0] == states[-1]
 
@@ -668,7 +670,7 @@ def test_bug_41_an_fsync_error_is_final() -> None:
 
 
 def test_bug_41_what_an_fsync_left_in_the_cache_is_written_again_at_open() -> None:
-    """The next process reads it there, believes it and promises it; no fsync would write it."""
+    """The next process reads it from the cache and acknowledges it; no fsync would write it."""
     for seed in range(20):
         disk = SimulatedDisk(seed)
         wal = opened(disk)
@@ -682,7 +684,7 @@ def test_bug_41_what_an_fsync_left_in_the_cache_is_written_again_at_open() -> No
 
 
 def test_a_full_disk_is_a_clean_refusal() -> None:
-    """Nothing is stored, nothing is lost, and when there is room again the store goes on."""
+    """Nothing is stored or lost, and saves succeed again once there is space."""
     disk = SimulatedDisk()
     wal = opened(disk)
     wal.save(None, Index(1), [entry(1, b"kept")])
@@ -702,7 +704,7 @@ def test_a_full_disk_is_a_clean_refusal() -> None:
 
 
 def test_a_disk_that_is_full_after_all_is_final() -> None:
-    """Some file systems take a place that was promised; nobody knows what is written then."""
+    """Some file systems fail a write to preallocated space, leaving its content unknown."""
     disk = SimulatedDisk()
     wal = opened(disk)
     wal.save(None, Index(1), [entry(1, b"kept")])

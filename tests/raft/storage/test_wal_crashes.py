@@ -1,9 +1,9 @@
 """The log on disk against power cuts: at every step, with everything that one may leave behind.
 
-A random life of a store is lived again and again, and each time the power fails one call later.
-What was not synced then meets its fates, one combination after the other: each is a *crash
+A random workload is run repeatedly, and each time the power fails one call later.
+Every combination of fates is then applied to the unsynced data: each is a *crash
 state*, from which the next process recovers. It must find what was acknowledged, all of it; of
-the save that was under way it may find all or nothing; and it must go on from there.
+the save in progress it may find all or nothing; and it must be able to continue from there.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ ALL_COMBINATIONS = 6
 """Up to so many pieces, all combinations of kept and lost are tried; of more, some."""
 
 
-# --- Lives -----------------------------------------------------------------------------------
+# --- Workloads -------------------------------------------------------------------------------
 
 
 @dataclass(frozen=True)
@@ -94,14 +94,14 @@ def random_life(seed: int) -> list[Save]:
 
 @dataclass
 class Lived:
-    """How far a life came: what was acknowledged, and what may be found instead."""
+    """How far a workload got: what was acknowledged, and what may be found instead."""
 
     acknowledged: Recovered
     under_way: Recovered | None = None
 
     @property
     def possible(self) -> list[Recovered]:
-        """What was acknowledged; the save under way as a whole, or its hard state alone."""
+        """What was acknowledged; the save in progress as a whole, or its hard state alone."""
         if self.under_way is None:
             return [self.acknowledged]
         voted = replace(self.acknowledged, hard_state=self.under_way.hard_state)
@@ -109,7 +109,7 @@ class Lived:
 
 
 def live(life: Sequence[Save], disk: SimulatedDisk, store: type[Wal]) -> Lived:
-    """Live until the power or the disk fails, or to the end. Raises no PowerCut."""
+    """Run until the power or the disk fails, or to the end. Raises no PowerCut."""
     model = MemoryStore()
     lived = Lived(model.load())
     try:
@@ -126,7 +126,7 @@ def live(life: Sequence[Save], disk: SimulatedDisk, store: type[Wal]) -> Lived:
             try:
                 save.to(wal)
             except StorageFull:
-                # Nothing happened; somebody makes room.
+                # Nothing happened; free some space.
                 disk.capacity = None
                 save.to(wal)
             lived.acknowledged, lived.under_way = lived.under_way, None
@@ -145,7 +145,7 @@ def recover(disk: SimulatedDisk, store: type[Wal]) -> Recovered:
 
 
 def go_on(disk: SimulatedDisk, found: Recovered, store: type[Wal]) -> None:
-    """Recover once more, save something behind all that is there, and find both."""
+    """Recover again, append an entry, and check that both the old and the new data load."""
     disk.kill()
     wal = new(disk, store)
     assert wal.load() == found, "recovering twice gives the same"
@@ -179,7 +179,7 @@ def fates_of(pieces: int, random: Random, samples: int) -> Iterator[Sequence[Fat
 def crash_states(
     seed: int, samples: int, store: type[Wal] = Wal
 ) -> Iterator[tuple[Lived, dict[Path, bytes]]]:
-    """Yield what the power may leave of one life at each of its calls."""
+    """Yield what the power may leave of one workload at each of its calls."""
     random, life = Random(seed), random_life(seed)
     for calls in range(1000):
         disk = SimulatedDisk(seed)
@@ -237,7 +237,7 @@ def check_double_crashes(
 
 
 def recover_in_part(disk: SimulatedDisk, calls: int, store: type[Wal]) -> bool:
-    """Recover until the power fails after so many calls; tell whether it did not."""
+    """Recover until the power fails after so many calls; return whether it did not."""
     disk.kill()
     disk.calls_left = calls
     try:
@@ -273,7 +273,7 @@ def check_kills(seeds: Iterator[int], wanted: int, samples: int, store: type[Wal
 
 
 def check_errors(seeds: Iterator[int], store: type[Wal] = Wal) -> int:
-    """Let each call of a life fail once, then let the process or the power end; return how many.
+    """Fail each call of a workload once, then end the process or the power. Return the count.
 
     An error must end the store, or leave it as it was, and lose nothing that was acknowledged
     before or after it.

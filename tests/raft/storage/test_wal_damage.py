@@ -1,4 +1,4 @@
-"""A damaged log: set aside and got back from others, or refused with the reason."""
+"""A damaged log: set aside and recovered from peers, or refused with the reason."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ def test_what_can_be_read_before_the_damage_is_kept() -> None:
     assert aside == evidence, "nothing is removed"
 
 
-def test_a_term_that_no_elections_can_have_led_to_does_not_become_a_higher_one() -> None:
+def test_recovery_does_not_increment_an_implausibly_high_term() -> None:
     disk = filled()
     wal = new(disk)
     wal.load()
@@ -91,7 +91,7 @@ def test_a_term_that_no_elections_can_have_led_to_does_not_become_a_higher_one()
     assert found == HardState(Term(2**64 - 1), None, FORGOTTEN), "so it needs no fresh term"
 
 
-def test_the_log_goes_on_behind_what_was_kept() -> None:
+def test_the_log_continues_after_the_entries_that_were_kept() -> None:
     disk = filled()
     disk.flip(logs(disk)[3], 200 * 8)
     wal = new(disk)
@@ -156,7 +156,7 @@ def test_every_bit_of_every_file() -> None:
 
 
 @pytest.mark.parametrize("members", [None, (ONE,), (ONE, ServerId(2))])
-def test_alone_it_refuses(members: tuple[ServerId, ...] | None) -> None:
+def test_a_single_server_refuses_a_damaged_log(members: tuple[ServerId, ...] | None) -> None:
     """Without this server there is no majority that could elect a leader."""
     disk = filled()
     disk.flip(logs(disk)[3], 200 * 8)
@@ -182,7 +182,7 @@ def test_a_server_that_joined_is_not_alone() -> None:
     assert new(disk, ()).load() == Recovered(FRESH, ())
 
 
-def test_without_a_certain_vote_it_promises_nothing_before_it_counts_again() -> None:
+def test_a_server_whose_vote_may_be_lost_starts_as_forgotten() -> None:
     """It may have voted in a term that it does not remember; a fresh one could be that term."""
     disk = filled()
     disk.flip(logs(disk)[3], 200 * 8)
@@ -195,7 +195,7 @@ def test_without_a_certain_vote_it_promises_nothing_before_it_counts_again() -> 
     found = wal.load()
     assert found.hard_state == HardState(Term(3), None, FORGOTTEN)
     assert found.entries, "what can be read is kept"
-    assert "a vote may be forgotten, and the log is got back" in wal.notices[-1]
+    assert "a vote may be lost, and the log is being recovered" in wal.notices[-1]
     wal.close()
     assert new(disk).load() == found
 
