@@ -119,7 +119,7 @@ class LogStoreConformance:
         self._store = self.open()
         return self._store.load()
 
-    def _must_hold(
+    def _expect_stored(
         self,
         rule: str,
         hard_state: HardState,
@@ -143,34 +143,34 @@ class LogStoreConformance:
         ]
         store = self._begin(*log[:2])
         store.save(None, Index(3), log[2:])
-        self._must_hold("entries outlive a restart", HardState(), log)
+        self._expect_stored("entries outlive a restart", HardState(), log)
 
     def test_an_empty_command_is_an_entry(self) -> None:
         """A command with empty data is stored like any other entry."""
         self._begin(_entry(1, b""), _entry(1, b"x"), _entry(1, b""))
         log = [_entry(1, b""), _entry(1, b"x"), _entry(1, b"")]
-        self._must_hold("an empty command is an entry", HardState(), log)
+        self._expect_stored("an empty command is an entry", HardState(), log)
 
     def test_term_and_vote_outlive_a_restart(self) -> None:
         """Every field of the last saved hard state is preserved, including a vote of None."""
         whole = HardState(*range(7, 7 + len(dataclasses.fields(HardState))))
         self._begin().save(whole, Index(0), ())
-        self._must_hold("term, vote and what is beside them outlive a restart", whole, [])
+        self._expect_stored("every field of the hard state survives a restart", whole, [])
         self._store.save(_vote(2**63 - 1), Index(0), ())
-        self._must_hold("a new term has no vote yet", _vote(2**63 - 1), [])
+        self._expect_stored("a new term has no vote yet", _vote(2**63 - 1), [])
 
     def test_a_save_without_term_and_vote_keeps_them(self) -> None:
         """A ``hard_state`` of None leaves the stored one unchanged."""
         store = self._begin(_entry(4), hard_state=_vote(4, 1))
         store.save(None, Index(2), [_entry(4)])
-        self._must_hold("term and vote stay with None", _vote(4, 1), [_entry(4), _entry(4)])
+        self._expect_stored("term and vote stay with None", _vote(4, 1), [_entry(4), _entry(4)])
 
     def test_index_0_leaves_the_log_alone(self) -> None:
         """A ``first_index`` of 0 leaves the log unchanged."""
         store = self._begin(_entry(1), _entry(1, b"y"))
         store.save(_vote(2, 1), Index(0), ())
         rule = "first_index 0 leaves the log alone"
-        self._must_hold(rule, _vote(2, 1), [_entry(1), _entry(1, b"y")])
+        self._expect_stored(rule, _vote(2, 1), [_entry(1), _entry(1, b"y")])
 
     def test_entries_replace_all_that_was_there(self) -> None:
         """All stored entries from ``first_index`` on are replaced, even by fewer entries."""
@@ -179,64 +179,66 @@ class LogStoreConformance:
         store.save(None, Index(2), [_entry(3, b"new")])
         log = [_entry(1), _entry(3, b"new")]
         rule = "entries replace all that was stored from first_index on"
-        self._must_hold(rule, HardState(), log)
+        self._expect_stored(rule, HardState(), log)
         self._store.save(None, Index(3), [_entry(3, b"next")])
-        self._must_hold(f"{rule}, for good", HardState(), [*log, _entry(3, b"next")])
+        self._expect_stored(f"{rule}, permanently", HardState(), [*log, _entry(3, b"next")])
 
     def test_no_entries_replace_what_was_there_too(self) -> None:
         """A ``first_index`` without entries truncates the log before that index."""
         store = self._begin(_entry(1), _entry(2), _entry(2))
         store.save(None, Index(2), ())
-        self._must_hold("the log is cut even by no entries", HardState(), [_entry(1)])
+        self._expect_stored("a save without entries truncates the log", HardState(), [_entry(1)])
         self._store.save(None, Index(1), ())
-        self._must_hold("all of the log can be cut", HardState(), [])
+        self._expect_stored("the whole log can be truncated", HardState(), [])
 
     def test_a_snapshot_comes_back_whole(self) -> None:
         """A snapshot keeps its index, term and data, and every part of its configuration."""
         store = self._begin(_entry(1), _entry(3))
         taken = _snapshot(2, 3, bytes(range(256)) * 1000, _MEMBERS)
         store.save(None, Index(0), (), taken)
-        self._must_hold("a snapshot comes back whole", HardState(), [], taken)
+        self._expect_stored("a snapshot is loaded with all its fields", HardState(), [], taken)
 
     def test_an_empty_snapshot_is_a_snapshot(self) -> None:
         """A snapshot's data may be empty."""
         store = self._begin(_entry(1))
         store.save(None, Index(0), (), _snapshot(1, 1, b""))
-        self._must_hold("a snapshot without data is one", HardState(), [], _snapshot(1, 1, b""))
+        self._expect_stored("a snapshot's data may be empty", HardState(), [], _snapshot(1, 1, b""))
 
     def test_a_snapshot_replaces_entries_up_to_its_index(self) -> None:
         """Entries after a snapshot's index are kept, and the log continues from them."""
         store = self._begin(_entry(1), _entry(1), _entry(2, b"behind"))
         store.save(None, Index(0), (), _snapshot(2, 1))
-        rule = "entries behind a snapshot's index stay"
-        self._must_hold(rule, HardState(), [_entry(2, b"behind")], _snapshot(2, 1))
+        rule = "entries after a snapshot's index are kept"
+        self._expect_stored(rule, HardState(), [_entry(2, b"behind")], _snapshot(2, 1))
         self._store.save(None, Index(4), [_entry(2, b"next")])
         log = [_entry(2, b"behind"), _entry(2, b"next")]
-        self._must_hold("the log goes on behind a snapshot", HardState(), log, _snapshot(2, 1))
+        self._expect_stored("the log continues after a snapshot", HardState(), log, _snapshot(2, 1))
 
     def test_a_snapshot_may_be_ahead_of_the_log(self) -> None:
         """A leader's snapshot replaces a shorter log, and new entries follow the snapshot."""
         store = self._begin(_entry(1), _entry(2))
         store.save(None, Index(101), (), _snapshot(100, 4))
         rule = "a snapshot replaces a log that ends before its index"
-        self._must_hold(rule, HardState(), [], _snapshot(100, 4))
+        self._expect_stored(rule, HardState(), [], _snapshot(100, 4))
         self._store.save(None, Index(101), [_entry(5)])
-        self._must_hold("entries follow on it", HardState(), [_entry(5)], _snapshot(100, 4))
+        self._expect_stored(
+            "entries follow a snapshot", HardState(), [_entry(5)], _snapshot(100, 4)
+        )
 
     def test_a_snapshot_may_take_the_whole_log_with_it(self) -> None:
         """A ``first_index`` just after the snapshot discards a conflicting log entirely (§7)."""
         store = self._begin(_entry(1), _entry(2), _entry(2, b"another's"))
         store.save(None, Index(3), (), _snapshot(2, 3))
         rule = "a snapshot with first_index and no entries leaves no log"
-        self._must_hold(rule, HardState(), [], _snapshot(2, 3))
+        self._expect_stored(rule, HardState(), [], _snapshot(2, 3))
 
     def test_one_save_may_hold_everything(self) -> None:
         """One save may contain a hard state, a snapshot and entries."""
         store = self._begin(_entry(1), _entry(1))
         new = [_entry(2, b"new"), _entry(2, b"too")]
         store.save(_vote(2, 2), Index(3), new, _snapshot(2, 1))
-        rule = "one save may hold term and vote, a snapshot, and entries behind it"
-        self._must_hold(rule, _vote(2, 2), new, _snapshot(2, 1))
+        rule = "one save may hold term and vote, a snapshot, and entries after it"
+        self._expect_stored(rule, _vote(2, 2), new, _snapshot(2, 1))
 
     def test_a_newer_snapshot_replaces_the_older_one(self) -> None:
         """Only the latest snapshot is loaded."""
@@ -244,7 +246,7 @@ class LogStoreConformance:
         store.save(None, Index(0), (), _snapshot(1, 1, b"one"))
         store.save(None, Index(0), (), _snapshot(2, 1, b"two"))
         rule = "a newer snapshot replaces the older one"
-        self._must_hold(rule, HardState(), [], _snapshot(2, 1, b"two"))
+        self._expect_stored(rule, HardState(), [], _snapshot(2, 1, b"two"))
 
     def test_a_killed_process_has_saved_what_it_saved(self) -> None:
         """A save does not depend on ``close``, which a killed process never calls.
@@ -271,14 +273,14 @@ class LogStoreConformance:
         """``save`` works in a different thread from ``load`` and ``close``."""
         store = self._begin()
         _in_a_thread(lambda: store.save(_vote(1, 1), Index(1), [_entry(1)]))
-        self._must_hold("another thread may save", _vote(1, 1), [_entry(1)])
+        self._expect_stored("another thread may save", _vote(1, 1), [_entry(1)])
 
     def test_closing_twice_does_nothing(self) -> None:
         """A second ``close`` is not an error."""
         store = self._begin(_entry(1))
         store.close()
         store.close()
-        self._must_hold("closing twice does nothing", HardState(), [_entry(1)])
+        self._expect_stored("closing twice does nothing", HardState(), [_entry(1)])
 
     def test_any_history(self) -> None:
         """A hundred random saves, interleaved with restarts, match an in-memory model."""
@@ -288,32 +290,32 @@ class LogStoreConformance:
             if first % 3 == 0:
                 wanted = model.load()
                 rule = "any history of saves and restarts"
-                self._must_hold(rule, wanted.hard_state, wanted.entries, wanted.snapshot)
+                self._expect_stored(rule, wanted.hard_state, wanted.entries, wanted.snapshot)
                 store = self._store
 
 
 _Save = tuple[HardState | None, Index, Sequence[Entry], Snapshot | None]
 
 
-def _random_saves(model: MemoryStore, draw: random.Random) -> Iterator[_Save]:
+def _random_saves(model: MemoryStore, rng: random.Random) -> Iterator[_Save]:
     """Yield random valid saves, applying each to ``model`` first."""
     for _ in range(100):
         stored = model.load()
         start = stored.snapshot.index + 1 if stored.snapshot else 1
         end = start + len(stored.entries)
         snapshot = None
-        if draw.random() < 0.1:
-            index = draw.randint(start, end + 1)
-            snapshot = _snapshot(index, draw.randint(1, 9), draw.randbytes(20), _MEMBERS)
+        if rng.random() < 0.1:
+            index = rng.randint(start, end + 1)
+            snapshot = _snapshot(index, rng.randint(1, 9), rng.randbytes(20), _MEMBERS)
             start, end = index + 1, max(end, index + 1)
-        count = draw.choice([0, 0, 1, 2, 3])
-        first = draw.randint(max(start, end - 3), end) if count or draw.random() < 0.2 else 0
+        count = rng.choice([0, 0, 1, 2, 3])
+        first = rng.randint(max(start, end - 3), end) if count or rng.random() < 0.2 else 0
         kinds = list(EntryKind)
         entries = [
-            _entry(draw.randint(1, 9), draw.randbytes(draw.randint(0, 40)), draw.choice(kinds))
+            _entry(rng.randint(1, 9), rng.randbytes(rng.randint(0, 40)), rng.choice(kinds))
             for _ in range(count)
         ]
-        vote = draw.choice([None, None, _vote(draw.randint(1, 99), draw.choice([None, 1, 2]))])
+        vote = rng.choice([None, None, _vote(rng.randint(1, 99), rng.choice([None, 1, 2]))])
         model.save(vote, Index(first), entries, snapshot)
         yield vote, Index(first), entries, snapshot
 
@@ -353,10 +355,10 @@ class StateMachineConformance:
         name = type(self).__name__
         if not self.commands or not self.queries:
             raise TypeError(f"{name} must name some commands and some queries, as bytes")
-        draw = random.Random(SEED)  # noqa: S311 - no secret
-        valid = [draw.choice(self.commands) for _ in range(30)]
+        rng = random.Random(SEED)  # noqa: S311 - no secret
+        valid = [rng.choice(self.commands) for _ in range(30)]
         self._history = [*self.commands, *valid]
-        self._nonsense = [b"", b"\0", b"\xff" * 300, *(_altered(c, draw) for c in self._history)]
+        self._malformed = [b"", b"\0", b"\xff" * 300, *(_altered(c, rng) for c in self._history)]
 
     def teardown_method(self) -> None:
         """Do nothing: there is nothing to clean up."""
@@ -366,20 +368,20 @@ class StateMachineConformance:
     ) -> list[bytes]:
         """Apply the history from command ``first`` on. Return its results, then the queries'."""
         answers = []
-        for place, command in enumerate(self._history[first:], first):
-            answers.append(machine.apply(2 * place + 1, command))
+        for position, command in enumerate(self._history[first:], first):
+            answers.append(machine.apply(2 * position + 1, command))
             if then is not None:
                 then()
-        return [*answers, *self._asked(machine)]
+        return [*answers, *self._query_all(machine)]
 
-    def _asked(self, machine: StateMachine) -> list[bytes]:
+    def _query_all(self, machine: StateMachine) -> list[bytes]:
         return [machine.query(query) for query in self.queries]
 
     def test_answers_are_bytes(self) -> None:
         """``apply``, ``query`` and ``snapshot`` return bytes, and ``check`` a str or None."""
         machine = self.create()
-        for place, command in enumerate(self._history):
-            answer = machine.apply(place + 1, command)
+        for position, command in enumerate(self._history):
+            answer = machine.apply(position + 1, command)
             _expect(type(answer), bytes, f"apply({command!r}) returns bytes")
             refusal = machine.check(command)
             is_one = refusal is None or isinstance(refusal, str)
@@ -391,16 +393,16 @@ class StateMachineConformance:
     def test_any_bytes_are_answered(self) -> None:
         """``check``, ``apply`` and ``query`` return a result for malformed input, never raise."""
         machine = self.create()
-        for place, nonsense in enumerate(self._nonsense):
+        for position, malformed in enumerate(self._malformed):
             for name, call in (
                 ("check", lambda data: machine.check(data)),
-                ("apply", lambda data: machine.apply(place + 1, data)),  # noqa: B023
+                ("apply", lambda data: machine.apply(position + 1, data)),  # noqa: B023
                 ("query", lambda data: machine.query(data)),
             ):
                 try:
-                    call(nonsense)
+                    call(malformed)
                 except Exception as error:
-                    rule = f"{name}({nonsense!r}) answers; a server ends with what it raises"
+                    rule = f"{name}({malformed!r}) must not raise, or the server stops"
                     raise AssertionError(f"{rule}: {type(error).__name__}: {error}") from error
 
     def test_equal_commands_give_equal_answers(self) -> None:
@@ -411,7 +413,7 @@ class StateMachineConformance:
     def test_a_query_changes_nothing(self) -> None:
         """A query must not change the state, because only one server executes it."""
         wanted, machine = self._play(self.create()), self.create()
-        seen = self._play(machine, then=lambda: self._asked(machine))
+        seen = self._play(machine, then=lambda: self._query_all(machine))
         _expect(seen, wanted, "a query changes no later answer")
 
     def test_a_check_changes_nothing(self) -> None:
@@ -431,50 +433,53 @@ class StateMachineConformance:
         for count in range(1, len(self._history) + 1):
             snapshot = self._after(count).snapshot()
             rule = f"a snapshot after {count} commands holds all that later answers depend on"
-            self._must_continue(self.create(), snapshot, count, rule)
+            self._expect_restored(self.create(), snapshot, count, rule)
 
     def test_restoring_replaces_the_whole_state(self) -> None:
         """``restore`` discards the previous state, as when a lagging server gets a snapshot."""
         snapshot = self._after(1).snapshot()
         rule = "restoring a snapshot leaves nothing of the state before"
-        self._must_continue(self._after(len(self._history)), snapshot, 1, rule)
+        self._expect_restored(self._after(len(self._history)), snapshot, 1, rule)
 
     def test_the_first_state_is_a_state(self) -> None:
         """A snapshot of the initial state can be restored like any other."""
         snapshot = self.create().snapshot()
         rule = "a new machine's snapshot is its state"
-        self._must_continue(self._after(len(self._history)), snapshot, 0, rule)
+        self._expect_restored(self._after(len(self._history)), snapshot, 0, rule)
 
     def test_another_thread_takes_the_snapshot(self) -> None:
         """``snapshot`` works in a different thread from the other methods."""
         snapshot = _in_a_thread(self._after(1).snapshot)
         rule = "another thread may take the snapshot"
-        self._must_continue(self.create(), snapshot, 1, rule)
+        self._expect_restored(self.create(), snapshot, 1, rule)
 
     def _after(self, count: int) -> StateMachine:
         """Return a machine to which the first ``count`` commands of the history were applied."""
         machine = self.create()
-        for place, command in enumerate(self._history[:count]):
-            machine.apply(2 * place + 1, command)
+        for position, command in enumerate(self._history[:count]):
+            machine.apply(2 * position + 1, command)
         return machine
 
-    def _must_continue(self, machine: StateMachine, snapshot: bytes, count: int, rule: str) -> None:
+    def _expect_restored(
+        self, machine: StateMachine, snapshot: bytes, count: int, rule: str
+    ) -> None:
         """Check that ``machine`` continues correctly from a snapshot after ``count`` commands.
 
         It is also queried right after the restore, because later commands could mask an error.
         """
         machine.restore(snapshot)
         seen, wanted = (
-            [*self._asked(one), *self._play(one, count)] for one in (machine, self._after(count))
+            [*self._query_all(one), *self._play(one, count)]
+            for one in (machine, self._after(count))
         )
         _expect(seen, wanted, rule)
 
 
-def _altered(command: bytes, draw: random.Random) -> bytes:
+def _altered(command: bytes, rng: random.Random) -> bytes:
     """Return a command with one byte changed, or cut short."""
     if not command:
-        return draw.randbytes(3)
-    at = draw.randrange(len(command))
-    if draw.random() < 0.3:
+        return rng.randbytes(3)
+    at = rng.randrange(len(command))
+    if rng.random() < 0.3:
         return command[:at]
-    return command[:at] + draw.randbytes(1) + command[at + 1 :]
+    return command[:at] + rng.randbytes(1) + command[at + 1 :]

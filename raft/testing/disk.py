@@ -117,7 +117,7 @@ class SimulatedDisk:
     def make_directory(self, path: Path) -> None:
         """Durably create a directory and any missing parents."""
         self._begin("make_directory")
-        self._directories |= _with_those_above(path)
+        self._directories |= _with_parents(path)
 
     def lock(self, directory: Path) -> int:
         """Take an exclusive lock on the directory, without blocking."""
@@ -173,7 +173,7 @@ class SimulatedDisk:
         end = offset + len(written)
         edges = [offset, *range(offset - offset % SECTOR + SECTOR, end, SECTOR), end]
         for start, after in itertools.pairwise(edges):
-            self._wait(target, start, written[start - offset : after - offset])
+            self._queue_write(target, start, written[start - offset : after - offset])
         return len(written)
 
     def sync(self, file: int) -> None:
@@ -322,7 +322,7 @@ class SimulatedDisk:
 
     def _put_files(self, files: Mapping[Path, bytes]) -> None:
         for path, content in files.items():
-            self._directories |= _with_those_above(path.parent)
+            self._directories |= _with_parents(path.parent)
             self._durable_names[path] = _File(bytearray(content), bytearray(content))
         self._names.update(self._durable_names)
 
@@ -352,7 +352,7 @@ class SimulatedDisk:
         _bind(self._names, naming)
         self._pending.append(naming)
 
-    def _wait(self, file: _File, offset: int, data: bytes) -> None:
+    def _queue_write(self, file: _File, offset: int, data: bytes) -> None:
         """Queue an unsynced write, merging it with a directly preceding write to the same sector.
 
         The two share a cached sector, so the later bytes never reach the disk without the earlier.
@@ -409,7 +409,7 @@ class SimulatedDisk:
 
 
 @functools.lru_cache
-def _with_those_above(directory: Path) -> frozenset[Path]:
+def _with_parents(directory: Path) -> frozenset[Path]:
     """Return a directory and its parents. Cached: crash tests create thousands of disks."""
     return frozenset((directory, *directory.parents))
 

@@ -67,17 +67,17 @@ def check_history(operations: Iterable[RegisterOperation]) -> None:
 def check_witness(history: Sequence[RegisterOperation]) -> None:
     """Check that the log order explains the results. Raises NotLinearizable."""
     answered = [operation for operation in history if operation.returned < math.inf]
-    placed = sorted(answered, key=lambda o: (o.position, not o.is_write, o.invoked))
+    ordered = sorted(answered, key=lambda o: (o.position, not o.is_write, o.invoked))
     # Real-time order: no operation may have returned before an earlier one was invoked.
     latest_invocation, latest = -math.inf, None
-    for operation in placed:
+    for operation in ordered:
         if operation.returned < latest_invocation:
             raise NotLinearizable(f"{operation} returned before {latest}, but is ordered after it")
         if operation.invoked > latest_invocation:
             latest_invocation, latest = operation.invoked, operation
     writes = {o.value: o for o in history if o.is_write}
     value = b""
-    for operation in placed:
+    for operation in ordered:
         if operation.is_write:
             value = operation.value
         elif operation.result != value:
@@ -100,21 +100,21 @@ def check_register(history: Sequence[RegisterOperation], steps: int = STEPS) -> 
     value = b""
     seen = {(0, b"")}
     chosen: list[tuple[int, bytes]] = []
-    place = calls.first
+    op = calls.first
     while calls.answers_left:
         steps -= 1
         if not steps:
             raise Undecided(f"no verdict on {len(history)} operations of {history[0].key!r}")
-        if place >= 0 and calls.may_be_next(place):
-            after = calls.effect(place, value)
-            if after is not None and (state := (done | 1 << place, after)) not in seen:
+        if op >= 0 and calls.may_be_next(op):
+            after = calls.effect(op, value)
+            if after is not None and (state := (done | 1 << op, after)) not in seen:
                 seen.add(state)
-                chosen.append((place, value))
+                chosen.append((op, value))
                 done, value = state
-                calls.take(place)
-                place = calls.first
+                calls.take(op)
+                op = calls.first
                 continue
-            place = calls.following(place)
+            op = calls.following(op)
             continue
         # No pending operation can come next, so backtrack.
         if not chosen:
@@ -122,10 +122,10 @@ def check_register(history: Sequence[RegisterOperation], steps: int = STEPS) -> 
                 f"no order explains {history[0].key!r}: "
                 + "; ".join(str(operation) for operation in history)
             )
-        place, value = chosen.pop()
-        done &= ~(1 << place)
-        calls.put_back(place)
-        place = calls.following(place)
+        op, value = chosen.pop()
+        done &= ~(1 << op)
+        calls.put_back(op)
+        op = calls.following(op)
 
 
 class _Calls:
@@ -151,44 +151,44 @@ class _Calls:
         """The earliest remaining operation, or -1."""
         return self._next[self._begin]
 
-    def following(self, place: int) -> int:
+    def following(self, op: int) -> int:
         """Return the next remaining operation, or -1."""
-        return self._next[place]
+        return self._next[op]
 
-    def may_be_next(self, place: int) -> bool:
+    def may_be_next(self, op: int) -> bool:
         """Return whether no remaining operation returned before this one was invoked."""
-        return self._operations[place].invoked <= self._earliest_answer()
+        return self._operations[op].invoked <= self._earliest_answer()
 
     def _earliest_answer(self) -> float:
         while self._answered < len(self._by_answer):
-            place = self._by_answer[self._answered]
-            if not self._taken[place]:
-                return self._operations[place].returned
+            op = self._by_answer[self._answered]
+            if not self._taken[op]:
+                return self._operations[op].returned
             self._answered += 1
         return math.inf
 
-    def effect(self, place: int, value: bytes) -> bytes | None:
+    def effect(self, op: int, value: bytes) -> bytes | None:
         """Return the register's value after this operation, or None if it cannot come next."""
-        operation = self._operations[place]
+        operation = self._operations[op]
         if operation.is_write:
             return operation.value
         return value if operation.result == value else None
 
-    def take(self, place: int) -> None:
+    def take(self, op: int) -> None:
         """Append an operation to the linearization."""
-        before, after = self._previous[place], self._next[place]
+        before, after = self._previous[op], self._next[op]
         self._next[before] = after
         if after >= 0:
             self._previous[after] = before
-        self._taken[place] = True
-        self.answers_left -= self._operations[place].returned < math.inf
+        self._taken[op] = True
+        self.answers_left -= self._operations[op].returned < math.inf
 
-    def put_back(self, place: int) -> None:
+    def put_back(self, op: int) -> None:
         """Undo the last ``take``."""
-        before, after = self._previous[place], self._next[place]
-        self._next[before] = place
+        before, after = self._previous[op], self._next[op]
+        self._next[before] = op
         if after >= 0:
-            self._previous[after] = place
-        self._taken[place] = False
-        self._answered = min(self._answered, self._rank[place])
-        self.answers_left += self._operations[place].returned < math.inf
+            self._previous[after] = op
+        self._taken[op] = False
+        self._answered = min(self._answered, self._rank[op])
+        self.answers_left += self._operations[op].returned < math.inf

@@ -101,7 +101,7 @@ class Network:
         judge: type[Safety] = Strict,
         **options: Any,
     ) -> None:
-        first, disk = _beginning(start)
+        first, disk = _initial_state(start)
         self.servers = first.members
         self.now = 0.0
         """Simulated seconds since the start."""
@@ -122,7 +122,7 @@ class Network:
         self._config = Config(first.members[0], founders, **options)
         self._work: dict[ServerId, _Work] = {}
         self._trace: list[Happening] = []
-        self._strangers: set[ServerId] = set()
+        self._wiped: set[ServerId] = set()
         """Wiped servers that will learn of the loss from their peers when they restart."""
         self._reads = 0
         if isinstance(start, Snapshot):
@@ -176,7 +176,7 @@ class Network:
         self.disks[server].empty()
         self.safety.forgot(server)
         if not unnoticed:
-            self._strangers.add(server)
+            self._wiped.add(server)
 
     def restart(self, server: int, **options: Any) -> None:
         """Restart a stopped server from its disk. Raises ImpossibleRequest if it is running.
@@ -202,10 +202,10 @@ class Network:
             disk.snapshot,
         )
         self.safety.started(self.cores[server], disk)
-        if server in self._strangers:
-            self._strangers.remove(server)
+        if server in self._wiped:
+            self._wiped.remove(server)
             self.cores[server].forget_promises(self.now)
-        self._work_off(server)
+        self._process(server)
 
     def save(self, server: int, reported: Random | None = None) -> None:
         """Complete all pending saves of a server in ``slow``.
@@ -274,19 +274,19 @@ class Network:
         self.now = max(self.now, core.deadline)
         core.tick(self.now)
         if core.deadline <= self.now:
-            raise NoProgress(f"the timer of S{server} fired and was not armed again")
-        self._work_off(core.config.server)
+            raise NoProgress(f"the timer of S{server} fired and was not reset")
+        self._process(core.config.server)
 
     def campaign(self, server: int) -> bool:
         """Make a server start an election now. Return False if it is leader or may not campaign."""
         began = self.core(server).campaign(self.now)
-        self._work_off(ServerId(server))
+        self._process(ServerId(server))
         return began
 
     def propose(self, server: int, data: bytes) -> Index | Declined:
         """Propose a command to a server. Return its index, or why it was declined."""
         index = self.core(server).propose(data)
-        self._work_off(ServerId(server))
+        self._process(ServerId(server))
         return index
 
     def change(
@@ -300,45 +300,45 @@ class Network:
         """Propose a membership change. Return its first entry's index, or why it was declined."""
         expected = None if expected_index is None else Index(expected_index)
         index = self.core(server).propose_change(changes, self.now, expected, force=force)
-        self._work_off(ServerId(server))
+        self._process(ServerId(server))
         return index
 
     def transfer(self, server: int, to: int | None) -> Declined | None:
         """Start a leadership transfer. Return None if it started, else why it was declined."""
         target = None if to is None else ServerId(to)
         refused = self.core(server).transfer_leadership(target, self.now)
-        self._work_off(ServerId(server))
+        self._process(ServerId(server))
         return refused
 
     def forget_leader(self, server: int) -> None:
         """Make a server forget its leader, as if that leader were known to be gone."""
         self.core(server).forget_leader()
-        self._work_off(ServerId(server))
+        self._process(ServerId(server))
 
     def compact(self, server: int, keep_entries: int = 0) -> None:
         """Snapshot a server's applied state and compact its log."""
         core = self.core(server)
         core.compact(self.state(server), keep_entries)
-        self._work_off(core.config.server)
+        self._process(core.config.server)
 
     def read(self, server: int) -> int | None:
         """Start a ReadIndex read. Return its context, or None if the server knows no leader."""
-        context = self._read_begins()
+        context = self._begin_read()
         accepted = self.core(server).read_index(context)
-        self._work_off(ServerId(server))
+        self._process(ServerId(server))
         return context if accepted else None
 
     def lease_read(self, server: int) -> int | None:
         """Start a lease read. Return its context, or None if the server holds no lease."""
-        context = self._read_begins()
+        context = self._begin_read()
         index = self.core(server).lease_read(self.now)
         if index is None:
             return None
         self._work[ServerId(server)].reads.append(ReadState(context, index))
-        self._work_off(ServerId(server))
+        self._process(ServerId(server))
         return context
 
-    def _read_begins(self) -> int:
+    def _begin_read(self) -> int:
         self._reads += 1
         self.safety.read_asked(self._reads)
         return self._reads
@@ -410,7 +410,7 @@ class Network:
         core.step(message, self.now)
         if isinstance(message, RequestPreVote):
             self.safety.pre_voted(core, before)
-        self._work_off(message.dst)
+        self._process(message.dst)
 
     def drop(self, flight: Packet) -> None:
         """Drop a message in flight."""
@@ -436,7 +436,7 @@ class Network:
                 return
             self.deliver(flight)
             yield flight.message
-        raise NoProgress(f"messages beget messages: not quiet after {SETTLE_LIMIT} of them")
+        raise NoProgress(f"message storm: the network is not quiet after {SETTLE_LIMIT} messages")
 
     def settle(self, wanted: Callable[[Message], bool] = lambda _: True) -> None:
         """Run :meth:`each` to completion."""
@@ -472,7 +472,7 @@ class Network:
         trace, self._trace = self._trace, []
         return trace
 
-    def _work_off(self, server: ServerId) -> None:
+    def _process(self, server: ServerId) -> None:
         self._collect(self.cores[server])
         if server not in self.slow:
             self.save(server)
@@ -528,7 +528,7 @@ class Network:
             self.put(message)
 
 
-def _beginning(
+def _initial_state(
     start: int | Configuration | Snapshot,
 ) -> tuple[Configuration, Callable[[], Disk]]:
     """Return the initial configuration, and a factory for each server's initial disk."""

@@ -192,8 +192,8 @@ class _Committed:
 
     def configuration_at(self, index: Index) -> Configuration:
         """Return the committed configuration in effect at ``index``."""
-        for placed, configuration in reversed(self.configurations):
-            if placed <= index:
+        for entry_index, configuration in reversed(self.configurations):
+            if entry_index <= index:
                 return configuration
         return self.first
 
@@ -240,7 +240,7 @@ class Safety:
             Role.FOLLOWER, core.term, start, start, core.configuration, core.configuration_index
         )
         if disk.snapshot is not None:
-            self._stands_for_what_is_committed(server, disk.snapshot)
+            self._check_snapshot(server, disk.snapshot)
         self._appended(core, disk.log.prev_term, disk.log.first_index, disk.entries)
 
     def forgot(self, server: ServerId) -> None:
@@ -291,7 +291,7 @@ class Safety:
         facts = self._servers[server]
         if index <= facts.applied:
             raise SafetyViolation(
-                f"snapshots lead forward (§7): S{server} goes back to entry {index} "
+                f"snapshots only move forward (§7): S{server} goes back to entry {index} "
                 f"after it applied {facts.applied}"
             )
         facts.applied = index
@@ -342,7 +342,7 @@ class Safety:
             case RoleChanged(role, term):
                 facts.role = role
                 if role is Role.LEADER:
-                    self._took_the_lead(core, term)
+                    self._became_leader(core, term)
             case TermChanged(term):
                 facts.term = term
             case EntriesTruncated(from_index) if facts.role is Role.LEADER:
@@ -360,7 +360,7 @@ class Safety:
             case SnapshotInstalled(index) | LogCompacted(index):
                 facts.commit_index = max(facts.commit_index, index)
                 assert core.snapshot is not None
-                self._stands_for_what_is_committed(server, core.snapshot)
+                self._check_snapshot(server, core.snapshot)
             case _:
                 pass
 
@@ -373,7 +373,7 @@ class Safety:
                 f"after it voted for S{earlier}"
             )
 
-    def _took_the_lead(self, core: Core, term: Term) -> None:
+    def _became_leader(self, core: Core, term: Term) -> None:
         server = core.config.server
         other = self._leader.setdefault(term, server)
         if other != server:
@@ -392,8 +392,8 @@ class Safety:
 
     def _has(self, core: Core, index: int) -> bool:
         log = core.log
-        place = max(index, log.prev_index)
-        return place == 0 or log.term_at(place) == self._committed.term_at(place)
+        first = max(index, log.prev_index)
+        return first == 0 or log.term_at(first) == self._committed.term_at(first)
 
     def _appended(
         self, core: Core, prev_term: Term, first_index: Index, entries: Iterable[Entry]
@@ -422,7 +422,7 @@ class Safety:
         for i in range(facts.commit_index + 1, index + 1):
             entry = core.log.entry(i)
             if i > len(known.entries):
-                self._must_be_durable(server, Index(i), entry, disks)
+                self._check_durable(server, Index(i), entry, disks)
                 known.add(entry, core.term)
             other, term = known.entries[i - 1]
             if entry != other:
@@ -432,32 +432,32 @@ class Safety:
                 )
         facts.commit_index = index
 
-    def _must_be_durable(
+    def _check_durable(
         self, server: ServerId, index: Index, entry: Entry, disks: Mapping[ServerId, Disk]
     ) -> None:
         """Check that a majority of the server's current configuration stores an entry (§6)."""
         having = [s for s, disk in disks.items() if disk.holds(index, entry)]
         configuration = self._servers[server].configuration
         if not configuration.is_quorum(having, majority):
-            names = ", ".join(f"S{s}" for s in having) or "nobody"
+            names = ", ".join(f"S{s}" for s in having) or "no server"
             raise SafetyViolation(
                 f"a majority stores what is committed (§5.3): S{server} commits "
                 f"{_shown(index, entry)}, which is on the disk of {names}; "
                 f"the voters are {_voters(configuration)}"
             )
 
-    def _stands_for_what_is_committed(self, server: ServerId, snapshot: Snapshot) -> None:
+    def _check_snapshot(self, server: ServerId, snapshot: Snapshot) -> None:
         """Check that a snapshot is what replaying the log up to its index would give (§7)."""
         index, known = snapshot.index, self._committed
         if known.term_at(index) != snapshot.term:
             raise SafetyViolation(
-                f"a snapshot stands for what is committed (§7): S{server} has one up to "
+                f"a snapshot covers only committed entries (§7): S{server} has one up to "
                 f"{index}/{snapshot.term}, committed there is term {known.term_at(index)}"
             )
-        self._must_be_the_configuration(server, index, snapshot.configuration)
+        self._check_snapshot_configuration(server, index, snapshot.configuration)
         self.state(server, index, snapshot.data)
 
-    def _must_be_the_configuration(
+    def _check_snapshot_configuration(
         self, server: ServerId, index: Index, configuration: Configuration
     ) -> None:
         expected = self._committed.configuration_at(index)
@@ -473,7 +473,7 @@ class Strict(Safety):
 
     def __init__(self, first: Configuration) -> None:
         super().__init__(first)
-        self._asked: dict[tuple[ServerId, Term], tuple[Term, Index]] = {}
+        self._candidate_logs: dict[tuple[ServerId, Term], tuple[Term, Index]] = {}
 
     def happened(
         self, core: Core, events: Iterable[CoreEvent], disks: Mapping[ServerId, Disk]
@@ -483,8 +483,8 @@ class Strict(Safety):
         log, facts = core.log, self._servers[core.config.server]
         in_order = log.prev_index <= core.commit_index <= log.last_index
         applied_in_order = core.last_applied <= min(core.commit_index, facts.applied)
-        as_told = (core.term, core.commit_index) == (facts.term, facts.commit_index)
-        if not (in_order and applied_in_order and as_told):
+        as_reported = (core.term, core.commit_index) == (facts.term, facts.commit_index)
+        if not (in_order and applied_in_order and as_reported):
             raise SafetyViolation(
                 f"S{core.config.server} is out of order: log {log.first_index} to "
                 f"{log.last_index}, commitIndex {core.commit_index} ({facts.commit_index}), "
@@ -495,13 +495,13 @@ class Strict(Safety):
         """Check a message's sender and term, and that the state it reports is durable."""
         latest = core.term + isinstance(message, RequestPreVote)
         if message.term > latest or message.src != core.config.server:
-            raise SafetyViolation(f"S{core.config.server} of term {core.term} says {message}")
+            raise SafetyViolation(f"S{core.config.server} of term {core.term} sends {message}")
         if isinstance(message, RequestVote):
-            asked = (message.last_log_term, message.last_log_index)
-            self._asked[message.src, message.term] = asked
+            candidate_log = (message.last_log_term, message.last_log_index)
+            self._candidate_logs[message.src, message.term] = candidate_log
         if not _is_stored(message, disk):
             raise SafetyViolation(
-                f"on disk before it is told (Figure 2): S{message.src} says {message}, "
+                f"persist before sending (Figure 2): S{message.src} sends {message}, "
                 f"its disk has {disk.hard_state} and entries up to {disk.log.last_index}"
             )
         super().said(core, message, disk)
@@ -513,11 +513,11 @@ class Strict(Safety):
             case TermChanged(term) if term <= facts.term:
                 raise SafetyViolation(f"terms only grow (§5.1): S{server} goes to {term}")
             case VoteCast(term, candidate, Granted()):
-                self._must_be_up_to_date(core, term, candidate)
+                self._check_up_to_date(core, term, candidate)
             case EntriesAppended(first_index, entries) if facts.role is Role.LEADER:
                 for index, entry in enumerate(entries, first_index):
                     if entry.kind is EntryKind.CONFIGURATION:
-                        self._may_change(core, Index(index), Configuration.decode(entry.data))
+                        self._check_change(core, Index(index), Configuration.decode(entry.data))
             case CommitAdvanced(index) if facts.role is Role.LEADER:
                 if core.log.term_at(index) != core.term:
                     raise SafetyViolation(
@@ -526,9 +526,9 @@ class Strict(Safety):
                         f"{core.log.term_at(index)}"
                     )
             case ProgressChanged(follower, _, match_index) if match_index:
-                self._must_match(core, follower, match_index, disks)
+                self._check_match_index(core, follower, match_index, disks)
             case SnapshotInstalled(index) if core.configuration_index <= index:
-                self._must_be_the_configuration(server, index, core.configuration)
+                self._check_snapshot_configuration(server, index, core.configuration)
             case _:
                 pass
         super()._event(core, event, disks)
@@ -544,8 +544,8 @@ class Strict(Safety):
                 f"{core.term} has one of {entries[-1].term}"
             )
 
-    def _took_the_lead(self, core: Core, term: Term) -> None:
-        super()._took_the_lead(core, term)
+    def _became_leader(self, core: Core, term: Term) -> None:
+        super()._became_leader(core, term)
         me = core.config.server
         votes = self._votes.get(term, {})
         granted = {voter for (voter, _), candidate in votes.items() if candidate == me} | {me}
@@ -556,17 +556,17 @@ class Strict(Safety):
                 f"{sorted(granted)}; the voters are {_voters(configuration)}"
             )
 
-    def _must_be_up_to_date(self, core: Core, term: Term, candidate: ServerId) -> None:
+    def _check_up_to_date(self, core: Core, term: Term, candidate: ServerId) -> None:
         own = core.log.last_term, core.log.last_index
-        asked = self._asked.get((candidate, term), own)
-        if asked < own:
+        candidate_log = self._candidate_logs.get((candidate, term), own)
+        if candidate_log < own:
             raise SafetyViolation(
                 f"votes go to logs that are up to date (§5.4.1): S{core.config.server}, whose log "
                 f"ends at {own[1]}/{own[0]}, votes for S{candidate}, which ends at "
-                f"{asked[1]}/{asked[0]}"
+                f"{candidate_log[1]}/{candidate_log[0]}"
             )
 
-    def _must_match(
+    def _check_match_index(
         self, core: Core, follower: ServerId, match_index: Index, disks: Mapping[ServerId, Disk]
     ) -> None:
         """Check a leader's matchIndex against the follower's disk, if both are in the same term."""
@@ -580,7 +580,7 @@ class Strict(Safety):
                 f"{disk.log.term_at(match_index)} there"
             )
 
-    def _may_change(self, core: Core, index: Index, new: Configuration) -> None:
+    def _check_change(self, core: Core, index: Index, new: Configuration) -> None:
         """Check that a leader may append this configuration (§6; thesis chapter 4)."""
         server = core.config.server
         facts = self._servers[server]

@@ -43,12 +43,12 @@ class Broken:
 def catalogue() -> dict[str, Breakable]:
     """Return every mutant that a real server can run, by name."""
     return {
-        name: Breakable(name, *_explained(mutant))
+        name: Breakable(name, *_describe(mutant))
         for name, mutant in {**MUTANTS, **STORE_MUTANTS}.items()
     }
 
 
-def _explained(mutant: type) -> tuple[str, str]:
+def _describe(mutant: type) -> tuple[str, str]:
     what = (mutant.__doc__ or "").split("\n")[0]
     section = _SECTION.search(what)
     what = " ".join(_SECTION.sub("", what).split())

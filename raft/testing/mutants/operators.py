@@ -18,7 +18,7 @@ class OldCopyRestored(Nemesis):
 
     def _replace(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
-            self._happens(fault)
+            self._count(fault)
             self._later(fault.lasts, partial(self._start_from, node, node.disk.copy()))
 
     def _start_from(self, node: Node, copy: object) -> None:

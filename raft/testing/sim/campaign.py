@@ -62,7 +62,7 @@ class Campaign(Generic[_Summary]):
 
     summary: _Summary
     ending: Ending = Ending.DONE
-    unjudged: list[range] = field(default_factory=list)
+    not_run: list[range] = field(default_factory=list)
     """The seeds without a result, in order, if the campaign was cut short."""
 
 
@@ -83,7 +83,7 @@ def campaign(
     interruptible()  # otherwise Ctrl-C would discard the results so far
     if jobs == 1:
         return _run_here(order, seeds, progress)
-    return _Crew(order, seeds, jobs, progress).run()
+    return _WorkerPool(order, seeds, jobs, progress).run()
 
 
 def _run_here(
@@ -94,7 +94,7 @@ def _run_here(
         try:
             result.summary.add(order.run(seed))
         except KeyboardInterrupt:
-            result.ending, result.unjudged = Ending.INTERRUPTED, [seeds[number:]]
+            result.ending, result.not_run = Ending.INTERRUPTED, [seeds[number:]]
             break
         progress(result.summary)
         if result.summary.failures:
@@ -102,7 +102,7 @@ def _run_here(
     return result
 
 
-class _Crew(Generic[_Summary]):
+class _WorkerPool(Generic[_Summary]):
     """Runs seeds in worker processes."""
 
     def __init__(
@@ -116,8 +116,8 @@ class _Crew(Generic[_Summary]):
         self._left = seeds
         self._jobs = jobs
         self._progress = progress
-        self._given: dict[Future[_Summary], range] = {}
-        self._strangers = set(multiprocessing.active_children())
+        self._submitted: dict[Future[_Summary], range] = {}
+        self._other_children = set(multiprocessing.active_children())
         self._result = Campaign(order.summary())
 
     def run(self) -> Campaign[_Summary]:
@@ -131,43 +131,43 @@ class _Crew(Generic[_Summary]):
             broken = isinstance(cut, BrokenProcessPool)
             result.ending = Ending.WORKER_LOST if broken else Ending.INTERRUPTED
             self._take_results()
-            result.unjudged = _joined([*self._given.values(), self._left])
+            result.not_run = _joined([*self._submitted.values(), self._left])
         result.summary.failures.sort(key=lambda outcome: outcome.seed)
         return result
 
     def _collect(self, pool: ProcessPoolExecutor) -> None:
         try:
-            self._feed(pool)
-            while self._given:
-                wait(self._given, return_when=FIRST_COMPLETED)
+            self._submit_chunks(pool)
+            while self._submitted:
+                wait(self._submitted, return_when=FIRST_COMPLETED)
                 self._take_results()
-                for lost in (future for future in self._given if future.done()):
+                for lost in (future for future in self._submitted if future.done()):
                     lost.result()
                 if not self._result.summary.failures:
-                    self._feed(pool)
+                    self._submit_chunks(pool)
         except KeyboardInterrupt:
-            for worker in set(multiprocessing.active_children()) - self._strangers:
+            for worker in set(multiprocessing.active_children()) - self._other_children:
                 worker.terminate()
             raise
 
-    def _feed(self, pool: ProcessPoolExecutor) -> None:
+    def _submit_chunks(self, pool: ProcessPoolExecutor) -> None:
         """Submit chunks of seeds until there are two per worker."""
-        while self._left and len(self._given) < 2 * self._jobs:
+        while self._left and len(self._submitted) < 2 * self._jobs:
             chunk = self._left[:CHUNK]
-            with _interrupts_wait():
-                self._given[pool.submit(run_seeds, self._order, chunk)] = chunk
+            with _sigint_blocked():
+                self._submitted[pool.submit(run_seeds, self._order, chunk)] = chunk
                 self._left = self._left[CHUNK:]
 
     def _take_results(self) -> None:
-        for future in [future for future in self._given if future.done()]:
+        for future in [future for future in self._submitted if future.done()]:
             if future.exception() is None:
-                del self._given[future]
+                del self._submitted[future]
                 self._result.summary.merge(future.result())
                 self._progress(self._result.summary)
 
 
 @contextlib.contextmanager
-def _interrupts_wait() -> Iterator[None]:
+def _sigint_blocked() -> Iterator[None]:
     """Block SIGINT. Workers started meanwhile inherit the mask, so only the parent gets Ctrl-C."""
     before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:

@@ -40,5 +40,5 @@ class Chains:
     def shown(self, index: int, prefix: Prefix) -> str:
         """Format the last entry of a prefix, as in ``7/3 b'x 1'``."""
         entry = self.entries[prefix]
-        place = f"{Index(index)}/{entry.term}"
-        return f"{place} {entry.data!r}" if entry.data else place
+        position = f"{Index(index)}/{entry.term}"
+        return f"{position} {entry.data!r}" if entry.data else position

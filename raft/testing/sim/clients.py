@@ -16,28 +16,28 @@ from raft.machine.sessions import (
     decode_answer,
     encode_request,
 )
-from raft.testing.sim.chance import Chance
 from raft.testing.sim.invariants import Invariants
 from raft.testing.sim.node import Node, Watch
 from raft.testing.sim.operations import Operation
+from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 
-PATIENCE = 12
+CLIENT_TIMEOUT = 12
 """How many election timeouts a client waits for a response before the outcome is unknown."""
 
 RETRIES = 3
 """How often a client retries a command within a session."""
 
-OPERATIONS_A_KEY = 60
+OPERATIONS_PER_KEY = 60
 """Clients then switch to new keys, because checking a history takes superlinear time."""
 
 
-class Service(Protocol):
+class ClientWorld(Protocol):
     """The part of ``World`` that clients use."""
 
     now: float
     scenario: Scenario
-    chance: Chance
+    streams: RandomStreams
     invariants: Invariants
     nodes: dict[ServerId, Node]
     watch: Watch | None
@@ -57,9 +57,9 @@ class Client:
         self.current: Operation | None = None
         self._clients = clients
         self._world = clients.world
-        self._draw = self._world.chance.stream("client", number)
+        self._draw = self._world.streams.stream("client", number)
         self._server: ServerId | None = None
-        self._gives_up = 0.0
+        self._deadline = 0.0
         self._retries = 0
         self._numbering: Numbering | None = None
         self._perform = Perform(0, 0, 0, b"")
@@ -69,7 +69,7 @@ class Client:
         world = self._world
         if self._clients.over:
             return
-        if self.current is not None and world.now >= self._gives_up:
+        if self.current is not None and world.now >= self._deadline:
             self._server = None
             # Within a session, a retry is safe: the command takes effect only once.
             if self.current.in_session and self._retries > 0:
@@ -92,15 +92,15 @@ class Client:
             self._wait(self.current)
 
     def _wait(self, operation: Operation) -> None:
-        patience = PATIENCE * self._world.scenario.election_timeout
-        self._gives_up = self._world.now + patience
-        self._world.after(patience, self.turn)
+        timeout = CLIENT_TIMEOUT * self._world.scenario.election_timeout
+        self._deadline = self._world.now + timeout
+        self._world.after(timeout, self.turn)
         self._send(operation)
 
     def _give_up(self) -> None:
         """Abandon the current operation, whose outcome stays unknown, and its session."""
         if self.current is not None and self._world.watch is not None:
-            line = f"client {self.number} has no answer and gives up: {self.current.wish}"
+            line = f"client {self.number} gets no response and gives up: {self.current.description}"
             self._world.watch(self._world.now, ServerId(0), line)
         self.current = None
         self._numbering = None
@@ -157,7 +157,7 @@ class Client:
 class Clients:
     """All clients of a run, and the history of their operations."""
 
-    def __init__(self, world: Service, most: int | None) -> None:
+    def __init__(self, world: ClientWorld, most: int | None) -> None:
         self.world = world
         self.history: list[Operation] = []
         self.open = True
@@ -175,7 +175,7 @@ class Clients:
     def new_operation(self, client: Client, drawn: float) -> Operation:
         """Create a client's next operation and add it to the history."""
         number = len(self.history)
-        epoch = number // (OPERATIONS_A_KEY * self._keys)
+        epoch = number // (OPERATIONS_PER_KEY * self._keys)
         key = b"k%d" % (epoch * self._keys + number % self._keys)
         leases = self.world.scenario.leases and drawn < 0.3
         operation = Operation(client.number, number, key, drawn > 0.6, leases, self.world.now)

@@ -14,7 +14,7 @@ from raft.testing.sim.campaign import Ending, campaign
 from raft.testing.sim.faults import KINDS
 from raft.testing.sim.order import Order
 from raft.testing.sim.progress import OK, VIOLATED, Progress, tell_what_is_missing
-from raft.testing.sim.report import command, story
+from raft.testing.sim.report import command, format_replay
 from raft.testing.sim.run import Outcome
 from raft.testing.sim.shrink import shrink
 
@@ -58,12 +58,12 @@ def run_command(options: argparse.Namespace) -> int:
     status = tell_what_is_missing(result)
     if not result.summary.failures:
         return status
-    _tell(result.summary.failures[0], order)
+    _report_failure(result.summary.failures[0], order)
     return VIOLATED
 
 
-def _list(words: Mapping[str, str]) -> int:
-    for name, what in words.items():
+def _list(descriptions: Mapping[str, str]) -> int:
+    for name, what in descriptions.items():
         print(f"{name:26} {what.partition(chr(10))[0]}")
     return OK
 
@@ -74,7 +74,7 @@ def _check(
     unknown = [name for name in names if name not in known]
     if unknown:
         options.parser.error(
-            f"--{what}: {', '.join(unknown)}: there is no such thing; --{what} list lists all"
+            f"--{what}: {', '.join(unknown)}: unknown name; `--{what} list` shows the valid ones"
         )
 
 
@@ -90,7 +90,7 @@ def _order(options: argparse.Namespace, mutant: str | None) -> Order:
     )
 
 
-def _tell(outcome: Outcome, order: Order) -> None:
+def _report_failure(outcome: Outcome, order: Order) -> None:
     """Shrink a failure, then print the command that reproduces it and its last events."""
     assert outcome.failure is not None
     print(f"\nseed {outcome.plan.scenario.seed}: {outcome.failure.text}\n")
@@ -100,10 +100,10 @@ def _tell(outcome: Outcome, order: Order) -> None:
         outcome = shrink(outcome, order.rules())
         print(
             f"shrunk from {faults} faults to {len(outcome.plan.faults)}, "
-            f"{outcome.operations} operations, {outcome.plan.end:g} s; this repeats it:"
+            f"{outcome.operations} operations, {outcome.plan.end:g} s; to reproduce it:"
         )
     print(f"\n    {command(outcome, order.mutant)}\n")
-    for line in story(outcome, order.rules()):
+    for line in format_replay(outcome, order.rules()):
         print(line)
 
 

@@ -43,7 +43,7 @@ class ServerDisk(Protocol):
     def kill(self) -> None:
         """End the process that uses the disk."""
 
-    def power_loss(self, under_way: Save | None, store: LogStore | None) -> bool:
+    def power_loss(self, in_progress: Save | None, store: LogStore | None) -> bool:
         """Cut the power during a save, losing unsynced data. Return whether the save completed."""
 
     def flip_bit(self, place: float) -> None:
@@ -70,7 +70,7 @@ class ServerDisk(Protocol):
     def limit_writes(self, longest: int | None) -> None:
         """Limit each write call to ``longest`` bytes. None removes the limit."""
 
-    def spoil(self, how: str, place: float) -> bool:
+    def corrupt_data(self, how: str, place: float) -> bool:
         """Corrupt a sector or file at ``place``, from 0 to 1. Return False if nothing changed."""
 
     def copy(self) -> object:
@@ -99,60 +99,60 @@ class WalDisk:
         self._wal = store
         self._server = server
         self._random = random
-        self._machine = SimulatedDisk(random)
+        self._disk = SimulatedDisk(random)
         self._calls_left: int | None = None
         self._before: dict[Path, bytes] = {}
         """The files as of the last ``open``: the source of stale sectors."""
 
     def open(self) -> tuple[LogStore, Recovered]:
-        machine = self._machine
-        refusals = machine.refusals
-        machine.calls_left, self._calls_left = self._calls_left, None
+        disk = self._disk
+        refusals = disk.refusals
+        disk.calls_left, self._calls_left = self._calls_left, None
         self._before = self._files()
         try:
             store = self._wal(
                 _DIRECTORY,
                 "simulation",
                 self._server,
-                machine,
+                disk,
                 members=self._members,
                 segment_bytes=_SEGMENT_BYTES,
             )
             found = store.load()
         except PowerCut:
-            machine.crash()
+            disk.crash()
             raise StorageError("the power failed before the log was open") from None
         except StorageError as error:
-            machine.kill()
-            if self.harm is Harm.NONE and machine.refusals == refusals:
+            disk.kill()
+            if self.harm is Harm.NONE and disk.refusals == refusals:
                 raise Violation(
                     "26 an undamaged disk opens", f"S{self._server} refuses to start: {error}"
                 ) from error
             raise
-        machine.calls_left = None
+        disk.calls_left = None
         self.known = store.disks
         return store, found
 
     def _files(self) -> dict[Path, bytes]:
-        return {path: self._machine.content(path) for path in self._machine.paths()}
+        return {path: self._disk.content(path) for path in self._disk.paths()}
 
-    def power_loss(self, under_way: Save | None, store: LogStore | None) -> bool:
+    def power_loss(self, in_progress: Save | None, store: LogStore | None) -> bool:
         done = False
-        if under_way is not None and store is not None:
-            self._machine.calls_left = self._random.randrange(4)
+        if in_progress is not None and store is not None:
+            self._disk.calls_left = self._random.randrange(4)
             try:
-                under_way.to(store)
+                in_progress.to(store)
                 done = True
             except PowerCut:
                 pass
             except StorageError:
                 pass
-        self._machine.crash()
+        self._disk.crash()
         return done
 
     def kill(self) -> None:
         """End the process. Its writes survive."""
-        self._machine.kill()
+        self._disk.kill()
 
     def flip_bit(self, place: float) -> None:
         """Flip a bit of a random file."""
@@ -163,11 +163,11 @@ class WalDisk:
         # Usually aim at written data rather than at the preallocated zeros.
         content = files[path]
         end = len(content.rstrip(b"\0")) if self._random.random() < 0.9 else len(content)
-        self._machine.flip(path, int(place * end * 8))
+        self._disk.flip(path, int(place * end * 8))
         if self.harm is Harm.NONE:
             self.harm = Harm.NOTICED
 
-    def spoil(self, how: str, place: float) -> bool:
+    def corrupt_data(self, how: str, place: float) -> bool:
         """Corrupt a random non-empty file. ``how`` is the name of the fault."""
         files = {path: content for path, content in self._files().items() if content}
         if not files:
@@ -178,22 +178,22 @@ class WalDisk:
         start = at - at % SECTOR
         match how:
             case "truncate":
-                spoilt = content[:at]
+                corrupted = content[:at]
             case "bad-sector":
                 length = len(content[start : start + SECTOR])
                 new = self._random.choice((bytes(length), self._random.randbytes(length)))
-                spoilt = content[:start] + new + content[start + length :]
+                corrupted = content[:start] + new + content[start + length :]
             case "misdirected":
                 other = files[self._random.choice(sorted(files))]
                 src = self._random.randrange(0, len(other), SECTOR)
-                spoilt = _over(content, start, other[src : src + SECTOR])
+                corrupted = _over(content, start, other[src : src + SECTOR])
             case _:
                 old = self._before.get(path, b"")[start : start + SECTOR]
                 length = len(content[start : start + SECTOR])
-                spoilt = _over(content, start, old.ljust(length, b"\0"))
-        if spoilt == content:
+                corrupted = _over(content, start, old.ljust(length, b"\0"))
+        if corrupted == content:
             return False
-        self._machine.put(path, spoilt)
+        self._disk.put(path, corrupted)
         self.harm = Harm.UNNOTICED
         return True
 
@@ -202,34 +202,34 @@ class WalDisk:
 
     def replace(self, copy: object) -> None:
         assert isinstance(copy, dict)
-        self._machine.replace_all(copy)
+        self._disk.replace_all(copy)
 
     def lose(self) -> None:
-        self._machine.replace_all({})
+        self._disk.replace_all({})
         self.known = KnownDisks()
         self.harm = Harm.LOST
 
     def set_full(self, full: bool) -> None:
-        self._machine.capacity = 0 if full else None
+        self._disk.capacity = 0 if full else None
 
     def fail_sync(self) -> None:
-        self._machine.fail("sync")
+        self._disk.fail("sync")
 
     def fail_write(self) -> None:
-        self._machine.fail("write_at")
+        self._disk.fail("write_at")
 
     def fail_opening(self) -> None:
         """Make a read, an open or a directory listing fail."""
         call, error = self._random.choice(
             (("read", errno.EIO), ("open", errno.EMFILE), ("names", errno.EIO))
         )
-        self._machine.fail(call, error)
+        self._disk.fail(call, error)
 
     def cut_opening(self, calls: int) -> None:
         self._calls_left = calls
 
     def limit_writes(self, longest: int | None) -> None:
-        self._machine.longest_write = longest
+        self._disk.longest_write = longest
 
 
 def _over(content: bytes, start: int, sector: bytes) -> bytes:
@@ -249,12 +249,12 @@ class MemoryDisk:
         if self._fails_to_open:
             self._fails_to_open = False
             raise StorageError("input/output error")
-        return _Checked(self, self._store), self._store.load()
+        return _FaultyStore(self, self._store), self._store.load()
 
     def kill(self) -> None:
         """Lose nothing."""
 
-    def power_loss(self, under_way: Save | None, store: LogStore | None) -> bool:
+    def power_loss(self, in_progress: Save | None, store: LogStore | None) -> bool:
         """Lose nothing: every completed save is durable."""
         return False
 
@@ -269,7 +269,7 @@ class MemoryDisk:
             self._store = MemoryStore(hard_state, kept, found.snapshot)
         self.harm = Harm.NOTICED
 
-    def spoil(self, how: str, place: float) -> bool:
+    def corrupt_data(self, how: str, place: float) -> bool:
         """Do nothing: there are no sectors."""
         return False
 
@@ -315,7 +315,7 @@ class MemoryDisk:
             raise StorageError("input/output error")
 
 
-class _Checked:
+class _FaultyStore:
     """A ``MemoryStore`` whose saves are subject to the faults of a ``MemoryDisk``."""
 
     def __init__(self, disk: MemoryDisk, store: MemoryStore) -> None:

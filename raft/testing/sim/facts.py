@@ -83,9 +83,9 @@ class Facts:
     commit: Index = Index(0)
     applied: Index = Index(0)
     reads: dict[int, Index] = field(default_factory=dict)
-    patient: bool = False
+    has_live_leader: bool = False
     """Whether it knew of another live leader when it last got a vote or pre-vote request."""
-    sent_back: Counter[tuple[ServerId, Term]] = field(default_factory=Counter)
+    backed_up: Counter[tuple[ServerId, Term]] = field(default_factory=Counter)
     """How often each follower made it lower nextIndex, per term that it led."""
     transfer_ended_at: Index | None = None
     """Its last log index when its leadership transfer ended. None while one is in progress."""
@@ -117,7 +117,7 @@ class Facts:
         self.forgotten_votes |= set(self.votes.items())
         self.votes = {}
 
-    def tell_vote(self, term: Term, candidate: ServerId) -> None:
+    def record_vote(self, term: Term, candidate: ServerId) -> None:
         """Record a vote that the server sends, and check that it may send it (7, 16, 33)."""
         if self.forgotten and candidate != self.server:
             raise Violation("33 forgotten promises", f"S{self.server} lost its disk, and votes")
@@ -131,7 +131,7 @@ class Facts:
         if stored.term < term or (stored.term == term and stored.voted_for != candidate):
             raise Violation(
                 "16 durable before reply",
-                f"S{self.server} tells its vote for S{candidate} in term {term}; on disk is "
+                f"S{self.server} sends its vote for S{candidate} in term {term}; on disk is "
                 f"{stored}",
             )
 

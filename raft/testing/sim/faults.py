@@ -13,7 +13,7 @@ from random import Random
 
 from raft.core.messages import ServerId
 from raft.testing.sim import SHORT
-from raft.testing.sim.chance import Chance
+from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import MAX_SKEW, Scenario
 
 LEADER = ServerId(0)
@@ -43,7 +43,7 @@ class Fault:
 
     def __str__(self) -> str:
         names = [f"S{s}" if s else "the leader" for s in self.servers]
-        what = KINDS[self.kind].words.format(
+        what = KINDS[self.kind].template.format(
             *names, all=", ".join(names), amount=self.amount, percent=round(self.amount * 100)
         )
         lasts = f" for {self.lasts:.3f} s" if self.lasts else ""
@@ -58,7 +58,7 @@ Parts = tuple[tuple[ServerId, ...], float, float]
 class Kind:
     """A kind of fault: a template for its description, and a function that draws its parameters."""
 
-    words: str
+    template: str
     draw: Callable[[Random, Scenario], Parts]
     weight: int = 1
     """Its relative frequency."""
@@ -69,7 +69,7 @@ class Kind:
     def description(self) -> str:
         """The template with generic words in place of servers and amounts."""
         blanks = {"{0}": "a server", "{1}": "another", "{all}": "some servers"}
-        return re.sub(r"\{[^}]*\}", lambda blank: blanks.get(blank[0], "N"), self.words)
+        return re.sub(r"\{[^}]*\}", lambda blank: blanks.get(blank[0], "N"), self.template)
 
 
 def _one(draw: Random, scenario: Scenario) -> ServerId:
@@ -77,24 +77,24 @@ def _one(draw: Random, scenario: Scenario) -> ServerId:
 
 
 def _some(draw: Random, scenario: Scenario) -> tuple[ServerId, ...]:
-    everybody = [ServerId(s) for s in range(1, scenario.size + 1)]
-    draw.shuffle(everybody)
-    return tuple(everybody[: draw.randint(1, max(1, scenario.size - 1))])
+    all_servers = [ServerId(s) for s in range(1, scenario.size + 1)]
+    draw.shuffle(all_servers)
+    return tuple(all_servers[: draw.randint(1, max(1, scenario.size - 1))])
 
 
 def _all(draw: Random, scenario: Scenario) -> tuple[ServerId, ...]:
-    everybody = [ServerId(s) for s in range(1, scenario.size + 1)]
-    draw.shuffle(everybody)
-    return tuple(everybody)
+    all_servers = [ServerId(s) for s in range(1, scenario.size + 1)]
+    draw.shuffle(all_servers)
+    return tuple(all_servers)
 
 
-def _while(draw: Random, scenario: Scenario) -> float:
+def _duration(draw: Random, scenario: Scenario) -> float:
     """Draw a duration, from a fraction of an election timeout to several."""
     return scenario.election_timeout * float(draw.choice((0.3, 1, 3, 8)))
 
 
 def _on_one(amounts: tuple[float, ...] = (0.0,)) -> Callable[[Random, Scenario], Parts]:
-    return lambda draw, s: ((_one(draw, s),), draw.choice(amounts), _while(draw, s))
+    return lambda draw, s: ((_one(draw, s),), draw.choice(amounts), _duration(draw, s))
 
 
 def _at_once(draw: Random, scenario: Scenario) -> Parts:
@@ -102,21 +102,21 @@ def _at_once(draw: Random, scenario: Scenario) -> Parts:
 
 
 def _on_some(draw: Random, scenario: Scenario) -> Parts:
-    return _some(draw, scenario), 0.0, _while(draw, scenario)
+    return _some(draw, scenario), 0.0, _duration(draw, scenario)
 
 
 def _on_all(draw: Random, scenario: Scenario) -> Parts:
-    return _all(draw, scenario), 0.0, _while(draw, scenario)
+    return _all(draw, scenario), 0.0, _duration(draw, scenario)
 
 
 def _everywhere(amounts: tuple[float, ...]) -> Callable[[Random, Scenario], Parts]:
-    return lambda draw, s: ((), draw.choice(amounts), _while(draw, s))
+    return lambda draw, s: ((), draw.choice(amounts), _duration(draw, s))
 
 
 def _pair(draw: Random, scenario: Scenario) -> Parts:
     src = _one(draw, scenario)
     dst = ServerId(draw.randint(1, scenario.size))
-    return (src, dst), 0.0, _while(draw, scenario)
+    return (src, dst), 0.0, _duration(draw, scenario)
 
 
 def _jump(draw: Random, scenario: Scenario) -> Parts:
@@ -124,17 +124,17 @@ def _jump(draw: Random, scenario: Scenario) -> Parts:
     return (_one(draw, scenario),), by, 0.0
 
 
-def _place(draw: Random, scenario: Scenario) -> Parts:
-    return (_one(draw, scenario),), draw.random(), _while(draw, scenario)
+def _at_random_position(draw: Random, scenario: Scenario) -> Parts:
+    return (_one(draw, scenario),), draw.random(), _duration(draw, scenario)
 
 
 def _skew(draw: Random, scenario: Scenario) -> Parts:
     rates = (1 - MAX_SKEW, 1 + MAX_SKEW) if scenario.leases else (0.5, 0.9, 1.1, 2.0)
-    return (_one(draw, scenario),), draw.choice(rates), 4 * _while(draw, scenario)
+    return (_one(draw, scenario),), draw.choice(rates), 4 * _duration(draw, scenario)
 
 
-def _extra(words: str, draw: Callable[[Random, Scenario], Parts]) -> Kind:
-    return Kind(words, draw, extra=True)
+def _extra(template: str, draw: Callable[[Random, Scenario], Parts]) -> Kind:
+    return Kind(template, draw, extra=True)
 
 
 KINDS: Mapping[str, Kind] = {
@@ -175,7 +175,9 @@ KINDS: Mapping[str, Kind] = {
     "clock-jump": _extra("the clock of {0} jumps forward by {amount:g} s", _jump),
     "clock-back": _extra("the time of {0} is set back: its monotonic clock is frozen", _on_one()),
     "slow-node": _extra("every turn of {0} takes {amount:g} s", _on_one((0.001, 0.01, 0.05))),
-    "power-again": _extra("{0} loses power, and loses it again during its restart", _place),
+    "power-again": _extra(
+        "{0} loses power, and loses it again during its restart", _at_random_position
+    ),
     "bad-start": _extra("{0} is killed, and cannot read its disk when it restarts", _on_one()),
     "bad-write": _extra("the next write of {0} fails, and it goes down", _on_one()),
     "short-write": _extra("{0} writes at most {amount:g} bytes per call", _on_one((100, 1000))),
@@ -183,14 +185,14 @@ KINDS: Mapping[str, Kind] = {
     "stale-sector": _extra("a sector on the disk of {0} reverts to older content", _at_once),
     "misdirected": _extra("a sector on the disk of {0} is written over another", _at_once),
     "truncate": _extra("a file on the disk of {0} is truncated", _at_once),
-    "replace": _extra("{0} loses its disk, and a new server replaces it", _place),
+    "replace": _extra("{0} loses its disk, and a new server replaces it", _at_random_position),
     "members-down": _extra("the membership changes while {all} are down", _on_some),
     "backlog": _extra(
         "{0} is cut off, then paused while the others take snapshots; it processes its backlog "
         "at once and is killed",
         _on_one(),
     ),
-    "lost-disk": _extra("{0} loses its disk, and restarts with an empty one", _place),
+    "lost-disk": _extra("{0} loses its disk, and restarts with an empty one", _at_random_position),
     "move": _extra("{0} is killed, and restarts at another address", _on_one()),
 }
 """All kinds of faults, by the name that ``--faults`` accepts."""
@@ -201,21 +203,23 @@ def plan(scenario: Scenario, kinds: Collection[str] | None = None) -> tuple[Faul
 
     They are drawn from ``kinds``, or by default from a subset of kinds that the seed chooses.
     """
-    chance = Chance(scenario.seed)
+    streams = RandomStreams(scenario.seed)
     slots = max(1, int(scenario.seconds / scenario.pace))
     usual = [kind for kind in KINDS if not KINDS[kind].extra]
     extra = [kind for kind in KINDS if KINDS[kind].extra]
     if kinds is not None:
-        first = _drawn(chance, scenario, [k for k in usual if k in kinds], range(slots))
-        second = _drawn(chance, scenario, [k for k in extra if k in kinds], range(slots, 2 * slots))
+        first = _drawn(streams, scenario, [k for k in usual if k in kinds], range(slots))
+        second = _drawn(
+            streams, scenario, [k for k in extra if k in kinds], range(slots, 2 * slots)
+        )
     else:
-        draw = chance.stream("plan")
+        draw = streams.stream("plan")
         chosen = [kind for kind in usual if draw.random() < 0.4] or usual
-        first = _drawn(chance, scenario, chosen, range(slots))
-        draw = chance.stream("extra plan")
+        first = _drawn(streams, scenario, chosen, range(slots))
+        draw = streams.stream("extra plan")
         likely = draw.choice((0.0, 0.3))
         chosen = [kind for kind in extra if draw.random() < likely]
-        second = _drawn(chance, scenario, chosen, range(slots, slots + -(-slots // 2)))
+        second = _drawn(streams, scenario, chosen, range(slots, slots + -(-slots // 2)))
     faults = [fault for fault in first + second if not _is_calm(fault.at, scenario)]
     return tuple(sorted(faults, key=lambda fault: (fault.at, fault.number)))
 
@@ -225,7 +229,7 @@ def _is_calm(at: float, scenario: Scenario) -> bool:
 
 
 def _drawn(
-    chance: Chance, scenario: Scenario, kinds: Sequence[str], numbers: Iterable[int]
+    streams: RandomStreams, scenario: Scenario, kinds: Sequence[str], numbers: Iterable[int]
 ) -> list[Fault]:
     """Return faults of these kinds, one for each number."""
     if not kinds:
@@ -233,7 +237,7 @@ def _drawn(
     weights = [KINDS[kind].weight for kind in kinds]
     faults = []
     for number in numbers:
-        own = chance.stream("fault", number)
+        own = streams.stream("fault", number)
         (kind,) = own.choices(kinds, weights)
         at = own.uniform(0, scenario.seconds)
         servers, amount, lasts = KINDS[kind].draw(own, scenario)

@@ -101,10 +101,10 @@ class Invariants:
         }
         self._on_message: Mapping[type, Callable[[Facts, Any], None]] = {
             RequestVote: self._candidacy,
-            RequestVoteReply: self._vote_told,
+            RequestVoteReply: self._vote_sent,
             AppendEntriesReply: self._acknowledged,
-            InstallSnapshotReply: self._installed_told,
-            TimeoutNow: self._handed_over,
+            InstallSnapshotReply: self._install_acknowledged,
+            TimeoutNow: self._timeout_now_sent,
         }
 
     @property
@@ -161,11 +161,11 @@ class Invariants:
         )
         if not known or found.term > max(state.term for state in newest):
             raise Violation(
-                "16 durability", f"S{server} finds {found} and {index}/{term}, which never was"
+                "16 durability", f"S{server} finds {found} and {index}/{term}, which never existed"
             )
         self.coverage["older state found on a harmed disk"] += 1
 
-    def happened(self, core: Core, events: Sequence[CoreEvent]) -> None:
+    def on_events(self, core: Core, events: Sequence[CoreEvent]) -> None:
         """Check a server's latest events."""
         facts = self.facts[core.config.server]
         handlers = self._on_event
@@ -175,14 +175,14 @@ class Invariants:
             if handler is not None:
                 handler(facts, core, event)
 
-    def said(self, server: ServerId, message: Message) -> None:
+    def on_send(self, server: ServerId, message: Message) -> None:
         """Check an outgoing message."""
         self.checked += 1
         facts = self.facts[server]
         if message.src != server or (
             message.term > facts.term and type(message) is not RequestPreVote
         ):
-            raise Violation("17 message term", f"S{server} in term {facts.term} says {message}")
+            raise Violation("17 message term", f"S{server} in term {facts.term} sends {message}")
         handler = self._on_message.get(type(message))
         if handler is not None:
             handler(facts, message)
@@ -280,7 +280,7 @@ class Invariants:
         after = (core.term, core.voted_for)
         if before != after:
             raise Violation(
-                "25 pre-vote", f"S{core.config.server} goes from {before} to {after} by being asked"
+                "25 pre-vote", f"S{core.config.server} goes from {before} to {after} on a pre-vote"
             )
 
     # --- Roles, terms and votes --------------------------------------------------------------
@@ -330,7 +330,7 @@ class Invariants:
     def _vote_cast(self, facts: Facts, core: Core, event: VoteCast) -> None:
         match event.outcome:
             case Granted():
-                self._check_impatient(facts, event.candidate, event.term)
+                self._check_no_live_leader(facts, event.candidate, event.term)
             case AlreadyVoted():
                 self.coverage["split vote"] += 1
                 if core.voted_for == event.candidate and core.term == event.term:
@@ -344,15 +344,15 @@ class Invariants:
     def _pre_vote_cast(self, facts: Facts, core: Core, event: PreVoteCast) -> None:
         granted = isinstance(event.outcome, Granted)
         if granted:
-            self._check_impatient(facts, event.candidate, event.election_term)
+            self._check_no_live_leader(facts, event.candidate, event.election_term)
         if isinstance(event.outcome, LeaderAlive):
             self.coverage["pre-vote refused: LeaderAlive"] += 1
         elif not granted:
             self.coverage["pre-vote refused"] += 1
 
-    def _check_impatient(self, facts: Facts, candidate: ServerId, term: Term) -> None:
+    def _check_no_live_leader(self, facts: Facts, candidate: ServerId, term: Term) -> None:
         """Check that no vote or pre-vote is granted while a leader is alive (27)."""
-        if facts.patient:
+        if facts.has_live_leader:
             raise Violation(
                 "27 a leader is not disturbed",
                 f"S{facts.server} would vote for S{candidate} in term {term}, though it has heard "
@@ -373,11 +373,11 @@ class Invariants:
             )
 
     def _candidacy(self, facts: Facts, message: RequestVote) -> None:
-        facts.tell_vote(message.term, facts.server)
+        facts.record_vote(message.term, facts.server)
 
-    def _vote_told(self, facts: Facts, message: RequestVoteReply) -> None:
+    def _vote_sent(self, facts: Facts, message: RequestVoteReply) -> None:
         if isinstance(message.outcome, Granted):
-            facts.tell_vote(message.term, message.dst)
+            facts.record_vote(message.term, message.dst)
 
     # --- The log -------------------------------------------------------------------------------
 
@@ -386,7 +386,7 @@ class Invariants:
         if event.first_index != len(chain):
             raise Violation(
                 "11 order",
-                f"S{facts.server} appends at {event.first_index} behind entry {len(chain) - 1}",
+                f"S{facts.server} appends at {event.first_index} after entry {len(chain) - 1}",
             )
         for index, entry in enumerate(event.entries, event.first_index):
             if not terms[chain[-1]] <= entry.term <= facts.term:
@@ -397,7 +397,7 @@ class Invariants:
                 )
             self._extend(facts.server, chain, entry)
             if entry.kind is _CONFIGURATION:
-                self._place(facts, index, Configuration.decode(entry.data))
+                self._record_configuration(facts, index, Configuration.decode(entry.data))
 
     def _extend(self, server: ServerId, chain: list[Prefix], entry: Entry) -> None:
         index = len(chain)
@@ -443,7 +443,7 @@ class Invariants:
         if leader.role is _LEADER and leader.term == message.term:
             self._check_match(facts, leader, index)
 
-    def _installed_told(self, facts: Facts, message: InstallSnapshotReply) -> None:
+    def _install_acknowledged(self, facts: Facts, message: InstallSnapshotReply) -> None:
         index, durable = message.last_index, facts.durable
         if not message.installed or facts.hard_state.term > message.term:
             return
@@ -451,7 +451,7 @@ class Invariants:
             raise Violation(
                 "16 durable before reply",
                 f"S{facts.server} says that it has the snapshot up to {index}; "
-                "what that stands for is not on its disk",
+                "the entries that it covers are not on its disk",
             )
 
     def _check_match(self, follower: Facts, leader: Facts, index: Index) -> None:
@@ -467,11 +467,11 @@ class Invariants:
             return  # The leader may not know of the loss yet; until then the lost log counts.
         raise Violation(
             "18 matchIndex",
-            f"S{leader.server} leads term {leader.term} and takes S{follower.server} to have "
+            f"S{leader.server} leads term {leader.term} and believes S{follower.server} has "
             f"its log up to {index}, which is not on that disk",
         )
 
-    def sent_back(self, refusal: AppendEntriesReply) -> None:
+    def backed_up(self, refusal: AppendEntriesReply) -> None:
         """Check that a leader finds a follower's matching prefix in one round trip per term (29).
 
         Each rejection rules out a whole term of one of the two logs (end of §5.3). One more
@@ -479,17 +479,17 @@ class Invariants:
         """
         leader, follower = self.facts[refusal.dst], self.facts[refusal.src]
         key = (refusal.src, refusal.term)
-        leader.sent_back[key] += 1
+        leader.backed_up[key] += 1
         terms = [{self.chains.terms[p] for p in one.chain} for one in (leader, follower)]
-        if leader.sent_back[key] > len(terms[0]) + len(terms[1]) + 1:
+        if leader.backed_up[key] > len(terms[0]) + len(terms[1]) + 1:
             raise Violation(
                 "29 conflicts",
-                f"S{leader.server} leads term {leader.term} and is sent back by "
-                f"S{follower.server} {leader.sent_back[key]} times, in logs of "
+                f"S{leader.server} leads term {leader.term} and is rejected by "
+                f"S{follower.server} {leader.backed_up[key]} times, in logs of "
                 f"{len(terms[0])} and {len(terms[1])} terms",
             )
 
-    def _handed_over(self, facts: Facts, message: TimeoutNow) -> None:
+    def _timeout_now_sent(self, facts: Facts, message: TimeoutNow) -> None:
         """Check that the target of a TimeoutNow has the leader's whole log (thesis §3.10) (30).
 
         Messages are sent at the end of a turn. If the leader aborted the transfer earlier in the
@@ -592,7 +592,7 @@ class Invariants:
 
     # --- Members -------------------------------------------------------------------------------
 
-    def _place(self, facts: Facts, index: int, configuration: Configuration) -> None:
+    def _record_configuration(self, facts: Facts, index: int, configuration: Configuration) -> None:
         before_index, before = facts.configurations[-1]
         facts.configurations.append((Index(index), configuration))
         self.coverage["joint configuration" if configuration.is_joint else "configuration"] += 1

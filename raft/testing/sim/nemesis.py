@@ -25,23 +25,23 @@ from raft.core.quorum import majority
 from raft.core.ready import Declined
 from raft.storage.base import StorageDamaged, StorageError
 from raft.testing.sim import MOST_SERVERS
-from raft.testing.sim.chance import Chance
 from raft.testing.sim.facts import Harm, Violation
 from raft.testing.sim.faults import LEADER, SPARES, Fault
 from raft.testing.sim.invariants import Invariants
 from raft.testing.sim.network import Link, Network
 from raft.testing.sim.node import Node
+from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 
 Action = Callable[[Fault, tuple[Node, ...]], None]
 
 
-class Battlefield(Protocol):
+class NemesisWorld(Protocol):
     """The part of ``World`` that the nemesis uses."""
 
     now: float
     scenario: Scenario
-    chance: Chance
+    streams: RandomStreams
     invariants: Invariants
     network: Network
     nodes: dict[ServerId, Node]
@@ -59,7 +59,7 @@ class Battlefield(Protocol):
 class Nemesis:
     """Starts and ends faults. ``counts`` records how often each kind took effect."""
 
-    def __init__(self, world: Battlefield) -> None:
+    def __init__(self, world: NemesisWorld) -> None:
         self.counts: Counter[str] = Counter()
         self.enabled = True
         """Once False, no scheduled action runs: faults neither start nor end."""
@@ -104,10 +104,10 @@ class Nemesis:
             "bad-start": self._bad_start,
             "bad-write": self._bad_write,
             "short-write": self._short_write,
-            "bad-sector": self._spoil,
-            "stale-sector": self._spoil,
-            "misdirected": self._spoil,
-            "truncate": self._spoil,
+            "bad-sector": self._corrupt_data,
+            "stale-sector": self._corrupt_data,
+            "misdirected": self._corrupt_data,
+            "truncate": self._corrupt_data,
             "replace": self._replace,
             "members-down": self._members_down,
             "backlog": self._backlog,
@@ -130,22 +130,22 @@ class Nemesis:
     def _later(self, delay: float, action: Callable[[], object]) -> None:
         self._world.after(delay, lambda: action() if self.enabled else None)
 
-    def _happens(self, fault: Fault) -> None:
+    def _count(self, fault: Fault) -> None:
         self.counts[fault.kind] += 1
 
     # --- Servers -------------------------------------------------------------------------------
 
     def _crash(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        draw = self._world.chance.stream("crash", fault.number)
+        draw = self._world.streams.stream("crash", fault.number)
         for node in nodes:
             if node.core is not None:
-                self._happens(fault)
+                self._count(fault)
                 node.kill(draw.randint(0, len(node.pending)))
                 self._start_after(fault.lasts, node)
 
     def _power(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        draw = self._world.chance.stream("power", fault.number)
-        self._happens(fault)
+        draw = self._world.streams.stream("power", fault.number)
+        self._count(fault)
         for node in nodes:
             if node.core is not None:
                 if draw.random() < 0.5:
@@ -155,8 +155,8 @@ class Nemesis:
                 self._start_after(fault.lasts * (0.5 + draw.random()), node)
 
     def _start_after(self, delay: float, node: Node) -> None:
-        life = node.life
-        self._later(delay, lambda: self.start(node) if node.life == life else None)
+        incarnation = node.incarnation
+        self._later(delay, lambda: self.start(node) if node.incarnation == incarnation else None)
 
     def start(self, node: Node) -> None:
         """Start a stopped server. One whose disk is damaged beyond recovery never runs again."""
@@ -181,13 +181,13 @@ class Nemesis:
     def _pause(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
             if node.running:
-                self._happens(fault)
+                self._count(fault)
                 node.pause()
                 self._resume_after(fault.lasts, node)
 
     def _resume_after(self, delay: float, node: Node) -> None:
-        life = node.life
-        self._later(delay, lambda: node.resume() if node.life == life else None)
+        incarnation = node.incarnation
+        self._later(delay, lambda: node.resume() if node.incarnation == incarnation else None)
 
     def _freeze(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         # Leases assume that clocks run, so with leases only the process is paused.
@@ -196,7 +196,7 @@ class Nemesis:
         self._pause(fault, nodes)
 
     def _clock(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         self._clock_for(nodes, fault.amount, fault.lasts)
 
     def _clock_for(self, nodes: tuple[Node, ...], rate: float, lasts: float) -> None:
@@ -207,17 +207,17 @@ class Nemesis:
     def _clock_jump(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         # Leases assume that clocks do not jump.
         if not self._world.scenario.leases:
-            self._happens(fault)
+            self._count(fault)
             for node in nodes:
                 node.jump_clock(fault.amount)
 
     def _clock_back(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         if not self._world.scenario.leases:
-            self._happens(fault)
+            self._count(fault)
             self._clock_for(nodes, 0.0, fault.lasts)
 
     def _slow_node(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         for node in nodes:
             node.turn_time = fault.amount
 
@@ -229,13 +229,13 @@ class Nemesis:
 
     def _move(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
-            if node.core is not None and self._can_call_all(node, node.core):
-                self._happens(fault)
+            if node.core is not None and self._knows_all_addresses(node, node.core):
+                self._count(fault)
                 node.kill(len(node.pending))
                 node.address = f"place {fault.number}"
                 self._start_after(fault.lasts, node)
 
-    def _can_call_all(self, node: Node, core: Core) -> bool:
+    def _knows_all_addresses(self, node: Node, core: Core) -> bool:
         """Return whether a server's log has every member's current address.
 
         A server that moves must connect to its peers first, or they might never find it again.
@@ -269,7 +269,7 @@ class Nemesis:
         return [link for (a, b), link in links.items() if a in inside and b not in inside]
 
     def _cut(self, fault: Fault, links: list[Link]) -> None:
-        self._happens(fault)
+        self._count(fault)
         self._cut_for(links, fault.lasts)
 
     def _cut_for(self, links: list[Link], lasts: float) -> None:
@@ -308,16 +308,16 @@ class Nemesis:
         )
 
     def _flapping(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         links = self._around(nodes)
         step = fault.lasts / 7
         for number in range(0, 7, 2):
             self._later(number * step, lambda: self._cut_for(links, step))
 
     def _swizzle(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         order = list(nodes)
-        self._world.chance.stream("swizzle", fault.number).shuffle(order)
+        self._world.streams.stream("swizzle", fault.number).shuffle(order)
         half = fault.lasts / 2
         for number, node in enumerate(nodes):
             begins = half * number / len(nodes)
@@ -328,7 +328,7 @@ class Nemesis:
         self._later(delay, lambda: self._cut_for(links, lasts))
 
     def _stall(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         network = self._world.network
         links = self._out_of(nodes)
         for link in links:
@@ -341,12 +341,12 @@ class Nemesis:
         self._later(fault.lasts, release)
 
     def _reset(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         for link in self._around(nodes):
             self._world.network.reset(link)
 
     def _bandwidth(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         network = self._world.network
         links = self._out_of(nodes)
         for link in links:
@@ -359,7 +359,7 @@ class Nemesis:
         self._later(fault.lasts, heal)
 
     def _on_all_links(self, fault: Fault, what: str) -> None:
-        self._happens(fault)
+        self._count(fault)
         links = list(self._world.network.links.values())
         for link in links:
             setattr(link, what, fault.amount)
@@ -373,7 +373,7 @@ class Nemesis:
     # --- Disks ---------------------------------------------------------------------------------
 
     def _slow_disk(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         for node in nodes:
             node.disk_slowness = fault.amount
 
@@ -384,7 +384,7 @@ class Nemesis:
         self._later(fault.lasts, heal)
 
     def _full_disk(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         for node in nodes:
             node.disk.set_full(True)
 
@@ -396,7 +396,7 @@ class Nemesis:
         self._later(fault.lasts, heal)
 
     def _bad_sync(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         for node in nodes:
             node.disk.fail_sync()
         for node in nodes:
@@ -405,7 +405,7 @@ class Nemesis:
     def _power_again(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
             if node.core is not None:
-                self._happens(fault)
+                self._count(fault)
                 node.lose_power(0)
                 node.disk.cut_opening(int(fault.amount * 10))
                 self._later(fault.lasts, partial(self.start, node))
@@ -414,32 +414,32 @@ class Nemesis:
     def _bad_start(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
             if node.core is not None:
-                self._happens(fault)
+                self._count(fault)
                 node.kill(len(node.pending))
                 node.disk.fail_opening()
                 self.start(node)
                 self._later(fault.lasts, partial(self.start, node))
 
     def _bad_write(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         for node in nodes:
             node.disk.fail_write()
             self._later(fault.lasts, partial(self.start, node))
 
     def _short_write(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._happens(fault)
+        self._count(fault)
         for node in nodes:
             node.disk.limit_writes(int(fault.amount))
             self._later(fault.lasts, partial(node.disk.limit_writes, None))
 
-    def _spoil(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _corrupt_data(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
             if not self._can_damage(node):
                 continue
             if node.core is not None:
                 node.kill(len(node.pending))
-            if node.disk.spoil(fault.kind, fault.amount):
-                self._happens(fault)
+            if node.disk.corrupt_data(fault.kind, fault.amount):
+                self._count(fault)
                 self._world.invariants.facts[node.server].damaged = True
             self.start(node)
 
@@ -447,7 +447,7 @@ class Nemesis:
         for node in nodes:
             if not self._can_damage(node):
                 continue
-            self._happens(fault)
+            self._count(fault)
             if node.core is not None:
                 node.kill(len(node.pending))
             node.disk.flip_bit(fault.amount)
@@ -487,11 +487,11 @@ class Nemesis:
 
     def _members(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         if self._change_members(fault, force=True):
-            self._happens(fault)
+            self._count(fault)
 
     def _members_down(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         """Kill servers, then propose a membership change that may need them."""
-        self._happens(fault)
+        self._count(fault)
         for node in nodes:
             if node.core is not None:
                 node.kill(len(node.pending))
@@ -549,9 +549,9 @@ class Nemesis:
             )
 
     def _choose_changes(self, fault: Fault, now: Configuration) -> list[Change]:
-        draw = self._world.chance.stream("members", fault.number)
+        draw = self._world.streams.stream("members", fault.number)
         taken = {*now.members, *now.removed}
-        outside = self._new_numbers(lambda s: s not in taken and not self._is_gone(s))
+        outside = self._spare_ids(lambda s: s not in taken and not self._is_gone(s))
         changes: list[Change] = []
         wanted = draw.sample(("add", "remove", "learner", "promote", "demote"), 2)
         for what in wanted[: draw.randint(1, 2)]:
@@ -575,22 +575,22 @@ class Nemesis:
         """
         for node in nodes:
             if not node.gone and self._can_lose(node.server):
-                self._happens(fault)
+                self._count(fault)
                 if node.core is not None:
                     node.kill(0)
                 node.gone = True
-                self._later(fault.lasts, partial(self._put_in_place, node, fault.lasts))
+                self._later(fault.lasts, partial(self._propose_replacement, node, fault.lasts))
 
-    def _put_in_place(self, node: Node, wait: float) -> None:
+    def _propose_replacement(self, node: Node, wait: float) -> None:
         """Ask the leader to replace a server, retrying every ``wait`` seconds."""
-        self._later(wait, partial(self._put_in_place, node, wait))
+        self._later(wait, partial(self._propose_replacement, node, wait))
         leader = self._world.leader()
         if leader is None or leader.core is None:
             return
         now = leader.core.configuration
         changes: list[Change] = [Remove(node.server)] if node.server in now.members else []
         if changes and len(now.voters) <= MOST_SERVERS:
-            changes.append(AddVoter(self._new_numbers(lambda s: s not in self._world.nodes)[0]))
+            changes.append(AddVoter(self._spare_ids(lambda s: s not in self._world.nodes)[0]))
         if changes and self.change(leader, changes):
             self._world.invariants.coverage["server replaced"] += 1
 
@@ -601,7 +601,7 @@ class Nemesis:
             known = all(node.server in other.disk.known.others for other in others)
             if node.gone or not known or not self._can_lose(node.server):
                 continue
-            self._happens(fault)
+            self._count(fault)
             if node.core is not None:
                 node.kill(0)
             node.disk.lose()
@@ -610,7 +610,7 @@ class Nemesis:
                 self._world.network.reset(link)
             self._later(fault.lasts, partial(self.start, node))
 
-    def _new_numbers(self, free: Callable[[ServerId], bool]) -> list[ServerId]:
+    def _spare_ids(self, free: Callable[[ServerId], bool]) -> list[ServerId]:
         """Return the IDs of the next spare servers that satisfy ``free``."""
         later = map(ServerId, itertools.count(self._world.scenario.size + 1))
         return list(itertools.islice(filter(free, later), SPARES))
@@ -618,7 +618,7 @@ class Nemesis:
     def _snapshot(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
             if node.running:
-                self._happens(fault)
+                self._count(fault)
                 node.compact(int(fault.amount * 4))
 
     def _lag(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
@@ -637,9 +637,9 @@ class Nemesis:
         if not node.running:
             return
         self._cut(fault, self._around(nodes))
-        life = node.life
+        incarnation = node.incarnation
 
-        def go_on() -> None:
+        def resume_and_kill() -> None:
             self._world.invariants.coverage["worked off at once"] += bool(node.inbox)
             node.resume()
             if node.core is not None:
@@ -647,13 +647,13 @@ class Nemesis:
                 self._start_after(fault.lasts, node)
 
         def unless_down(action: Callable[[], object]) -> Callable[[], object]:
-            return lambda: action() if node.life == life else None
+            return lambda: action() if node.incarnation == incarnation else None
 
         self._later(fault.lasts, unless_down(node.pause))
         for other in self._world.nodes.values():
             if other is not node:
                 self._later(fault.lasts * 1.5, partial(other.compact, 0))
-        self._later(fault.lasts * 2, unless_down(go_on))
+        self._later(fault.lasts * 2, unless_down(resume_and_kill))
 
     def _transfer(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         leader = self._world.leader()
@@ -662,23 +662,23 @@ class Nemesis:
         (target,) = nodes
         to = None if target is leader else target.server
         if leader.core.transfer_leadership(to, leader.now) is None:
-            self._happens(fault)
+            self._count(fault)
         leader.turn()
 
     def _campaign(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
             # Campaigning despite a live leader would invalidate that leader's lease.
-            if node.core is None or (self._world.scenario.leases and node.is_patient):
+            if node.core is None or (self._world.scenario.leases and node.heard_leader_recently):
                 continue
             if node.running and node.core.campaign(node.now):
-                self._happens(fault)
+                self._count(fault)
                 node.turn()
 
     def _forget_leader(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         for node in nodes:
             # A server that forgets its leader breaks the leader's lease.
             if node.running and node.core is not None and not self._world.scenario.leases:
-                self._happens(fault)
+                self._count(fault)
                 node.core.forget_leader()
                 node.heard = None
                 node.heard_at = -math.inf

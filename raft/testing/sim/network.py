@@ -10,18 +10,18 @@ from random import Random
 from typing import Any
 
 from raft.core.messages import AppendEntries, Message, ServerId
-from raft.testing.sim.chance import Chance
 from raft.testing.sim.facts import Violation
+from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 from raft.transport.peer_link import BACKOFF_MAX, BACKOFF_MIN
 from raft.wire.encoding import AppendEncoder, DecodeError, FrameSplitter, decode, encode
 
 Schedule = Callable[[float, Callable[[Any], None], Any], None]
 
-MOST_QUEUED = 16_384
+MAX_QUEUED_BYTES = 16_384
 """The bytes that can queue on a rate-limited link. Beyond that, the oldest message is dropped."""
 
-MOST_FLYING = 100_000
+MAX_IN_FLIGHT = 100_000
 """The limit on messages in flight. Only a message storm exceeds it.
 
 A correct cluster can reach some tens of thousands: when messages are reordered, which never happens
@@ -32,7 +32,7 @@ on a real connection, a lagging follower is sent the same entries repeatedly.
 class Link:
     """One direction between two servers. Cuts and stalls are counters, so faults can overlap."""
 
-    def __init__(self, chance: Chance, src: ServerId, dst: ServerId) -> None:
+    def __init__(self, streams: RandomStreams, src: ServerId, dst: ServerId) -> None:
         self.cuts = 0
         """While positive, messages are dropped."""
         self.stalls = 0
@@ -52,7 +52,7 @@ class Link:
         """How often the connection was reset. A reset loses all messages in flight."""
         self.broken = False
         """Whether the connection is waiting to be reopened. This counts as one of ``cuts``."""
-        self._chance = chance
+        self._streams = streams
         self._ends = src, dst
 
     # Created lazily: a generator costs half as much as an event, and many links are never used.
@@ -60,12 +60,12 @@ class Link:
     @cached_property
     def delays(self) -> Random:
         """The generator for message delays."""
-        return self._chance.stream("delay", *self._ends)
+        return self._streams.stream("delay", *self._ends)
 
     @cached_property
     def fate(self) -> Random:
         """The generator for what active faults do to each message."""
-        return self._chance.stream("fate", *self._ends)
+        return self._streams.stream("fate", *self._ends)
 
 
 class Network:
@@ -74,16 +74,16 @@ class Network:
     def __init__(
         self,
         scenario: Scenario,
-        chance: Chance,
+        streams: RandomStreams,
         servers: Iterable[ServerId],
         schedule: Schedule,
         deliver: Callable[[Message], None],
     ) -> None:
         self.links: dict[tuple[ServerId, ServerId], Link] = {}
-        self._chance = chance
+        self._streams = streams
         self.connect(servers)
         self.counts: Counter[str] = Counter()
-        self.flying = 0
+        self.in_flight = 0
         """The number of messages in flight."""
         self._delay = scenario.delay
         self._jitter = scenario.jitter
@@ -96,7 +96,7 @@ class Network:
         """Create any missing links between these servers."""
         for src, dst in itertools.permutations(servers, 2):
             if (src, dst) not in self.links:
-                self.links[src, dst] = Link(self._chance, src, dst)
+                self.links[src, dst] = Link(self._streams, src, dst)
 
     def send(self, message: Message) -> None:
         """Send a message, subject to its link's faults."""
@@ -127,14 +127,14 @@ class Network:
         delay = self._delay + self._jitter * link.delays.random()
         if link.slow:
             delay += link.slow * link.fate.random()
-        self.flying += 1
-        if self.flying > MOST_FLYING:
-            raise Violation("L4 bounded queues", f"{self.flying} messages under way: {message}")
+        self.in_flight += 1
+        if self.in_flight > MAX_IN_FLIGHT:
+            raise Violation("L4 bounded queues", f"{self.in_flight} messages in flight: {message}")
         self._schedule(delay, self._arrive, (link, link.resets, message))
 
     def _arrive(self, what: tuple[Link, int, Message]) -> None:
         """Deliver a message, unless its link is cut or was reset since it was sent."""
-        self.flying -= 1
+        self.in_flight -= 1
         link, connection, message = what
         if link.cuts:
             self.counts["cut"] += 1
@@ -170,7 +170,7 @@ class Network:
         link.queue.append((message, len(encode(message))))
         if len(link.queue) == 1:
             self._schedule(link.queue[0][1] / link.rate, self._pass, link)
-        elif sum(size for _, size in link.queue) > MOST_QUEUED:
+        elif sum(size for _, size in link.queue) > MAX_QUEUED_BYTES:
             self.counts["dropped from a full queue"] += 1
             del link.queue[1]
 

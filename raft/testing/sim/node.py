@@ -37,16 +37,16 @@ from raft.machine.base import StateMachine
 from raft.machine.sessions import Perform, Sessions, decode_request, is_session_request
 from raft.storage.base import LogStore, StorageDamaged, StorageError
 from raft.testing.mutants.sessions import SESSION_MUTANTS
-from raft.testing.sim.chance import Chance
 from raft.testing.sim.clock import LocalClock
 from raft.testing.sim.disks import ServerDisk
 from raft.testing.sim.facts import Harm, Save, Violation
 from raft.testing.sim.invariants import Invariants
 from raft.testing.sim.machine import Registers
 from raft.testing.sim.operations import Operation
+from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 
-TOGETHER = 0.2
+COMPLETE_TOGETHER = 0.2
 """The probability that two saves complete together and are reported in reverse order."""
 
 _COMMAND: Final = EntryKind.COMMAND  # slow to look up (Python 3.11)
@@ -55,12 +55,12 @@ Watch = Callable[[float, ServerId, object], None]
 """An observer, called with the time, the server (0 for no single one) and what happened."""
 
 
-class Surroundings(Protocol):
+class NodeWorld(Protocol):
     """The part of ``World`` that a node uses."""
 
     now: float
     scenario: Scenario
-    chance: Chance
+    streams: RandomStreams
     invariants: Invariants
     rules: Rules
     watch: Watch | None
@@ -107,24 +107,24 @@ class Node:
     """A simulated server, across all its restarts. ``core`` is None while it is down."""
 
     def __init__(
-        self, world: Surroundings, server: ServerId, members: tuple[ServerId, ...], disk: ServerDisk
+        self, world: NodeWorld, server: ServerId, members: tuple[ServerId, ...], disk: ServerDisk
     ) -> None:
         self.server = server
         self.disk = disk
         self.clock = LocalClock()
         self.core: Core | None = None
-        self.life = 0
+        self.incarnation = 0
         """Incremented at every start and stop, which invalidates scheduled callbacks."""
         self.paused = False
         """Whether inputs are queued, because it is stopped or still busy with its last turn."""
         self.stopped = False
         self.turn_time = 0.0
         """The duration of each turn in seconds, to simulate a slow CPU."""
-        self.greeted: dict[ServerId, int] = {}
+        self.connected: dict[ServerId, int] = {}
         """The incarnation of each peer that has connected since this server started."""
         self.address = ""
         """Its listening address; empty until it moves."""
-        self.said: dict[ServerId, str] = {}
+        self.announced: dict[ServerId, str] = {}
         """The address that each peer announced when it last connected."""
         self.gone = False
         """Whether it never runs again, because it was removed or its disk is beyond recovery."""
@@ -138,12 +138,12 @@ class Node:
         self.heard_at = -math.inf
         self.answered_at: dict[ServerId, float] = {}
         """When each follower last replied."""
-        self._patience = world.scenario.election_timeout
+        self._election_timeout = world.scenario.election_timeout
         self._world = world
         self._scenario = world.scenario
         self._members = members
         self._first = Configuration(tuple(sorted(members)))
-        self._disk_delays = world.chance.stream("disk", server)
+        self._disk_delays = world.streams.stream("disk", server)
         self.disk_slowness = 0.0
         self.power_fails = False
         """Whether the power fails during the next save."""
@@ -167,13 +167,13 @@ class Node:
 
     def set_clock_rate(self, rate: float) -> None:
         self.clock.set_rate(rate, self._world.now)
-        self._arm_anew()
+        self._rearm()
 
     def jump_clock(self, by: float) -> None:
         self.clock.jump(by, self._world.now)
-        self._arm_anew()
+        self._rearm()
 
-    def _arm_anew(self) -> None:
+    def _rearm(self) -> None:
         if self.core is not None:
             self.wake_due = math.inf
             self._arm(self.core)
@@ -184,9 +184,9 @@ class Node:
         self._store, found = self.disk.open()
         if not world.invariants.started(self.server, found, self._first, self.disk.harm):
             self.disk.kill()
-            raise StorageDamaged("the disk is as it was before; only the simulation can tell")
+            raise StorageDamaged("the disk holds an older state, which no store can detect")
         self.disk.harm = Harm.NONE
-        self.life += 1
+        self.incarnation += 1
         self.heard, self.heard_at = None, self.now
         self._new_machine()
         if found.snapshot is not None:
@@ -195,7 +195,7 @@ class Node:
             scenario.config(self.server, self._members),
             found.hard_state,
             found.entries,
-            world.chance.stream("timeouts", self.server, self.life),
+            world.streams.stream("timeouts", self.server, self.incarnation),
             self.clock.at(world.now),
             world.rules,
             found.snapshot,
@@ -212,10 +212,10 @@ class Node:
     def lose_power(self, kept: int) -> None:
         """Cut the power after ``kept`` pending saves, in the middle of the next one."""
         self._keep(kept)
-        under_way = next((p.save for p in self.pending if p.save is not None), None)
-        if under_way is not None:
-            self._world.invariants.interrupted(self.server, under_way)
-        self.disk.power_loss(under_way, self._store)
+        in_progress = next((p.save for p in self.pending if p.save is not None), None)
+        if in_progress is not None:
+            self._world.invariants.interrupted(self.server, in_progress)
+        self.disk.power_loss(in_progress, self._store)
         self._end()
 
     def _keep(self, kept: int) -> None:
@@ -231,7 +231,7 @@ class Node:
 
     def _end(self) -> None:
         self.core = self._store = None
-        self.life += 1
+        self.incarnation += 1
         self.paused = self.stopped = self._save_waits = False
         self.wake_due = math.inf
         self.inbox.clear()
@@ -239,8 +239,8 @@ class Node:
         self._proposals.clear()
         self._reads.clear()
         self._confirmed.clear()
-        self.greeted.clear()
-        self.said.clear()
+        self.connected.clear()
+        self.announced.clear()
 
     def pause(self) -> None:
         """Stop the process, as SIGSTOP does. Inputs queue up in ``inbox``."""
@@ -275,18 +275,18 @@ class Node:
             else:
                 self._step(core, what, self.now)
 
-    def finds(self, other: Node) -> bool:
+    def knows_address_of(self, other: Node) -> bool:
         """Return whether this server knows the current address of ``other``."""
         if not other.address:
             return True  # No address is used twice, and most servers never move.
-        said = self.said.get(other.server)
-        if said is None and self.core is not None:
-            said = self.core.configuration.address(other.server)
-        return said == other.address
+        announced = self.announced.get(other.server)
+        if announced is None and self.core is not None:
+            announced = self.core.configuration.address(other.server)
+        return announced == other.address
 
-    def _write_down_moves(self, core: Core, now: float) -> None:
+    def _propose_moves(self, core: Core, now: float) -> None:
         """As leader, propose the new addresses of members that have moved."""
-        known = {**self.said, self.server: self.address}
+        known = {**self.announced, self.server: self.address}
         written = core.configuration
         moves = [
             Move(server, known[server])
@@ -296,10 +296,10 @@ class Node:
         if moves:
             core.propose_change(moves, now)
 
-    def greet(self, other: Node) -> None:
+    def accept_connection(self, other: Node) -> None:
         """Handle the handshake of a connecting peer: its address and both disk IDs."""
-        self.greeted[other.server] = other.life
-        self.said[other.server] = other.address
+        self.connected[other.server] = other.incarnation
+        self.announced[other.server] = other.address
         known = self.disk.known
         known.meet(other.server, other.disk.known.mine)
         if self.core is not None and known.has_lost(other.disk.known.others.get(self.server, 0)):
@@ -325,33 +325,33 @@ class Node:
             self.answered_at[message.src] = now
         if kind is RequestPreVote:
             before = (core.term, core.voted_for)
-            self._note_patience(core, message, now)
+            self._note_live_leader(core, message, now)
             core.step(message, now)
             self._world.invariants.pre_vote_taken(before, core)
         elif isinstance(message, RequestVote):
             voted = core.voted_for if core.term == message.term else None
             led, deadline = core.role is Role.LEADER, core.deadline
-            self._note_patience(core, message, now)
+            self._note_live_leader(core, message, now)
             core.step(message, now)
             self._world.invariants.vote_asked(message, core, voted)
             if core.voted_for != message.src and core.deadline != deadline and not led:
                 raise Violation(
                     "34 patience",
-                    f"S{self.server} refuses S{message.src} its vote, and waits anew for a leader",
+                    f"S{self.server} refuses S{message.src} its vote, but resets its timer",
                 )
         elif isinstance(message, AppendEntriesReply) and type(message.outcome) is Mismatch:
-            self._take_refusal(core, message, now)
+            self._step_rejection(core, message, now)
         else:
             core.step(message, now)
             if (kind is AppendEntries or kind is InstallSnapshot) and core.term == message.term:
                 self.heard, self.heard_at = message.src, now
 
-    def _note_patience(self, core: Core, request: Message, now: float) -> None:
+    def _note_live_leader(self, core: Core, request: Message, now: float) -> None:
         """Record whether a vote request arrives while a leader is alive (thesis §4.2.3)."""
         leads = core.role is Role.LEADER
         alive = self.server if leads else self.heard
-        self._world.invariants.facts[self.server].patient = (
-            (leads or now - self.heard_at < self._patience)
+        self._world.invariants.facts[self.server].has_live_leader = (
+            (leads or now - self.heard_at < self._election_timeout)
             and alive not in (None, request.src)
             and (self._scenario.check_quorum or isinstance(request, RequestPreVote))
             and not (isinstance(request, RequestVote) and request.transfer)
@@ -359,24 +359,24 @@ class Node:
             and not self._catching_up
         )
 
-    def is_patient_with(self, leader: ServerId) -> bool:
+    def is_loyal_to(self, leader: ServerId) -> bool:
         """Return whether this server would still refuse to vote for any server but ``leader``.
 
         A server that is down counts: after a restart it assumes that it just heard from a leader.
         """
-        return self.core is None or (self.heard in (None, leader) and self.is_patient)
+        return self.core is None or (self.heard in (None, leader) and self.heard_leader_recently)
 
     @property
-    def is_patient(self) -> bool:
+    def heard_leader_recently(self) -> bool:
         """Whether it may have heard from a leader within the minimum election timeout."""
-        return self.now - self.heard_at < self._patience
+        return self.now - self.heard_at < self._election_timeout
 
-    def _take_refusal(self, core: Core, reply: AppendEntriesReply, now: float) -> None:
+    def _step_rejection(self, core: Core, reply: AppendEntriesReply, now: float) -> None:
         progress = core.progress.get(reply.src)
         before = progress.next_index if progress is not None else 0
         core.step(reply, now)
         if progress is not None and progress.next_index < before and not progress.match_index:
-            self._world.invariants.sent_back(reply)
+            self._world.invariants.backed_up(reply)
 
     def wake(self) -> bool:
         """Fire the timer if it is due, and return whether it fired."""
@@ -389,8 +389,8 @@ class Node:
             return False
         now = max(self.clock.at(world.now), core.deadline)
         core.tick(now)
-        if core.role is Role.LEADER and (self.address or any(self.said.values())):
-            self._write_down_moves(core, now)
+        if core.role is Role.LEADER and (self.address or any(self.announced.values())):
+            self._propose_moves(core, now)
         self.turn()
         return True
 
@@ -429,7 +429,7 @@ class Node:
         self._turn(self.core, self.now)
 
     def _turn(self, core: Core, now: float) -> None:
-        world, life = self._world, self.life
+        world, incarnation = self._world, self.incarnation
         again = True
         while again:
             ready = core.ready(now)
@@ -438,11 +438,11 @@ class Node:
                 if world.watch is not None:
                     for event in events:
                         world.watch(world.now, self.server, event)
-                world.invariants.happened(core, events)
+                world.invariants.on_events(core, events)
             if ready is None:
                 break
-            again = self._work_off(core, ready, now)
-            if self.life != life:
+            again = self._process_ready(core, ready, now)
+            if self.incarnation != incarnation:
                 return
             if self.turn_time:
                 self._be_busy()
@@ -454,10 +454,10 @@ class Node:
         """Queue inputs for ``turn_time``. The turn's own messages are sent without delay."""
         if not self.paused:
             self.paused = True
-            self._world.after(self.turn_time, partial(self._turn_over, self.life))
+            self._world.after(self.turn_time, partial(self._turn_over, self.incarnation))
 
-    def _turn_over(self, life: int) -> None:
-        if self.life == life and not self.stopped:
+    def _turn_over(self, incarnation: int) -> None:
+        if self.incarnation == incarnation and not self.stopped:
             if self.inbox:
                 self._world.invariants.coverage["slow server: work waits"] += 1
             self.resume()
@@ -469,7 +469,7 @@ class Node:
             self.wake_due = due = max(due, self._world.now)
             self._world.wake_at(self, due)
 
-    def _work_off(self, core: Core, ready: Ready, now: float) -> bool:
+    def _process_ready(self, core: Core, ready: Ready, now: float) -> bool:
         """Process one Ready. Return whether that may have produced another."""
         world = self._world
         for message in ready.messages:
@@ -510,7 +510,7 @@ class Node:
         for index, entry in enumerate(entries, first_index):
             answer = b""
             if entry.kind is _COMMAND:
-                answer = self._carry_out(Index(index), entry.data)
+                answer = self._execute(Index(index), entry.data)
             if self._proposals and (mine := self._proposals.pop(Index(index), None)) is not None:
                 term, operation = mine
                 self._world.reply(self, operation, entry.term == term, answer, Index(index))
@@ -520,7 +520,7 @@ class Node:
         if every and last - (core.snapshot.index if core.snapshot else 0) >= every:
             core.compact(self._whole_state(last), self._scenario.keep_entries)
 
-    def _carry_out(self, index: Index, command: bytes) -> bytes:
+    def _execute(self, index: Index, command: bytes) -> bytes:
         invariants, registers = self._world.invariants, self.registers
         before = registers.effects
         answer = self.machine.apply(index, command)
@@ -576,14 +576,14 @@ class Node:
         self._world.saved_at(self, self._world.now + delay)
 
     def save_done(self) -> None:
-        """Complete the oldest pending save, and with probability TOGETHER the next one too."""
+        """Complete the oldest pending save, and sometimes the next one too."""
         if self.core is None or not self.pending:
             return
         if self.paused:
             self._save_waits = True
             return
         done = [self.pending.popleft()]
-        if self.pending and self._disk_delays.random() < TOGETHER:
+        if self.pending and self._disk_delays.random() < COMPLETE_TOGETHER:
             done.append(self.pending.popleft())
         if not self._finish(self.core, done):
             return

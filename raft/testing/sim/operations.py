@@ -43,7 +43,7 @@ class Operation:
         return self.in_session or self.command
 
     @property
-    def wish(self) -> str:
+    def description(self) -> str:
         """A description of the request."""
         if self.number < 0:
             return "open a session"

@@ -52,13 +52,13 @@ def tell_what_is_missing(result: Campaign[Any]) -> int:
     """Print which seeds did not run, if any. Return the exit status for when no seed failed."""
     if result.ending is Ending.DONE:
         return OK
-    missing = ", ".join(f"{seeds[0]}..{seeds[-1]}" for seeds in result.unjudged)
-    again = f"seeds {missing} were not judged; run them again"
+    missing = ", ".join(f"{seeds[0]}..{seeds[-1]}" for seeds in result.not_run)
+    again = f"seeds {missing} did not complete; run them again"
     if result.ending is Ending.INTERRUPTED:
         print(f"interrupted: {again}", file=sys.stderr)
         return INTERRUPTED
     print(
-        "a worker process was killed, by somebody or, for want of memory, by the system: "
+        "a worker process was killed, possibly because memory ran out: "
         f"{again}, or with fewer --jobs",
         file=sys.stderr,
     )

@@ -17,7 +17,7 @@ from raft.testing.sim.scenario import scenario
 from raft.testing.sim.states import STATES
 from raft.testing.transcripts.words import full_message_line, happening_line
 
-STORY_LINES = 200
+REPLAY_LINES = 200
 """How many of a run's last lines are printed. Most shrunk runs have no more."""
 
 _MASK = (1 << 64) - 1
@@ -114,23 +114,23 @@ def command(outcome: Outcome, mutant: str | None) -> str:
     return " ".join(words)
 
 
-def story(outcome: Outcome, rules: Rules | None = None) -> list[str]:
+def format_replay(outcome: Outcome, rules: Rules | None = None) -> list[str]:
     """Replay an outcome's plan. Return its settings, its faults and its last events as lines."""
-    told: deque[str] = deque(maxlen=STORY_LINES)
-    happened = 0
+    tail: deque[str] = deque(maxlen=REPLAY_LINES)
+    total = 0
 
     def watch(now: float, server: ServerId, what: object) -> None:
-        nonlocal happened
+        nonlocal total
         line = _line(server, what)
         if line is not None:
-            happened += 1
-            told.append(f"{now:9.4f}  {line}")
+            total += 1
+            tail.append(f"{now:9.4f}  {line}")
 
     again = run(outcome.plan, rules, watch)
     lines = list(_setting(again))
-    if happened > len(told):
-        lines.append(f"  ({happened - len(told):,} lines before these are left out)")
-    lines += told
+    if total > len(tail):
+        lines.append(f"  ({total - len(tail):,} earlier lines omitted)")
+    lines += tail
     if again.failure is not None:
         lines.append(f"{again.failure.at:9.4f}  {again.failure.text}")
     return lines

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from raft.core.config import Config
 from raft.core.messages import ServerId
 from raft.testing.sim import SHORT
-from raft.testing.sim.chance import Chance
+from raft.testing.sim.randomness import RandomStreams
 
 MAX_SKEW = 0.05
 """With leases, clocks run at 1 ± MAX_SKEW. Both extremes are within ``Config.clock_drift``."""
@@ -83,7 +83,7 @@ class Scenario:
 
 def scenario(seed: int, servers: int | None = None, seconds: float = SHORT) -> Scenario:
     """Generate the scenario of ``seed``. ``servers`` overrides its cluster size."""
-    draw = Chance(seed).stream("scenario")
+    draw = RandomStreams(seed).stream("scenario")
     choice = draw.choice
     # Draw the size even if it is overridden, so that the other values stay the same.
     size = choice((1, 2, 3, 3, 3, 4, 5, 5, 5, 6, 7))

@@ -30,11 +30,11 @@ def settle(world: World) -> None:
     _heal(world)
     settling = _Settling(world)
     settling.wait("L1 a leader", settling.has_leader)
-    settling.wait("L2 damaged servers are replaced", settling.is_whole)
-    settling.wait("L2 members are written down where they are", settling.is_found)
+    settling.wait("L2 damaged servers are replaced", settling.has_no_dead_members)
+    settling.wait("L2 members are written down where they are", settling.has_all_addresses)
     settling.wait("L3 a fresh write", settling.has_written)
-    settling.wait("L2 convergence", settling.is_equal)
-    settling.check_calm()
+    settling.wait("L2 convergence", settling.has_converged)
+    settling.check_stable()
     _check_acknowledged(world)
 
 
@@ -90,12 +90,12 @@ class _Settling:
         leader = self._world.leader()
         if leader is None or leader.core is None:
             return False
-        self._stop_strangers(leader)
+        self._stop_removed(leader)
         cores = [node.core for node in self._members() if node.core is not None]
         me = leader.server
         return all(core.leader == me and core.term == leader.core.term for core in cores)
 
-    def _stop_strangers(self, leader: Node) -> None:
+    def _stop_removed(self, leader: Node) -> None:
         """Stop removed servers, which would disrupt the leader without check-quorum."""
         core = leader.core
         assert core is not None
@@ -111,7 +111,7 @@ class _Settling:
                     if src == node.server:
                         self._world.network.reset(link)
 
-    def is_whole(self) -> bool:
+    def has_no_dead_members(self) -> bool:
         """Return whether no member is permanently down. If one is, propose its removal."""
         leader = self._world.leader()
         if leader is None or leader.core is None:
@@ -122,14 +122,14 @@ class _Settling:
             return False
         damaged = [s for s in configuration.members if nodes[s].gone]
         if not damaged:
-            self._stop_strangers(leader)
+            self._stop_removed(leader)
             return True
         changes: list[Change] = [Remove(damaged[0])]
         core.propose_change(changes, leader.now)
         leader.turn()
         return False
 
-    def is_found(self) -> bool:
+    def has_all_addresses(self) -> bool:
         """Return whether the configuration has every member's current address."""
         leader = self._world.leader()
         if leader is None or leader.core is None:
@@ -150,7 +150,7 @@ class _Settling:
         leader.request(self._write)
         return False
 
-    def is_equal(self) -> bool:
+    def has_converged(self) -> bool:
         """Return whether all members have stored, committed and applied the same whole log."""
         invariants = self._world.invariants
         members = self._members()
@@ -167,7 +167,7 @@ class _Settling:
             last == commit == applied for last, commit, applied, _ in ends
         )
 
-    def check_calm(self) -> None:
+    def check_stable(self) -> None:
         """Check that an idle cluster keeps its leader and term, and that no queue grows."""
         world, leader = self._world, self._world.leader()
         assert leader is not None
@@ -180,9 +180,14 @@ class _Settling:
         for node in self._members():
             if most and isinstance(node.machine, Sessions) and node.machine.open_sessions > most:
                 raise Violation("L4 bounded sessions", f"S{node.server} remembers more than {most}")
-        flying, saving = world.network.flying, sum(len(node.pending) for node in self._members())
-        if flying > 2 * len(world.nodes) or saving:
-            raise Violation("L4 bounded queues", f"{flying} messages, {saving} saves under way")
+        in_flight, saving = (
+            world.network.in_flight,
+            sum(len(node.pending) for node in self._members()),
+        )
+        if in_flight > 2 * len(world.nodes) or saving:
+            raise Violation(
+                "L4 bounded queues", f"{in_flight} messages, {saving} saves in progress"
+            )
 
 
 def _check_acknowledged(world: World) -> None:

@@ -14,7 +14,7 @@ from typing import TypeVar
 from raft.core.rules import Rules
 from raft.testing.sim.run import Outcome, Plan, run
 
-MOST_RUNS = 400
+MAX_RUNS = 400
 """The shrinker's budget of runs. After that it returns the best result so far."""
 
 
@@ -52,13 +52,13 @@ class _Shrinker:
         self._best = outcome
         self._invariant = outcome.failure.invariant
         self._rules = rules
-        self._runs_left = MOST_RUNS
+        self._runs_left = MAX_RUNS
 
     def shrink(self) -> Outcome:
         self._shorten()
         self._drop_faults()
         self._shorten()
-        self._ask_less()
+        self._drop_operations()
         return self._best
 
     def _fails(self, plan: Plan) -> bool:
@@ -92,7 +92,7 @@ class _Shrinker:
             faults, lambda kept: self._fails(replace(self._best.plan, faults=tuple(kept)))
         )
 
-    def _ask_less(self) -> None:
+    def _drop_operations(self) -> None:
         """Bisect the number of operations. Failure is not monotonic, so this may miss the least."""
         low, high = 0, self._best.operations
         while low < high:

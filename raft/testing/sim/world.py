@@ -21,7 +21,6 @@ from raft.storage.base import StorageError
 from raft.storage.wal import Wal
 from raft.testing.mutants.operators import OPERATOR_MUTANTS
 from raft.testing.mutants.store import STORE_MUTANTS
-from raft.testing.sim.chance import Chance
 from raft.testing.sim.clients import Clients
 from raft.testing.sim.disks import MemoryDisk, ServerDisk, WalDisk
 from raft.testing.sim.facts import Violation
@@ -31,6 +30,7 @@ from raft.testing.sim.nemesis import Nemesis, leads
 from raft.testing.sim.network import Network
 from raft.testing.sim.node import Node, Watch
 from raft.testing.sim.operations import Operation
+from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 
 _KINDS = {kind: number for number, kind in enumerate(Message.__args__, 1)}
@@ -38,7 +38,7 @@ _KINDS = {kind: number for number, kind in enumerate(Message.__args__, 1)}
 _Answer = tuple[Operation, bool, bytes, Index, ServerId | None]
 
 
-def _said(operation: Operation, result: bytes, index: Index) -> str:
+def _format_response(operation: Operation, result: bytes, index: Index) -> str:
     """Format a server's response to a client."""
     if operation.in_session:
         return f"{decode_answer(result)}, by entry {index}"
@@ -60,7 +60,7 @@ class World:
     ) -> None:
         """Prepare a run of at most ``operations`` client operations, observed by ``watch``."""
         self.scenario = scenario
-        self.chance = Chance(scenario.seed)
+        self.streams = RandomStreams(scenario.seed)
         self.rules = rules or Rules()
         self.now = 0.0
         self.events = 0
@@ -71,9 +71,9 @@ class World:
         self._sequence = 0
         self._contexts = 0
         first = tuple(ServerId(number) for number in range(1, scenario.size + 1))
-        everybody = tuple(ServerId(number) for number in range(1, scenario.size + SPARES + 1))
+        all_servers = tuple(ServerId(number) for number in range(1, scenario.size + SPARES + 1))
         self.invariants = Invariants(Configuration(first))
-        self.network = Network(scenario, self.chance, everybody, self._after, self._arrive)
+        self.network = Network(scenario, self.streams, all_servers, self._after, self._arrive)
         self.nodes: dict[ServerId, Node] = {}
         mutant = scenario.operator_mutant
         self.nemesis: Nemesis = OPERATOR_MUTANTS[mutant](self) if mutant else Nemesis(self)
@@ -130,8 +130,8 @@ class World:
         if self.watch is not None:
             self.watch(self.now, message.dst, message)
         src = self.nodes[message.src]
-        if node.greeted.get(src.server) != src.life:
-            node.greet(src)
+        if node.connected.get(src.server) != src.incarnation:
+            node.accept_connection(src)
         node.take(message)
 
     def _do(self, action: Callable[[], object]) -> None:
@@ -147,38 +147,38 @@ class World:
     def wake_at(self, node: Node, when: float) -> None:
         """Call ``node.wake`` at time ``when``."""
         if when < math.inf:
-            self._push(when, self._wake, (node, node.life))
+            self._push(when, self._wake, (node, node.incarnation))
 
     def _wake(self, what: tuple[Node, int]) -> None:
-        node, life = what
-        if node.life == life and node.wake():
+        node, incarnation = what
+        if node.incarnation == incarnation and node.wake():
             self._note(22, node.server, 0)
 
     def saved_at(self, node: Node, when: float) -> None:
         """Call ``node.save_done`` at time ``when``, unless the node crashes first."""
-        self._push(when, self._saved, (node, node.life))
+        self._push(when, self._saved, (node, node.incarnation))
 
     def _saved(self, what: tuple[Node, int]) -> None:
-        node, life = what
-        if node.life == life:
+        node, incarnation = what
+        if node.incarnation == incarnation:
             self._note(23, node.server, 0)
             node.save_done()
 
     def send(self, node: Node, message: Message) -> None:
         """Check a message and send it. It is lost if it goes to an outdated address."""
-        self.invariants.said(node.server, message)
+        self.invariants.on_send(node.server, message)
         other = self.nodes[message.dst]
-        if node.finds(other) or self._is_called_by(other, node):
+        if node.knows_address_of(other) or self._reconnect(other, node):
             self.network.send(message)
         else:
             self.network.counts["sent to an old address"] += 1
 
-    def _is_called_by(self, moved: Node, node: Node) -> bool:
+    def _reconnect(self, moved: Node, node: Node) -> bool:
         """Connect ``moved`` to ``node``, as its retries would. Return whether that succeeded."""
         cut = self.network.links[moved.server, node.server].cuts
-        if not moved.running or cut or not moved.finds(node):
+        if not moved.running or cut or not moved.knows_address_of(node):
             return False
-        node.greet(moved)
+        node.accept_connection(moved)
         return True
 
     def lease_used(self, node: Node, index: Index) -> None:
@@ -189,9 +189,7 @@ class World:
         """
         self.invariants.lease_used(node.server, index)
         assert node.core is not None
-        free = [
-            s for s, n in self.nodes.items() if not (n is node or n.is_patient_with(node.server))
-        ]
+        free = [s for s, n in self.nodes.items() if not (n is node or n.is_loyal_to(node.server))]
         if node.core.configuration.is_quorum(free, majority):
             raise Violation(
                 "28 leases",
@@ -215,8 +213,10 @@ class World:
         self._note(24, node.server, operation.number)
         if self.watch is not None:
             down = ": it is down" if node.core is None else ""
-            since = f", asked for since {operation.invoked:.4f}"
-            line = f"client {operation.client} → S{node.server}  {operation.wish}{since}{down}"
+            since = f", invoked at {operation.invoked:.4f}"
+            line = (
+                f"client {operation.client} → S{node.server}  {operation.description}{since}{down}"
+            )
             self.watch(self.now, node.server, line)
         if node.core is not None:
             node.request(operation)
@@ -234,8 +234,8 @@ class World:
         operation, accepted, result, index, _ = answer
         self._note(26, 0, operation.number)
         if self.watch is not None:
-            said = _said(operation, result, index) if accepted else "refused"
-            line = f"S{server} → client {operation.client}  {operation.wish}: {said}"
+            response = _format_response(operation, result, index) if accepted else "refused"
+            line = f"S{server} → client {operation.client}  {operation.description}: {response}"
             self.watch(self.now, server, line)
         self.clients.answered(*answer)
 
@@ -252,14 +252,14 @@ class World:
         for other in self.nodes.values():
             if other is not node and other.core is not None:
                 for src, dst in ((node, other), (other, node)):
-                    if src.finds(dst) and not links[src.server, dst.server].cuts:
-                        dst.greet(src)
+                    if src.knows_address_of(dst) and not links[src.server, dst.server].cuts:
+                        dst.accept_connection(src)
 
     def _add(self, server: ServerId, members: tuple[ServerId, ...]) -> Node:
         disk: ServerDisk = MemoryDisk()
         if self.scenario.durable:
             store = STORE_MUTANTS[self.scenario.store] if self.scenario.store else Wal
-            disk = WalDisk(server, self.chance.stream("storage", server), members, store)
+            disk = WalDisk(server, self.streams.stream("storage", server), members, store)
         node = self.nodes[server] = Node(self, server, members, disk)
         self.network.connect(self.nodes)
         return node

@@ -74,12 +74,12 @@ def answers(core: Core) -> Iterator[str]:
         if entry.kind is EntryKind.COMMAND:
             answer = machine.apply(index, entry.data)
             if is_session_request(entry.data):
-                yield f"{index}: {_asked(entry.data)}: {_said(answer)}"
+                yield f"{index}: {_format_request(entry.data)}: {_format_response(answer)}"
             else:
                 yield f"{index}: {printable(entry.data)}: {_times(answer)}"
 
 
-def _asked(command: bytes) -> str:
+def _format_request(command: bytes) -> str:
     match decode_request(command):
         case Perform(session, number, _, inner):
             return f"command {number} of session {session}, {printable(inner)}"
@@ -91,7 +91,7 @@ def _times(times: bytes) -> str:
     return "carried out once" if times == b"1" else f"carried out {printable(times)} times"
 
 
-def _said(answer: bytes) -> str:
+def _format_response(answer: bytes) -> str:
     match decode_answer(answer):
         case SessionOpened(session):
             return f"it is session {session}"

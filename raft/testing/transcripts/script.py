@@ -157,7 +157,7 @@ class Script:
                 except ImpossibleRequest as error:
                     raise ScriptError(f"`{command}`: {error}") from error
                 return [] if quietly else lines
-        raise ScriptError(_what_is_right(command))
+        raise ScriptError(_usage_error(command))
 
     # --- Setup -----------------------------------------------------------------------------------
 
@@ -167,15 +167,15 @@ class Script:
             raise ScriptError(f"a cluster has 1 to 9 servers, not {size}")
         limit = {"max_append_bytes": 1} if one_entry else {}
         self._network = Network(size, self._rules, judge=self._judge, **limit)
-        return self._set_the_scene()
+        return self._finish_setup()
 
     def _switch(self, option: str, state: str) -> list[str]:
         self.network.configure(**{option.replace("-", "_"): state == "on"})
-        return self._set_the_scene()
+        return self._finish_setup()
 
     def _limit(self, what: str, size: str, unit: str) -> list[str]:
         self.network.configure(**{LIMITS[what, unit]: int(size)})
-        return self._set_the_scene()
+        return self._finish_setup()
 
     def _log(self, server: str, terms: str) -> list[str]:
         entries = entries_of(map(int, terms.split()))
@@ -197,9 +197,9 @@ class Script:
 
     def _install(self, server: str, hard_state: HardState, entries: tuple[Entry, ...]) -> list[str]:
         self.network.install(int(server), hard_state, entries)
-        return self._set_the_scene()
+        return self._finish_setup()
 
-    def _set_the_scene(self) -> list[str]:
+    def _finish_setup(self) -> list[str]:
         self.network.take_trace()
         return []
 
@@ -558,7 +558,7 @@ _COMMANDS = (
 )
 
 
-def _what_is_right(command: str) -> str:
+def _usage_error(command: str) -> str:
     word = command.partition(" ")[0]
     forms = [known.syntax for known in _COMMANDS if known.syntax.split()[0] == word]
     if forms:

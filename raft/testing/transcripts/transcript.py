@@ -89,7 +89,7 @@ def play(
     """
     script = Script(rules, judge)
     for block in parse(_read(path)):
-        yield block, _carry_out(path, script, block)
+        yield block, _execute(path, script, block)
 
 
 def rewrite(path: Path) -> bool:
@@ -123,7 +123,7 @@ def _read(path: Path) -> str:
     return text
 
 
-def _carry_out(path: Path, script: Script, block: Block) -> list[str]:
+def _execute(path: Path, script: Script, block: Block) -> list[str]:
     try:
         return script.do(block.command)
     except ScriptError as error:

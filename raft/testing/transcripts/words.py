@@ -46,7 +46,7 @@ def full_message_line(message: Message) -> str:
 
 
 _VOTE = VoteCast | VoteReceived | PreVoteReceived
-_TOLD = (
+_SHOWN = (
     RoleChanged
     | TermChanged
     | EntriesTruncated
@@ -68,11 +68,13 @@ def happening_line(happening: Happening) -> str | None:
         case message if isinstance(message, Message):
             return full_message_line(message)
         case EntriesAppended(first_index, entries):
-            places = " ".join(f"{i}/{entry.term}" for i, entry in enumerate(entries, first_index))
-            return f"{me} appends {places}"
+            positions = " ".join(
+                f"{i}/{entry.term}" for i, entry in enumerate(entries, first_index)
+            )
+            return f"{me} appends {positions}"
         case ReadState(context, index):
             return f"{me} may answer read {context} from entry {index} on"
-        case event if isinstance(event, _TOLD) or (
+        case event if isinstance(event, _SHOWN) or (
             isinstance(event, _VOTE) and isinstance(event.outcome, Granted)
         ):
             return f"{me} {event_text(event, happening.server)}"

@@ -372,7 +372,7 @@ def broken(suite: Suite) -> dict[str, Exception]:
     return failures
 
 
-def test_the_store_that_the_wrong_ones_are_made_of_is_right() -> None:
+def test_the_base_of_the_faulty_stores_passes() -> None:
     assert broken(suite_for(Notebook)) == {}
 
 
@@ -387,7 +387,7 @@ def test_each_wrong_store_is_caught_by_its_rule_alone(rule: str) -> None:
     assert rule in caught
 
 
-def test_a_failure_says_the_rule_and_what_was_seen() -> None:
+def test_a_failure_names_the_rule_and_the_actual_result() -> None:
     caught = broken(suite_for(KeepsOldVote))
     message = str(caught["test_term_and_vote_outlive_a_restart"])
     assert message.startswith("a new term has no vote yet\n  expected: Recovered(")
@@ -523,7 +523,7 @@ def suite_of(machine: type[StateMachine]) -> type[StateMachineConformance]:
     return Suite
 
 
-def test_the_machine_that_the_wrong_ones_are_made_of_is_right() -> None:
+def test_the_base_of_the_faulty_machines_passes() -> None:
     assert broken(suite_of(Tally)) == {}
 
 
@@ -535,7 +535,7 @@ def test_every_rule_for_machines_has_a_wrong_machine() -> None:
 def test_each_wrong_machine_is_caught_by_its_rule_alone(rule: str) -> None:
     caught = broken(suite_of(WRONG_MACHINES[rule]))
     if rule == "test_equal_commands_give_equal_answers":
-        # Chance breaks whatever compares two machines.
+        # Randomness fails every rule that compares two machines.
         assert rule in caught
     else:
         assert {*caught} == {rule}

@@ -79,7 +79,7 @@ def test_what_is_not_there_and_what_is(place: tuple[Disk, Path]) -> None:
         disk.create(home / "file")
 
 
-def test_a_lock_is_one_processes(place: tuple[Disk, Path]) -> None:
+def test_a_lock_is_exclusive(place: tuple[Disk, Path]) -> None:
     disk, home = place
     lock = disk.lock(home)
     with pytest.raises(BlockingIOError):
@@ -284,7 +284,7 @@ def test_the_end_of_a_process_loses_nothing() -> None:
     assert disk.survivors([Fate.LOST]) == {FILE: b"before"}
 
 
-def test_chance_finds_every_kind_of_crash() -> None:
+def test_random_crashes_cover_every_kind() -> None:
     """Nothing, everything, a beginning, a part that is no beginning, and rubbish."""
     seen = set()
     for seed in range(300):
@@ -319,7 +319,7 @@ def test_the_power_fails_before_a_call_that_is_counted() -> None:
 # --- Faults ------------------------------------------------------------------------------------
 
 
-def test_a_failed_sync_takes_for_written_what_is_not() -> None:
+def test_a_failed_sync_marks_unwritten_data_clean() -> None:
     """Linux marks the page clean and reports once; a second fsync says that all is well."""
     outcomes = set()
     for seed in range(20):
@@ -368,7 +368,7 @@ def test_after_a_failed_sync_of_names_the_disk_is_read_only() -> None:
     disk.remove(FILE)
 
 
-def test_a_fault_comes_once_and_when_it_is_told_to() -> None:
+def test_an_injected_error_occurs_once_at_the_chosen_call() -> None:
     disk, file = disk_with(b"")
     disk.fail("write_at", errno.EDQUOT, after=2)
     disk.write_at(file, b"1", 0)
@@ -399,7 +399,7 @@ def test_a_write_may_be_short() -> None:
     assert disk.calls["write_at"] == 3
 
 
-def test_a_bit_is_flipped_where_it_is_told_to() -> None:
+def test_the_chosen_bit_is_flipped() -> None:
     disk, _ = disk_with(b"\x00\x00")
     disk.flip(FILE, 9)
     assert disk.content(FILE) == b"\x00\x02"

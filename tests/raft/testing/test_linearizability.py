@@ -1,4 +1,4 @@
-"""The judge of histories: it accuses no innocent one, and lets no guilty one go."""
+"""The linearizability checkers accept every valid history and reject every invalid one."""
 
 import itertools
 import math
@@ -50,7 +50,7 @@ def history(random: Random, length: int, clients: int, unknown: float) -> list[O
 
 
 @pytest.mark.parametrize("block", range(10))
-def test_no_valid_history_is_accused(block: int) -> None:
+def test_every_valid_history_is_accepted(block: int) -> None:
     for seed in range(block * 50, block * 50 + 50):
         random = Random(seed)
         check_history(history(random, random.randint(1, 80), random.randint(1, 5), 0.05))
@@ -140,14 +140,14 @@ def test_every_injected_anomaly_is_found(anomaly: str, judge) -> None:  # type: 
             judge(spoilt)
 
 
-def test_a_search_that_is_given_up_is_no_success() -> None:
+def test_a_search_that_exceeds_its_budget_is_undecided() -> None:
     wild = [Op(b"k", True, 0.0, 9.0, b"%d" % n) for n in range(14)]
     wild.append(Op(b"k", False, 10.0, 11.0, result=b"none of them"))
     with pytest.raises(Undecided):
         check_register(wild, steps=1000)
 
 
-def test_keys_are_judged_one_by_one() -> None:
+def test_keys_are_checked_independently() -> None:
     check_history(
         [
             Op(b"a", True, 0, 1, b"1", position=1),

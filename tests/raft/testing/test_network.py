@@ -70,7 +70,7 @@ def test_a_held_message_is_passed_over() -> None:
     assert network.core(2).voted_for is None
 
 
-def test_a_duplicate_arrives_after_everything_that_was_underway() -> None:
+def test_a_duplicate_arrives_after_all_messages_in_flight() -> None:
     network = Network(3)
     network.fire(1)
     first = network.in_flight[0]
@@ -88,7 +88,7 @@ def test_a_message_over_a_cut_link_or_to_a_server_that_is_down_is_lost() -> None
     assert (network.core(1).role, network.core(2).term) == (Role.CANDIDATE, 0)
 
 
-def test_messages_that_beget_messages_for_ever_come_to_an_end() -> None:
+def test_a_message_storm_raises_no_progress() -> None:
     network = Network(3)
     network.put(RequestVote(1, 2, 1, 0, 0))
 
@@ -116,7 +116,7 @@ def test_a_crash_keeps_what_was_saved_and_loses_what_was_not() -> None:
     assert network.core(1).term == 1
 
 
-def test_a_slow_disk_holds_back_what_promises_it_but_not_what_does_not() -> None:
+def test_a_slow_disk_delays_only_messages_that_depend_on_it() -> None:
     network = elected()
     network.slow |= {1, 2}
     network.propose(1, b"x=1")
@@ -156,7 +156,7 @@ def test_what_cannot_be_done_is_refused_with_the_reason() -> None:
 # --- Time --------------------------------------------------------------------------------------
 
 
-def test_time_passes_only_when_told_to_and_timers_fire_in_their_order() -> None:
+def test_time_advances_only_on_request_and_timers_fire_in_order() -> None:
     network = Network(5)
     deadlines = {server: core.deadline for server, core in network.cores.items()}
     network.advance(0.149)
@@ -182,7 +182,7 @@ def test_the_same_seed_draws_the_same_timeouts() -> None:
     assert drawn(1) == drawn(1) != drawn(2)
 
 
-# --- Promises ----------------------------------------------------------------------------------
+# --- Guarantees --------------------------------------------------------------------------------
 
 
 def happens(network: Network, server: int, *events: object) -> None:
@@ -190,7 +190,7 @@ def happens(network: Network, server: int, *events: object) -> None:
 
 
 def promises(size: int = 3) -> Network:
-    """Judged by the promises alone: a server may say anything of itself, as long as they hold."""
+    """Checked by ``Safety`` alone, so a server may report any event that keeps the guarantees."""
     network = Network(size, judge=Safety)
     network.fire(1)
     network.settle()
@@ -281,7 +281,7 @@ def test_a_snapshot_leads_forward() -> None:
         network.safety.restored(1, 1)
 
 
-def test_a_snapshot_stands_for_what_is_committed_with_its_configuration() -> None:
+def test_a_snapshot_matches_the_committed_log_and_configuration() -> None:
     network = elected()
     members = Configuration((1, 2, 3))
     for snapshot, why in (
@@ -330,7 +330,7 @@ def test_one_vote_a_term() -> None:
         network.deliver(network.put(RequestVote(3, 1, 1, 0, 0)))
 
 
-def test_a_vote_that_was_never_told_binds_nobody() -> None:
+def test_a_vote_that_was_never_sent_is_void() -> None:
     network = Network(3)
     network.slow.add(2)
     network.put(RequestVote(1, 2, 1, 0, 0))
@@ -427,7 +427,7 @@ def test_match_index_is_what_a_follower_stores() -> None:
     ids=lambda message: type(message).__name__,
 )
 def test_a_message_is_of_its_sender_and_its_term(message: Message) -> None:
-    with pytest.raises(SafetyViolation, match="S2 of term 1 says"):
+    with pytest.raises(SafetyViolation, match="S2 of term 1 sends"):
         says(elected(), 2, message)
 
 
@@ -442,10 +442,10 @@ def test_a_message_is_of_its_sender_and_its_term(message: Message) -> None:
     ],
     ids=lambda message: type(message).__name__,
 )
-def test_what_is_told_is_on_disk(message: Message) -> None:
+def test_state_is_durable_before_it_is_sent(message: Message) -> None:
     network = elected()
     network.disks[2] = Disk()
-    with pytest.raises(SafetyViolation, match="on disk before it is told"):
+    with pytest.raises(SafetyViolation, match="persist before sending"):
         says(network, 2, message)
 
 
@@ -528,7 +528,7 @@ def test_saves_may_be_reported_in_any_order() -> None:
 # --- For tests of one's own --------------------------------------------------------------------
 
 
-def test_a_cluster_lives_for_some_seconds_in_which_all_messages_arrive() -> None:
+def test_run_advances_time_and_delivers_all_messages() -> None:
     network = Network(3)
     network.run(2.0)
     first = network.leader

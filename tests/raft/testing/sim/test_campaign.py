@@ -1,4 +1,4 @@
-"""A campaign that is cut short says what it knows and what it does not, and never a traceback."""
+"""A campaign that is cut short reports which seeds completed, and never a traceback."""
 
 import os
 import re
@@ -41,7 +41,7 @@ def workers_at_work(process: "subprocess.Popen[str]") -> list[psutil.Process]:
 
 
 def check_that_every_seed_is_accounted_for(out: str, err: str) -> None:
-    """Each of the hundred thousand was judged, or is named as not judged."""
+    """Each of the hundred thousand either completed or is reported as incomplete."""
     match = re.match(r"([\d,]+) seeds", out)
     assert match is not None, out
     judged = int(match[1].replace(",", ""))
@@ -49,19 +49,19 @@ def check_that_every_seed_is_accounted_for(out: str, err: str) -> None:
     assert judged + sum(int(last) - int(first) + 1 for first, last in missing) == 100_000
 
 
-def test_a_worker_that_is_killed_leaves_its_seeds_unjudged() -> None:
+def test_a_killed_workers_seeds_are_reported_as_incomplete() -> None:
     process = start("--jobs", "2")
     os.kill(workers_at_work(process)[0].pid, signal.SIGKILL)
     out, err = process.communicate()
     assert process.returncode == 3
     assert "a worker process was killed" in err
-    assert "..100000 were not judged" in err
+    assert "..100000 did not complete" in err
     assert "Traceback" not in err
     check_that_every_seed_is_accounted_for(out, err)
 
 
 @pytest.mark.parametrize("jobs", ["1", "2"])
-def test_ctrl_c_reports_what_was_judged(jobs: str) -> None:
+def test_ctrl_c_reports_the_completed_seeds(jobs: str) -> None:
     process = start("--jobs", jobs)
     if jobs == "2":
         workers_at_work(process)
@@ -72,7 +72,7 @@ def test_ctrl_c_reports_what_was_judged(jobs: str) -> None:
     os.killpg(process.pid, signal.SIGINT)
     out, err = process.communicate()
     assert process.returncode == 130
-    assert re.fullmatch(r"interrupted: seeds .*\d+\.\.100000 were not judged; .*\n", err), err
+    assert re.fullmatch(r"interrupted: seeds .*\d+\.\.100000 did not complete; .*\n", err), err
     check_that_every_seed_is_accounted_for(out, err)
 
 

@@ -30,12 +30,12 @@ def test_a_failing_seed_is_shrunk_and_the_command_that_is_printed_fails_alike(
 ) -> None:
     assert command_line.main(["sim", "--seeds", "1..20", "--seconds", "1", "--mutant", MUTANT]) == 1
     shown = capsys.readouterr().out
-    assert re.search(r"shrunk from \d+ faults to \d+, \d+ operations, .* s; this repeats it", shown)
+    assert re.search(r"shrunk from \d+ faults to \d+, \d+ operations, .* s; to reproduce it", shown)
     line = re.search(r"^    (raft sim .*)$", shown, re.MULTILINE)
     assert line is not None
     assert command_line.main(line[1].split()[1:]) == 1
     again = capsys.readouterr().out
-    # From the command on it is the same text: the same trace, the same story, the same end.
+    # From the command on it is the same text: the same trace, events and violation.
     assert again[again.index(line[0]) :] == shown[shown.index(line[0]) :]
     assert "14 quorum durability" in again.splitlines()[-1]
 
@@ -76,7 +76,7 @@ def test_on_a_terminal_a_bar_shows_how_far_it_is() -> None:
         while read := os.read(ours, 4096):
             shown += read
     except OSError:
-        pass  # On Linux a terminal that nobody holds any more reads so.
+        pass  # On Linux reading a terminal fails once its other end is closed.
     finally:
         os.close(ours)
     assert process.wait() == 0
@@ -104,7 +104,7 @@ def test_the_table_of_mutants_names_all_of_them_as_they_describe_themselves() ->
 def test_a_broken_rule_is_caught_by_the_seed_of_the_table(
     mutant: str, _: str, invariant: str, seed: str
 ) -> None:
-    """Once simulated clusters live other lives, `raft sim --mutants` writes the table anew."""
+    """If the runs of the seeds change, regenerate the table with `raft sim --mutants`."""
     outcome = Order(mutant=mutant).run(int(seed))
     assert outcome.failure is not None, "nothing is wrong with it"
     assert command.caught_by(outcome) == (invariant, seed)
@@ -133,28 +133,28 @@ def test_seeds_find_the_mutant(mutant: str) -> None:
     assert run_seeds(Order(mutant=mutant), range(1, MUTANT_SEEDS + 1)).failures
 
 
-# --- The story -----------------------------------------------------------------------------------
+# --- The replay ----------------------------------------------------------------------------------
 
 
 @pytest.mark.parametrize("sessions", [0, 2])
-def test_a_story_has_what_clients_asked_and_were_answered_and_the_run_stays_the_same(
+def test_a_replay_shows_requests_and_responses_without_changing_the_run(
     sessions: int,
 ) -> None:
     made = replace(scenario(4, 3, seconds=1.0), sessions=sessions)
-    told: list[str] = []
+    tail: list[str] = []
     plain = run(planned(made))
-    watched = run(planned(made), None, lambda now, server, what: told.append(str(what)))
+    watched = run(planned(made), None, lambda now, server, what: tail.append(str(what)))
     assert (watched.trace, watched.events) == (plain.trace, plain.events)
-    lines = "\n".join(told)
-    assert re.search(r"client \d → S\d  read k\d+.*, asked for since ", lines)
-    assert re.search(r"client \d → S\d  write k\d+=\d+, asked for since ", lines)
+    lines = "\n".join(tail)
+    assert re.search(r"client \d → S\d  read k\d+.*, invoked at ", lines)
+    assert re.search(r"client \d → S\d  write k\d+=\d+, invoked at ", lines)
     assert re.search(r"S\d → client \d  read k\d+.*: (\d+|nothing), up to entry \d+", lines)
     done = r"Performed\(.*\), by" if sessions else "done by"
     assert re.search(rf"S\d → client \d  write k\d+=\d+: {done} entry \d+", lines)
 
 
-def test_a_story_has_who_gives_up() -> None:
-    told: list[str] = []
-    run(planned(scenario(22)), None, lambda now, server, what: told.append(str(what)))
-    gives_up = re.compile(r"client \d has no answer and gives up: (read|write) k\d+.*")
-    assert any(map(gives_up.fullmatch, told))
+def test_a_replay_shows_a_client_giving_up() -> None:
+    tail: list[str] = []
+    run(planned(scenario(22)), None, lambda now, server, what: tail.append(str(what)))
+    gives_up = re.compile(r"client \d gets no response and gives up: (read|write) k\d+.*")
+    assert any(map(gives_up.fullmatch, tail))

@@ -15,12 +15,12 @@ from raft.core.messages import AppendEntries, Entry, EntryKind, Index, Message, 
 from raft.storage.base import StorageError
 from raft.testing.disk import SimulatedDisk
 from raft.testing.sim import LONG, SHORT
-from raft.testing.sim.chance import Chance
 from raft.testing.sim.clock import LocalClock
 from raft.testing.sim.disks import WalDisk
 from raft.testing.sim.faults import CALM, KINDS, Fault, plan
-from raft.testing.sim.network import MOST_QUEUED, Network
+from raft.testing.sim.network import MAX_QUEUED_BYTES, Network
 from raft.testing.sim.order import Order
+from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.run import planned, run
 from raft.testing.sim.scenario import scenario
 from raft.testing.sim.world import World
@@ -141,7 +141,7 @@ def test_a_clock_jumps_forward_and_never_back() -> None:
     assert clock.at(2.0) == 7.0
 
 
-def test_a_server_lives_by_its_own_clock() -> None:
+def test_a_server_uses_its_own_clock() -> None:
     made = replace(scenario(1, 3), leases=False)
     faults = [
         Fault(0, 1.0, "clock-jump", 0.0, (S1,), 5.0),
@@ -156,7 +156,7 @@ def test_a_server_lives_by_its_own_clock() -> None:
     assert math.isclose(world.nodes[S2].now, 1.5)
 
 
-def test_a_jump_ends_a_followers_patience() -> None:
+def test_a_clock_jump_expires_a_followers_election_timeout() -> None:
     elections = {}
     for kind in ("short-write", "clock-jump"):
         outcomes = [run(planned(scenario(seed, 3), (kind,))) for seed in (1, 2, 3)]
@@ -176,7 +176,9 @@ class Line:
         self.now = 0.0
         self.due: list[tuple[float, int, object, object]] = []
         self.arrived: list[Message] = []
-        self.network = Network(PLAIN, Chance(1), (S1, S2), self.schedule, self.arrived.append)
+        self.network = Network(
+            PLAIN, RandomStreams(1), (S1, S2), self.schedule, self.arrived.append
+        )
         self.link = self.network.links[S1, S2]
 
     def schedule(self, delay: float, action: object, what: object) -> None:
@@ -204,7 +206,7 @@ class Line:
             first[2](first[3])  # type: ignore[operator]
 
 
-def test_what_is_under_way_is_lost_with_its_connection_and_what_comes_after_is_not() -> None:
+def test_a_reset_loses_only_the_messages_in_flight() -> None:
     line = Line()
     line.send()
     line.network.reset(line.link)
@@ -229,7 +231,7 @@ def test_a_connection_is_not_opened_while_the_link_is_cut() -> None:
     assert line.link.cuts == 0
 
 
-def test_a_narrow_link_delays_what_is_behind_something_big() -> None:
+def test_a_large_message_delays_a_rate_limited_link() -> None:
     line = Line()
     line.link.rate = 1000
     big, small = line.send(2000), line.send()
@@ -240,10 +242,10 @@ def test_a_narrow_link_delays_what_is_behind_something_big() -> None:
     assert line.now > 2.0
 
 
-def test_of_what_waits_for_a_narrow_link_the_oldest_are_lost() -> None:
+def test_a_full_queue_drops_its_oldest_messages() -> None:
     line = Line()
     line.link.rate = 1000
-    sent = [line.send(1000) for _ in range(MOST_QUEUED // 1000 + 5)]
+    sent = [line.send(1000) for _ in range(MAX_QUEUED_BYTES // 1000 + 5)]
     line.run()
     assert len(line.arrived) < len(sent)
     assert line.arrived[0] is sent[0], "it was on its way already"
@@ -313,7 +315,7 @@ def test_a_server_must_not_be_started_from_an_old_copy_of_its_disk() -> None:
     raise AssertionError("old-copy-restored was not found")
 
 
-def test_a_disk_refuses_with_reason_as_often_as_it_was_told_to() -> None:
+def test_an_injected_disk_error_is_not_a_violation() -> None:
     disk = SimulatedDisk(files={Path("/a/f"): b"x"})
     disk.fail("open")
     with pytest.raises(OSError, match="Input/output error"):

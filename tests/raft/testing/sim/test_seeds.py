@@ -1,4 +1,4 @@
-"""Many seeds: nothing goes wrong that Raft promises does not.
+"""Many seeds, none of which may violate an invariant.
 
 ``pytest -m slow tests/raft/testing/sim`` runs 20,000 of them for 60 simulated seconds each.
 """
@@ -27,7 +27,7 @@ def test_fifty_seeds(first: int) -> None:
 
 
 @pytest.mark.parametrize("seed", [47, 190])
-def test_long_seeds_with_a_lease_while_a_voter_joins_that_heard_nobody(seed: int) -> None:
+def test_long_seeds_with_a_lease_while_a_voter_without_a_leader_joins(seed: int) -> None:
     check(Order(seconds=LONG), seed, 1)
 
 
@@ -45,7 +45,7 @@ def test_seeds_in_which_a_heartbeat_ends_a_recovery(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", [135, 450, 563])
-def test_seeds_in_which_a_snapshot_covers_what_took_the_place_of_other_entries(seed: int) -> None:
+def test_seeds_in_which_a_snapshot_covers_replaced_entries(seed: int) -> None:
     """All in one turn: what the disk has behind the snapshot must go (and once did not)."""
     check(Order(kinds=("backlog",)), seed, 1)
 
@@ -63,7 +63,7 @@ def test_a_vote_whose_sync_failed_may_be_found_on_a_disk_that_is_harmed_later() 
     check(Order(seconds=LONG, keep=faults, until=21.917, operations=0), 3434, 1)
 
 
-def test_nobody_is_damaged_without_whom_the_members_of_before_could_not_elect() -> None:
+def test_damage_spares_a_majority_of_the_previous_configuration() -> None:
     """A configuration that is not committed yet may be lost, and the one before it count again."""
     faults = (35, 67, 119, 176, 179, 200, 284)
     check(Order(seconds=LONG, keep=faults, until=6.211, operations=5), 4577, 1)

@@ -11,7 +11,7 @@ from raft.cli import command_line
 from raft.testing.mutants.rules import MUTANTS
 from raft.testing.sim.faults import KINDS, plan
 from raft.testing.sim.order import Order
-from raft.testing.sim.report import command, story
+from raft.testing.sim.report import command, format_replay
 from raft.testing.sim.run import planned, run
 from raft.testing.sim.scenario import scenario
 from raft.testing.sim.shrink import shrink
@@ -52,15 +52,15 @@ def test_a_run_may_be_repeated_without_one_of_its_faults() -> None:
 
 
 def test_every_kind_of_fault_happens() -> None:
-    happened: Counter[str] = Counter()
+    on_events: Counter[str] = Counter()
     states: Counter[str] = Counter()
     for seed in range(60):
         outcome = run(planned(scenario(seed)))
         assert outcome.failure is None
-        happened += outcome.faults
+        on_events += outcome.faults
         states += outcome.states
-    assert [k for k in KINDS if not happened[k] and not KINDS[k].extra] == []
-    assert sum(happened[k] for k in KINDS if KINDS[k].extra) > 100
+    assert [k for k in KINDS if not on_events[k] and not KINDS[k].extra] == []
+    assert sum(on_events[k] for k in KINDS if KINDS[k].extra) > 100
     assert states.keys() <= set(STATES), "the catalogue knows every state"
     for state in (
         "split vote",
@@ -90,8 +90,8 @@ def test_a_failure_becomes_small_and_one_command_repeats_it(
     assert found.failure is not None
     assert small.failure.invariant == found.failure.invariant
     assert len(small.plan.faults) <= 8
-    told = story(small, order.rules())
-    assert told[-1].endswith(small.failure.text.splitlines()[-1])
+    tail = format_replay(small, order.rules())
+    assert tail[-1].endswith(small.failure.text.splitlines()[-1])
     line = command(small, order.mutant)
     assert command_line.main(line.split()[1:]) == 1
     shown = capsys.readouterr().out
@@ -108,8 +108,8 @@ def test_nothing_wrong_is_exit_status_0(capsys: pytest.CaptureFixture[str]) -> N
     ("arguments", "reason"),
     [
         (["--seeds", "9..1"], "is not a seed or a range"),
-        (["--faults", "crash,earthquake"], "earthquake: there is no such thing"),
-        (["--mutant", "nice"], "nice: there is no such thing"),
+        (["--faults", "crash,earthquake"], "earthquake: unknown name"),
+        (["--mutant", "nice"], "nice: unknown name"),
         (["--servers", "8"], "1 to 7 servers"),
         (["--keep", "x"], "numbers of faults"),
         (["--jobs", "0"], "one process at least"),
@@ -118,7 +118,7 @@ def test_nothing_wrong_is_exit_status_0(capsys: pytest.CaptureFixture[str]) -> N
         (["--operations", "x"], "is not a whole number from 0"),
     ],
 )
-def test_a_wrong_command_is_told_what_is_right(
+def test_an_invalid_command_line_gets_a_clear_error(
     arguments: list[str], reason: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with pytest.raises(SystemExit):
@@ -126,7 +126,7 @@ def test_a_wrong_command_is_told_what_is_right(
     assert reason in capsys.readouterr().err
 
 
-def test_processes_find_what_one_finds() -> None:
+def test_several_workers_find_the_same_as_one() -> None:
     """In a process of its own: the pool's last helper ends only with its parent."""
     shown = [
         subprocess.run(
@@ -158,9 +158,9 @@ def test_a_new_member_alone_with_the_old_one_can_elect_it() -> None:
 
 
 def test_a_server_that_learns_of_no_members_takes_no_snapshot() -> None:
-    """Found by seed 1889: the snapshot of a new server said that nobody belongs to the cluster."""
+    """Found by seed 1889: the snapshot of a new server had an empty configuration."""
     assert run(planned(scenario(1889, 1))).failure is None
 
 
-def test_mutants_are_told_apart_by_name() -> None:
+def test_mutants_have_distinct_names() -> None:
     assert isinstance(Order(mutant="vote-twice").rules(), MUTANTS["vote-twice"])

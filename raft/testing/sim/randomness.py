@@ -11,7 +11,7 @@ from __future__ import annotations
 from random import Random
 
 
-class Chance:
+class RandomStreams:
     """Derives independent random number generators from one seed."""
 
     __slots__ = ("_seed",)
