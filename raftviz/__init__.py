@@ -1,3 +1,3 @@
-"""The explorer: see Raft and break it, on real server processes."""
+"""raftviz: see Raft and break it, on a cluster of real server processes."""
 
 __version__ = "0.2.0"

@@ -1,4 +1,4 @@
-"""The command ``raftviz``, and ``python -m raftviz``."""
+"""The entry point of ``raftviz`` and ``python -m raftviz``."""
 
 import gc
 import os
@@ -8,19 +8,19 @@ from typing import NoReturn
 
 
 def main() -> NoReturn:
-    """Load the program, run it, and end this process.
+    """Import the command line, run it, and exit the process.
 
-    Ctrl-C simply ends it, but where there is something to put in order: there it is asked to.
-    Python would raise an exception instead, at any moment, and print where that was.
+    Ctrl-C terminates the process without a ``KeyboardInterrupt`` traceback. Commands that have to
+    clean up install their own handler.
     """
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
-    gc.disable()  # what is loaded is no garbage: to look for some takes a tenth of the time
+    gc.disable()  # imports create no garbage, and collecting costs a tenth of the start-up time
     from raft.process import streams
     from raftviz.cli.main import main
 
     gc.enable()
-    gc.set_threshold(10_000)  # a cluster in this process makes much, and little of it is garbage
+    gc.set_threshold(10_000)  # an in-process cluster allocates many objects but few cycles
     streams.prepare()
     status: object = 1
     try:
@@ -33,8 +33,8 @@ def main() -> NoReturn:
         status = 1
         where = error.filename or "standard output"
         print(f"raftviz: {where}: {error.strerror or error}", file=sys.stderr)
-    # All is in order, and somebody waits. Python would need longer to take itself apart than it
-    # takes to end five servers.
+    # Skip the interpreter's teardown: all cleanup is done, and the teardown would take longer than
+    # stopping five servers.
     os._exit(status if isinstance(status, int) else 0)
 
 

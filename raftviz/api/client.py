@@ -1,9 +1,9 @@
-"""How a viewer talks to a laboratory: commands in, the one event stream out (design §3).
+"""The client of a lab that runs in another process.
 
-The laboratory is a process of its own. Whoever starts it holds its standard input; when that
-closes, however its holder ended, the laboratory stops every server and leaves. Viewers attach
-to its Unix socket and exchange ``ViewerFrame`` messages of ``schemas/lab.capnp``. One ordered
-socket carries events and answers, so an answer never overtakes what its command caused.
+The process that spawns a lab holds the lab's standard input. When that pipe closes, even because
+its holder was killed, the lab stops every server and exits. Viewers connect to the lab's Unix
+socket and exchange ``ViewerFrame`` messages (``schemas/lab.capnp``). Events and answers share this
+one ordered stream, so an answer never overtakes the events that its command caused.
 """
 
 from __future__ import annotations
@@ -42,69 +42,69 @@ from raftviz.commands.syntax.reader import MAX_LENGTH, MAX_SCRIPT
 from raftviz.model.events import Event
 
 MAX_UNREAD_EVENTS = 100_000
-"""A client whose owner leaves this many events unread stops reading from the laboratory."""
+"""The client stops reading from the socket when its caller leaves this many events unread."""
 START_SECONDS = 90.0
 STOP_SECONDS = 4.0
-"""Real seconds that a laboratory may take to end."""
+"""Real seconds to wait for a lab to exit."""
 
 
 @dataclass(slots=True)
 class _LabProcess:
-    """The laboratory's process, and what it said last."""
+    """A lab process that this client spawned."""
 
     process: asyncio.subprocess.Process
     stderr_tail: StderrTail
 
     async def address(self, progress: Callable[[float], object]) -> Path:
-        """Wait for the line that names the socket; those before are progress. Raises LabError."""
+        """Read progress lines until the lab reports its socket. Raises LabError."""
         assert self.process.stdout is not None
         try:
             while True:
                 async with asyncio.timeout(START_SECONDS):
-                    said = json.loads(await self.process.stdout.readline())
-                if "socket" in said:
-                    return Path(said["socket"])
-                progress(said["done"])
+                    line = json.loads(await self.process.stdout.readline())
+                if "socket" in line:
+                    return Path(line["socket"])
+                progress(line["done"])
         except TimeoutError:
-            reason = f"it said nothing for {START_SECONDS:g} s"
+            reason = f"no response for {START_SECONDS:g} s"
         except (ValueError, KeyError, TypeError):
             reason = await self.stderr_tail.reason() or await self.stderr_tail.ended()
         raise LabError(f"{NOT_STARTED}{reason}")
 
     async def exit_reason(self) -> str:
-        """Say why it ended without being asked to, once it has."""
+        """Wait for a lab that has disconnected to exit, and describe why it did."""
         try:
             async with asyncio.timeout(STOP_SECONDS):
                 await self.process.wait()
         except TimeoutError:
-            return "the laboratory does not answer"
+            return "the lab does not answer"
         reason = await self.stderr_tail.reason() if self.process.returncode else ""
-        return f"the laboratory ended: {reason}" if reason else "the laboratory ended"
+        return f"the lab ended: {reason}" if reason else "the lab ended"
 
     async def stop(self) -> None:
-        """Let go of its standard input, which ends it, and wait until it is gone."""
+        """Close the lab's standard input and wait for it to exit. Kill it after a timeout."""
         assert self.process.stdin is not None
         self.process.stdin.close()
         try:
             async with asyncio.timeout(STOP_SECONDS):
                 await self.process.wait()
         except TimeoutError:
-            # Its servers end by themselves: their standard input closes with it.
+            # The servers exit too, because their standard input closes with the lab.
             send_signal(self.process, signal.SIGKILL)
             await self.process.wait()
 
 
 @dataclass(slots=True, eq=False)
 class _Connection(asyncio.Protocol):
-    """The viewer's end of the socket: sorts what arrives into events and answers."""
+    """The viewer's end of the socket. It queues events and matches answers to requests."""
 
     events: list[Event] = field(default_factory=list)
     arrived: asyncio.Event = field(default_factory=asyncio.Event)
     pending: dict[int, asyncio.Future[Answer | Recalled | None]] = field(default_factory=dict)
-    """Answers that are awaited; None when the laboratory ended before it gave them."""
+    """The requests in flight, by id. A future resolves to None if the lab ends first."""
     sequence: int = 0
     clock: MachineClock = MachineClock(0.0, 0.0, 1.0)
-    """By which the events go."""
+    """The clock of the events' ``monotonic_time``."""
     forking: float = NOT_FORKING
     ended: bool = False
     transport: asyncio.Transport | None = None
@@ -117,23 +117,23 @@ class _Connection(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         try:
             for raw in self.splitter.feed(data):
-                self._take(decode_frame(raw))
-        except DecodeError:  # the other end is not a laboratory of this version
+                self._dispatch(decode_frame(raw))
+        except DecodeError:  # the peer is not a lab of this version
             assert self.transport is not None
             self.transport.abort()
         self.arrived.set()
-        self.regulate()
+        self.update_flow_control()
 
-    def _take(self, frame: ViewerFrame) -> None:
+    def _dispatch(self, frame: ViewerFrame) -> None:
         if isinstance(frame, Event):
             self.events.append(frame)
             self.sequence = frame.sequence
         elif isinstance(frame, MachineClock):
             self.clock = frame
         elif isinstance(frame, CommandAnswer):
-            self._answered(frame.id, Answer(frame.ok, frame.text, self.sequence))
+            self._resolve(frame.id, Answer(frame.ok, frame.text, self.sequence))
         elif isinstance(frame, Recalled):
-            self._answered(frame.id, frame)
+            self._resolve(frame.id, frame)
         elif isinstance(frame, Forking):
             self.forking = frame.share
 
@@ -141,19 +141,19 @@ class _Connection(asyncio.Protocol):
         self.ended = True
         self.arrived.set()
         for number in list(self.pending):
-            self._answered(number, None)
+            self._resolve(number, None)
 
-    def _answered(self, number: int, answer: Answer | Recalled | None) -> None:
+    def _resolve(self, number: int, answer: Answer | Recalled | None) -> None:
         waiting = self.pending.pop(number, None)
-        if waiting is not None and not waiting.done():  # done: nobody waits for it any more
+        if waiting is not None and not waiting.done():  # done if the caller was cancelled
             waiting.set_result(answer)
 
     def send(self, frame: ViewerFrame) -> None:
         assert self.transport is not None
         self.transport.write(encode_frame(frame))
 
-    def regulate(self) -> None:
-        """Read no further while too much lies unread, unless an answer is awaited behind it."""
+    def update_flow_control(self) -> None:
+        """Pause reading while too many events are unread, unless a request awaits its answer."""
         if self.transport is None or self.ended:
             return
         if len(self.events) < MAX_UNREAD_EVENTS or self.pending:
@@ -163,9 +163,9 @@ class _Connection(asyncio.Protocol):
 
 
 class LabClient:
-    """A laboratory over its socket: the real ``Lab``."""
+    """A ``Lab`` that is reached over its Unix socket."""
 
-    # -P: a file named like a module in the user's directory is not ours to import.
+    # -P keeps files in the user's working directory from shadowing our modules.
     COMMAND = (sys.executable, "-P", "-m", "raftviz.lab")
     recorded = False
 
@@ -178,7 +178,7 @@ class LabClient:
         watching: bool = False,
     ) -> None:
         self.socket = socket
-        """Where other viewers can attach, too."""
+        """The path at which other viewers can attach."""
         self.watching = watching
         self._connection = connection
         self._process = process
@@ -193,11 +193,13 @@ class LabClient:
         fork_request: bytes = b"",
         progress: Callable[[float], object] = lambda share: None,
     ) -> LabClient:
-        """Start a laboratory and attach to it as its owner. Raises LabError.
+        """Start a lab process and attach to it as its owner. Raises LabError.
 
-        ``forked`` is what its process does where it would run the laboratory as a new program. It
-        gets the options at once, as a line: the viewer may be busy before it can write one.
-        With a pickled ``sequel`` it goes on from a recording; ``progress`` hears how far it is.
+        If ``forked`` is given, the child calls it instead of executing ``COMMAND``. It receives the
+        options line as an argument, because the viewer may be too busy to write it to the pipe.
+
+        With a pickled ``fork_request``, the lab starts by replaying a recording, and ``progress``
+        receives the fraction that is done.
         """
         line = options.to_json().encode() + b"\n"
         try:
@@ -207,9 +209,9 @@ class LabClient:
                 stdin=asyncio.subprocess.PIPE,
                 stdout=asyncio.subprocess.PIPE,
                 stderr=asyncio.subprocess.PIPE,
-                process_group=0,  # the terminal's Ctrl-C is the viewer's affair
+                process_group=0,  # only the viewer receives the terminal's Ctrl-C
                 preexec_fn=None if forked is None else partial(forked, line),
-                # As Python has them: or a viewer that leaves while we write to it would end us.
+                # Keep SIGPIPE ignored, or a viewer that disconnects mid-write would kill the lab.
                 restore_signals=False,
             )
         except OSError as error:
@@ -227,9 +229,9 @@ class LabClient:
 
     @classmethod
     async def attach(cls, socket: Path, *, watching: bool = False) -> LabClient:
-        """Attach to a laboratory that somebody else started. Raises LabError.
+        """Attach to a lab that another process started. Raises LabError.
 
-        Commands of one that is only ``watching`` are refused.
+        With ``watching``, the lab refuses this client's commands.
         """
         return await cls._connect(socket, Attach(owner=False, watching=watching), None)
 
@@ -240,80 +242,80 @@ class LabClient:
             _, connection = await loop.create_unix_connection(_Connection, str(socket))
         except OSError as error:
             reason = error.strerror or error
-            raise LabError(f"no laboratory answers at {socket}: {reason}") from error
+            raise LabError(f"no lab answers at {socket}: {reason}") from error
         connection.send(attach)
         return cls(socket, connection, lab, watching=attach.watching)
 
     @property
     def name(self) -> str:
-        """By which ``raftviz do --lab`` finds it: its directory is called after it."""
+        """The name for ``raftviz do --lab``, which is part of the socket's directory name."""
         return self.socket.parent.name.partition("-")[2]
 
     @property
     def forking(self) -> float:
-        """How much is done of the cluster of a past moment, from 0 to 1; else ``NOT_FORKING``."""
+        """The progress of the current fork from 0 to 1, or ``NOT_FORKING``."""
         return self._connection.forking
 
     async def command(self, text: str) -> Answer:
-        """Carry out one command; return when its effect and its events are there."""
+        """Execute a command. Return after its effect and its events have arrived."""
         connection = self._connection
         if connection.ended:
             return await self._no_answer()
-        # What is longer is refused all the same.
+        # One character over the limit is enough for the lab to refuse the command.
         text = text[: (MAX_SCRIPT if "\n" in text else MAX_LENGTH) + 1]
         try:
             text.encode()
         except UnicodeEncodeError as error:
             reason = "this is not UTF-8; in quotes such a byte can be written, as '\\xff'"
             return Answer(False, f"column {error.start + 1}: {reason}")
-        answer = await self._ask(lambda number: CommandRequest(number, text))
+        answer = await self._request(lambda number: CommandRequest(number, text))
         return answer if isinstance(answer, Answer) else await self._no_answer()
 
-    async def _ask(self, request: Callable[[int], ViewerFrame]) -> Answer | Recalled | None:
-        """Send what this number makes a request; return its answer, None if the lab ends first."""
+    async def _request(self, make: Callable[[int], ViewerFrame]) -> Answer | Recalled | None:
+        """Send ``make(id)`` and return the answer, or None if the lab ends first."""
         connection, number = self._connection, next(self._ids)
         waiting: asyncio.Future[Answer | Recalled | None]
         waiting = asyncio.get_running_loop().create_future()
         connection.pending[number] = waiting
-        connection.regulate()
-        connection.send(request(number))
+        connection.update_flow_control()
+        connection.send(make(number))
         try:
             return await waiting
         finally:
             connection.pending.pop(number, None)
 
     async def recall(self, event: int) -> Past:
-        """Return the chapter of the past that tells of an event. Raises LabError."""
+        """Return the chapter of the recording that contains an event. Raises LabError."""
         answer = None
         if not self._connection.ended:
-            answer = await self._ask(lambda number: Recall(number, event))
+            answer = await self._request(lambda number: Recall(number, event))
         if not isinstance(answer, Recalled):
             raise LabError((await self._no_answer()).text)
         try:
             return past_of(answer)
         except RecordingError as error:
-            raise LabError(f"the past cannot be seen: {error}") from None
+            raise LabError(f"cannot read the past: {error}") from None
 
     def now(self) -> float:
-        """Return what the clock shows by which the events go."""
+        """Return the current time on the clock of the events' ``monotonic_time``."""
         return self._connection.clock.now()
 
     async def _no_answer(self) -> Answer:
         process = self._process
-        return Answer(False, await process.exit_reason() if process else "the laboratory ended")
+        return Answer(False, await process.exit_reason() if process else "the lab ended")
 
     async def next_events(self) -> list[Event]:
-        """Return all events since the last call, at least one; none: the laboratory ended."""
+        """Wait for new events and return them. Return an empty list once the lab has ended."""
         connection = self._connection
         while not connection.events and not connection.ended:
             connection.arrived.clear()
             await connection.arrived.wait()
         events, connection.events = connection.events, []
-        connection.regulate()
+        connection.update_flow_control()
         return events
 
     async def close(self) -> None:
-        """Leave. The laboratory that was spawned here is gone, with its servers, on return."""
+        """Disconnect. If this client spawned the lab, wait until it and its servers have exited."""
         if self._connection.transport is not None:
             self._connection.transport.close()
         if self._process is not None:

@@ -21,18 +21,18 @@ from raftviz.model.events import Event
 from raftviz.model.explain.timeline import Mark
 
 MAX_LAG = 0.1
-"""Real seconds that a laboratory may be late and still make up for; what is more, is lost."""
+"""Real seconds of lag that a lab catches up on. With more lag it resets its clock instead."""
 FRAME_SECONDS = 0.030
-"""How often viewers hear how late it is while time runs as fast as it can."""
+"""The interval between clock updates to viewers while time runs as fast as possible."""
 MAX_CHAPTER = 256 * 1024 * 1024
-"""Bytes of frames that one chapter of the past may have."""
+"""The largest uncompressed size of a chapter, in bytes."""
 
 
 @value
 class Attach:
-    """A viewer's first frame. The laboratory ends when its last ``owner`` has gone.
+    """A viewer's first frame. The lab exits when its last ``owner`` disconnects.
 
-    One that is only ``watching`` gives no commands.
+    The lab refuses the commands of a viewer that is ``watching``.
     """
 
     owner: bool
@@ -41,7 +41,7 @@ class Attach:
 
 @value
 class CommandRequest:
-    """A command in the one language; the answer repeats ``id``."""
+    """A command as text. The answer has the same ``id``."""
 
     id: int
     text: str
@@ -58,32 +58,32 @@ class CommandAnswer:
 
 @dataclass(frozen=True, slots=True)
 class MachineClock:
-    """How the time of a laboratory's machine follows from the real one, from now on.
+    """Maps real time to the time of the lab's event loop, until the next such frame.
 
-    While it runs as fast as it can (``speed`` infinite), this is set anew for every picture.
+    If ``speed`` is infinite, the lab sends a new clock every ``FRAME_SECONDS``.
     """
 
     machine: float
-    """What the machine's clock shows ..."""
+    """The loop's time at the reference point, in seconds."""
     monotonic: float
-    """... when this is what the monotonic clock shows, in seconds."""
+    """``time.monotonic()`` at the reference point."""
     speed: Unbounded
-    """How much faster the machine's time runs than that."""
+    """Seconds of loop time per real second."""
 
     def now(self) -> float:
-        """Return the machine's time at this moment, if it did not have to wait."""
+        """Return the time that the loop has now if it is on schedule."""
         if self.speed == math.inf:
             return self.machine
         return self.machine + self.speed * (time.monotonic() - self.monotonic)
 
     def seconds_until(self, machine: float) -> float:
-        """Return in how many real seconds the machine's time is this; 0 if it should be already."""
+        """Return the real seconds until the loop time ``machine`` is due, or 0 if it is overdue."""
         if self.speed == math.inf:
             return 0.0
         return max(0.0, self.monotonic + (machine - self.machine) / self.speed - time.monotonic())
 
     def is_lagging(self, machine: float) -> bool:
-        """Tell whether the machine is too late, at this moment of it, to make up for it."""
+        """Return whether a loop at time ``machine`` needs a new clock instead of catching up."""
         if self.speed == math.inf:
             return time.monotonic() - self.monotonic > FRAME_SECONDS
         return self.now() - machine > MAX_LAG * self.speed
@@ -91,7 +91,7 @@ class MachineClock:
 
 @value
 class Recall:
-    """A viewer wants to see the past: the chapter of the recording that tells of this ``event``."""
+    """A request for the chapter of the recording that contains ``event``."""
 
     id: int
     event: int
@@ -99,13 +99,13 @@ class Recall:
 
 @value
 class LogPart:
-    """Entries that one or more servers have in their logs when a chapter begins."""
+    """Log entries that one or more servers have at the start of a chapter."""
 
     servers: tuple[ServerId, ...]
     packed: bytes
-    """One frame with an event ``EntriesAppended``, packed by zlib."""
+    """One frame with an ``EntriesAppended`` event, compressed with zlib."""
     same_as: int = 0
-    """In a file only, in place of ``packed``: its place in the chapter before, from 1."""
+    """Only in files, instead of ``packed``: the same part's position in the previous chapter."""
 
 
 @value
@@ -114,21 +114,21 @@ class Recalled:
 
     id: int
     oldest: int
-    """The number of the oldest event that is remembered."""
+    """The sequence number of the oldest event that the lab still has."""
     chapter: bytes
-    """Events as frames, packed by zlib: first the whole state, then what happened."""
+    """Event frames, compressed with zlib: first the full state, then the events after it."""
     marks: tuple[Mark, ...] = ()
     size: int = 0
     logs: tuple[LogPart, ...] = ()
-    """The long logs of that state, lowest indexes first. Its events lack them."""
+    """The long logs of that state, lowest indexes first. The events in ``chapter`` omit them."""
 
 
 @value
 class Forking:
-    """The cluster of a past moment is being made; how much of it is done, from 0 to 1."""
+    """The progress of a fork."""
 
     share: float
-    """``NOT_FORKING``: nothing is being made."""
+    """From 0 to 1, or ``NOT_FORKING`` if no fork is in progress."""
 
 
 ViewerFrame = (
@@ -143,7 +143,7 @@ _encoded: tuple[Event | None, bytes] = (None, b"")
 
 
 def encode_event(event: Event) -> bytes:
-    """Return an event as a frame; it is encoded once, whoever wants it."""
+    """Encode an event. The last frame is cached, because the recorder and all viewers need it."""
     global _encoded
     if _encoded[0] is not event:
         _encoded = event, encode_frame(event)
@@ -151,7 +151,7 @@ def encode_event(event: Event) -> bytes:
 
 
 def events_of(packed: Iterable[bytes]) -> Iterator[Event]:
-    """Yield the events of a chapter of the past, as far as its pieces go. Raises RecordingError."""
+    """Yield the events in the pieces of a chapter, which may be cut off. Raises RecordingError."""
     unpacker, splitter = zlib.decompressobj(), FrameSplitter(MAX_OBSERVATION)
     size = 0
     try:
@@ -170,7 +170,7 @@ def events_of(packed: Iterable[bytes]) -> Iterator[Event]:
 
 
 def with_logs(events: Iterable[Event], parts: Iterable[LogPart]) -> Iterator[Event]:
-    """Yield the events of a chapter, with the logs that were kept apart. Raises RecordingError."""
+    """Yield a chapter's events with the logs in ``parts`` restored. Raises RecordingError."""
     logs: dict[ServerId, list[Entry]] = {}
     for part in parts:
         match [event.what for event in events_of([part.packed])]:
@@ -187,6 +187,6 @@ def with_logs(events: Iterable[Event], parts: Iterable[LogPart]) -> Iterator[Eve
 
 
 def past_of(answer: Recalled) -> Past:
-    """Return what a laboratory recalled. Raises RecordingError."""
+    """Decode the answer to a ``Recall``. Raises RecordingError."""
     events = with_logs(events_of([answer.chapter]), answer.logs)
     return Past(answer.oldest, tuple(events), answer.marks, answer.size)

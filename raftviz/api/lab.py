@@ -9,18 +9,18 @@ from raftviz.model.events import Event
 from raftviz.model.explain.timeline import Mark
 
 NOT_FORKING = -1.0
-NOT_STARTED = "the laboratory did not start: "
+NOT_STARTED = "the lab did not start: "
 
 
 class LabError(Exception):
-    """The laboratory could not be started or reached; the message says why, for a person."""
+    """The lab could not be started or reached. The message is written for the user."""
 
 
 @value
 class Answer:
-    """How a command went, in words. Not ``ok``: it was refused and changed nothing.
+    """The result of a command. If ``ok`` is False, the command was refused and changed nothing.
 
-    The events up to number ``sequence`` contain all that the command caused.
+    The events up to number ``sequence`` include all events that the command caused.
     """
 
     ok: bool
@@ -30,56 +30,56 @@ class Answer:
 
 @value
 class Past:
-    """Part of what a laboratory remembers."""
+    """One chapter of a lab's recording, and facts about the whole recording."""
 
     oldest: int
-    """The number of the oldest event that it still does."""
+    """The sequence number of the oldest event that the lab still has."""
     events: tuple[Event, ...]
-    """First such as tell how things were, then what happened."""
+    """The events that describe the state at the chapter's start, then the chapter's own."""
     marks: tuple[Mark, ...] = ()
-    """What is worth going to in all that is remembered, oldest first."""
+    """The timeline marks of the whole recording, oldest first."""
     size: int = 0
-    """Bytes of all that is remembered."""
+    """The size of the whole recording in bytes."""
 
 
 class Lab(Protocol):
-    """A laboratory as its viewers see it."""
+    """A lab as its viewers see it."""
 
     @property
     def name(self) -> str:
-        """By which ``raftviz do --lab`` finds it; empty if nobody else can."""
+        """The name for ``raftviz do --lab``. Empty if other processes cannot attach."""
 
     @property
     def watching(self) -> bool:
-        """Whether this viewer only watches: its commands are refused."""
+        """Whether this viewer is read-only, so that its commands are refused."""
 
     @property
     def recorded(self) -> bool:
-        """Whether it is a recording: all that can be done is to begin again from the past."""
+        """Whether this is the playback of a recording, which accepts only forks."""
 
     @property
     def forking(self) -> float:
-        """How much is done of the cluster of a past moment, from 0 to 1; else ``NOT_FORKING``."""
+        """The progress of the current fork from 0 to 1, or ``NOT_FORKING``."""
 
     async def command(self, text: str) -> Answer:
-        """Carry out one command; return when its effect and its events are there.
+        """Execute a command. Return after its effect and its events have arrived.
 
-        A text with line breaks is a script. Its lines are carried out up to the first that fails,
-        while time runs as fast as it can. It ends a script that is under way.
+        A text with line breaks is a script. It cancels any running script, runs with time as fast
+        as possible, and stops at the first line that fails.
         """
 
     async def next_events(self) -> list[Event]:
-        """Return all events since the last call, at least one; none: the laboratory ended."""
+        """Wait for new events and return them. Return an empty list once the lab has ended."""
 
     async def recall(self, event: int) -> Past:
-        """Return the chapter of the past that tells of an event. Raises LabError."""
+        """Return the chapter of the recording that contains an event. Raises LabError."""
 
     def now(self) -> float:
-        """Return what the clock shows by which the events go (``monotonic_time``)."""
+        """Return the current time on the clock of the events' ``monotonic_time``."""
 
     async def close(self) -> None:
-        """Leave; the laboratory that was started for this viewer ends with all its servers."""
+        """Disconnect. If the lab was started for this viewer, stop it and all its servers."""
 
 
 class RecordingError(Exception):
-    """What should be a recording cannot be read as one; the message says why, for a person."""
+    """A recording cannot be read or used. The message is written for the user."""

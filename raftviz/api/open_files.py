@@ -1,4 +1,4 @@
-"""How many files and connections a process may have open."""
+"""Raises the limit on open files and sockets."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ import resource
 from contextlib import suppress
 
 MAX_FILES = 8192
-"""Enough for the connections of the largest laboratory, three times over."""
+"""Three times the number of connections in the largest lab."""
 
 
 def raise_open_file_limit() -> None:
-    """Allow as many open files as the system does: it begins with few, on some with 256."""
-    most, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = limit if limit != resource.RLIM_INFINITY else max(most, MAX_FILES)
-    with suppress(ValueError, OSError):  # some systems promise more than they give
-        resource.setrlimit(resource.RLIMIT_NOFILE, (min(wanted, MAX_FILES), limit))
+    """Set the soft limit to ``MAX_FILES`` or the hard limit. The default can be as low as 256."""
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    wanted = hard if hard != resource.RLIM_INFINITY else max(soft, MAX_FILES)
+    with suppress(ValueError, OSError):  # some systems refuse values below their stated hard limit
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(wanted, MAX_FILES), hard))

@@ -1,4 +1,4 @@
-"""The forms of the events of every heartbeat, write and read (``raft.wire.templates``)."""
+"""Frame templates for the events of heartbeats, writes and reads (see ``raft.wire.templates``)."""
 
 from __future__ import annotations
 

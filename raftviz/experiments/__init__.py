@@ -1,1 +1,1 @@
-"""Experiments: measures of the algorithm, over many trials, each a cluster of its own."""
+"""What is measured over many trials? Each trial runs a new cluster in simulated time."""

@@ -1,4 +1,4 @@
-"""Draws curves: in a terminal, and as SVG."""
+"""Draws a line chart as text for a terminal, and as SVG."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from xml.sax.saxutils import escape
 from raftviz.experiments.experiment import Points, number_text
 
 WIDTH, HEIGHT = 72, 16
-"""Cells of the curves in the terminal."""
+"""The size of the text chart's plot area, in cells."""
 SIGNS = "0123456789"
 SVG_WIDTH, SVG_HEIGHT, MARGIN, LEGEND = 900, 480, 60, 220
 COLOURS = [
@@ -36,14 +36,14 @@ class Axis:
     high: float
     logarithmic: bool = False
 
-    def place(self, value: float) -> float:
-        """Return where a value is: 0 at the beginning of the axis, 1 at its end."""
+    def position(self, value: float) -> float:
+        """Return the position of a value, from 0 at ``low`` to 1 at ``high``."""
         if self.logarithmic:
             return math.log(value / self.low) / math.log(self.high / self.low)
         return (value - self.low) / (self.high - self.low)
 
     def ticks(self) -> list[float]:
-        """Return the round numbers that are written beside it."""
+        """Return the round values at which the axis is labelled."""
         if self.logarithmic:
             powers = range(math.ceil(math.log10(self.low)), math.floor(math.log10(self.high)) + 1)
             return [10.0**power for power in powers]
@@ -55,7 +55,7 @@ class Axis:
 
 @dataclass(frozen=True, slots=True)
 class Curve:
-    """What was measured, and what is held against it."""
+    """The measured points of one line, and the reference points to compare them with."""
 
     name: str
     points: Points
@@ -73,14 +73,14 @@ class Chart:
 
 
 def text_chart(chart: Chart) -> Iterator[str]:
-    """Yield rows of text with the curves: each has a digit, its reference is dotted."""
+    """Yield the rows of the chart. Each curve is drawn with a digit, and references with dots."""
     rows = [[" "] * WIDTH for _ in range(HEIGHT)]
 
     def draw(points: Points, sign: str) -> None:
         for x, y in points:
             column, row = (
-                round(chart.x.place(x) * (WIDTH - 1)),
-                round(chart.y.place(y) * (HEIGHT - 1)),
+                round(chart.x.position(x) * (WIDTH - 1)),
+                round(chart.y.position(y) * (HEIGHT - 1)),
             )
             rows[HEIGHT - 1 - row][column] = sign
 
@@ -106,15 +106,15 @@ def text_chart(chart: Chart) -> Iterator[str]:
 
 
 def svg(chart: Chart) -> str:
-    """Return the curves as a picture; the references are dashed."""
+    """Return the chart as an SVG document. References are dashed."""
     width, height = SVG_WIDTH - MARGIN - LEGEND, SVG_HEIGHT - 2 * MARGIN
     bottom = SVG_HEIGHT - MARGIN
 
     def across(x: float) -> str:
-        return f"{MARGIN + chart.x.place(x) * width:.1f}"
+        return f"{MARGIN + chart.x.position(x) * width:.1f}"
 
     def up(y: float) -> str:
-        return f"{bottom - chart.y.place(y) * height:.1f}"
+        return f"{bottom - chart.y.position(y) * height:.1f}"
 
     parts = [
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {SVG_WIDTH} {SVG_HEIGHT}" '

@@ -1,4 +1,4 @@
-"""An experiment: a small file says what is done again and again, and what is measured."""
+"""Parses an experiment: a TOML file that defines the commands of a trial and what to measure."""
 
 from __future__ import annotations
 
@@ -27,43 +27,43 @@ MAX_BYTES = 64 * KIB
 MAX_TRIALS = 100_000
 MAX_X = 1e15
 MAX_SERIES = 1000
-"""The most points of a figure: lines times values of x."""
+"""The most data points in a chart: the number of lines times the number of x values."""
 SUFFIX = ".toml"
 STEPS = 100
-"""Points of the curve that a formula gives."""
+"""The number of segments in the curve of a formula."""
 
 Points = list[tuple[float, float]]
-"""A curve of the figure: what stands along it, and what up."""
+"""The (x, y) points of a curve."""
 
 
 @dataclass(frozen=True, slots=True)
 class Series:
-    """Trials of the same commands: a line of the figure, or one point of it."""
+    """The trials that share the same commands: one line of the chart, or one point if it has x."""
 
     line: str
     x: float | None
-    """What ``{x}`` stands for in its commands; None: nothing."""
+    """The value of ``{x}`` in the commands, or None if the experiment has no x."""
     settings: str
     scene: tuple[str, ...]
     action: str
     until: str
-    """The condition that ends a trial; empty: the action is done."""
+    """The condition that ends a trial. If empty, the trial ends with the action."""
     counts: str
-    """The condition that is counted; empty: the time is measured."""
+    """The condition to count at the end of a trial. If empty, the duration is measured."""
     pause: float
-    """The action comes up to this many seconds after the scene, at a random moment."""
+    """The action follows the scene after a random pause of up to this many seconds."""
     limit: float
-    """Seconds after which a trial is given up."""
+    """Seconds after which a trial times out."""
     expected: float | None = None
-    """What the line's formula gives."""
+    """The value of the line's formula at ``x``."""
 
     @property
     def name(self) -> str:
-        """The line, and the place on it."""
+        """The name of the line, followed by ``x`` if there is one."""
         return self.line if self.x is None else f"{self.line}, {number_text(self.x)}"
 
     def script(self, trial: int) -> tuple[str, str, str]:
-        """Return the commands up to a trial's action, and those that wait for its end and count.
+        """Return a trial's script through its action, its ``wait`` command and its ``expect``.
 
         The trial's number is the seed.
         """
@@ -76,27 +76,27 @@ class Series:
 
 @dataclass(frozen=True, slots=True)
 class Experiment:
-    """What is measured: the cluster's time from an action until a condition holds.
+    """Measures the simulated time from an action until a condition holds.
 
-    Or how often another condition holds then.
+    With ``counts``, it measures instead how often a second condition holds at that moment.
     """
 
     name: str
     title: str
     measure: str
-    """What the numbers are, with their unit."""
+    """The label of the measured quantity, with its unit."""
     trials: int
     series: tuple[Series, ...]
     against: str = ""
-    """What ``{x}`` is; empty: there is none, and the figure shows how the times are spread."""
+    """The label of ``{x}``. If empty, the chart shows the cumulative distribution of the times."""
     reference: dict[str, Points] = field(default_factory=dict)
-    """Curves of somebody else's, or of formulas, by the name of the line."""
+    """Published or calculated curves to compare with, by line name."""
     assumed: str = ""
-    """What whoever reads the results should know of how they came about."""
+    """The assumptions that a reader of the results should know."""
 
     @property
     def counts(self) -> bool:
-        """Whether it counts in how many trials something holds, and measures no time."""
+        """Whether the experiment counts how often a condition holds, instead of measuring time."""
         return bool(self.series[0].counts)
 
     def only_line(self, number: int) -> Experiment:
@@ -109,13 +109,13 @@ class Experiment:
 
 
 def names() -> list[str]:
-    """Return the names of the experiments that come with the program."""
+    """Return the names of the built-in experiments."""
     found = (entry.name for entry in files("raftviz.experiments").iterdir())
     return sorted(name.removesuffix(SUFFIX) for name in found if name.endswith(SUFFIX))
 
 
 def load(name: str) -> Experiment:
-    """Return the experiment of this name, or in the file. Raises LessonError with what is wrong."""
+    """Load a built-in experiment by name, or a file by path. Raises LessonError."""
     folder = Path(str(files("raftviz.experiments")))
     path = folder / f"{name}{SUFFIX}" if name in names() else Path(name)
     try:
@@ -129,7 +129,7 @@ def load(name: str) -> Experiment:
 
 
 def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
-    """Read an experiment; its reference is in the folder. Raises LessonError."""
+    """Parse an experiment whose reference file is relative to ``folder``. Raises LessonError."""
     rows = _without_code_fence(text.split("\n"))
     table = Source(name, rows).toml(1, len(rows))
     against = printable(table.text("against") or "")
@@ -138,7 +138,7 @@ def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
         right = 'write both: x = [1, 2, 5] and against = "what x is"'
         raise table.error("x" if xs else "against", "one of x and against is missing", right)
     if unfit := [x for x in xs if not 0 <= x <= MAX_X]:
-        raise table.error("x", f"{unfit[0]} cannot stand in the figure", f"write 0 to {MAX_X:g}")
+        raise table.error("x", f"{unfit[0]} is out of range", f"write 0 to {MAX_X:g}")
     if table.text("counts") and not xs:
         right = "write x and against, which the figure shows it against"
         raise table.error("counts", "there is nothing to show it against", right)
@@ -159,7 +159,7 @@ def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
         if xs and found.formula is not None:
             curve = reference[found.name] = _curve(found.formula, xs)
             if not all(0 <= y < math.inf for _, y in curve):
-                wrong = f"`{line.text('formula')}` is negative, or has no end"
+                wrong = f"`{line.text('formula')}` is negative or infinite"
                 raise line.error("formula", wrong, "write one that fits all of x")
         line.finish()
     table.finish()
@@ -178,7 +178,7 @@ def _without_code_fence(rows: list[str]) -> tuple[str, ...]:
 
 
 def number_text(number: float) -> str:
-    """Return a number as one writes it: 5, or 0.05."""
+    """Format a number without exponent or trailing zeros: 5, or 0.05."""
     return f"{number:.9f}".rstrip("0").rstrip(".")
 
 
@@ -187,22 +187,22 @@ def number_text(number: float) -> str:
 
 @dataclass(frozen=True, slots=True)
 class _Row:
-    """A text of the file that is a command, or becomes one."""
+    """A value in the file that is a command, or the argument of one."""
 
     table: Table
     key: str
     text: str
     before: str = ""
-    """The word that makes it one."""
+    """The command word to put before ``text``, if ``text`` is only an argument."""
 
     def filled(self, x: float | None) -> str:
-        """Return the text, with the number in its place."""
+        """Return the text on one line, with ``{x}`` substituted."""
         text = self.text.replace("\n", " ")
         return text if x is None else text.replace("{x}", number_text(x))
 
 
 def _check(rows: Sequence[_Row], x: float | None, servers: int) -> None:
-    """Make sure that a cluster of so many servers understands these commands."""
+    """Raise LessonError unless the rows are a valid script for a cluster of this size."""
     commands = [f"{row.before}{row.filled(x)}" for row in rows]
     try:
         read_script("\n".join(commands).encode(), servers)
@@ -216,7 +216,7 @@ def _check(rows: Sequence[_Row], x: float | None, servers: int) -> None:
 
 
 class _Common:
-    """What all lines of an experiment do."""
+    """The commands that all lines of an experiment share."""
 
     def __init__(self, table: Table) -> None:
         self.settings = _Row(table, "settings", table.text("settings") or "", "begin ")
@@ -227,7 +227,7 @@ class _Common:
 
 
 class _Line:
-    """One line of the figure, as the file says it."""
+    """One ``[[lines]]`` table of the file."""
 
     def __init__(self, common: _Common, table: Table) -> None:
         self.name = printable(table.needed_text("name"))
@@ -239,7 +239,7 @@ class _Line:
         self._limit = _duration(table, "limit", "60s")
 
     def series(self, x: float | None) -> Series:
-        """Return its trials for this number."""
+        """Validate the commands for this value of x, and return the series."""
         common = self._common
         begins = [common.settings, self._settings]
         _check(begins, x, 1)
@@ -269,21 +269,21 @@ def _duration(table: Table, key: str, default: str) -> float:
     return seconds
 
 
-# --- What it is held against -------------------------------------------------------------------
+# --- Reference curves --------------------------------------------------------------------------
 
 _WHOLE = re.compile(r"(?<![\w.])(\d+)(?![\w.])")
 
 
-def _formula(table: Table, whole: int) -> Callable[[float], float] | None:
-    """Take a formula of ``x``, which is an expression of CEL; its 1 is shown as ``whole``."""
+def _formula(table: Table, scale: int) -> Callable[[float], float] | None:
+    """Compile the table's ``formula``, a CEL expression of ``x``, multiplied by ``scale``."""
     text = table.text("formula")
     if text is None:
         return None
 
     def value(x: float) -> float:
         try:
-            # CEL does not multiply a whole number and another one: all of them are such others.
-            return whole * float(compiled(_WHOLE.sub(r"\1.0", normalize(text))).execute({"x": x}))
+            # CEL cannot mix integers with doubles, so turn every integer literal into a double.
+            return scale * float(compiled(_WHOLE.sub(r"\1.0", normalize(text))).execute({"x": x}))
         except (ValueError, TypeError, RuntimeError, ArithmeticError, KeyError) as error:
             reason = f"`{text}` has no value: {str(error).splitlines()[0]}"
             raise table.error("formula", reason, 'write one such as "2 * x"', near=text) from None
@@ -299,7 +299,7 @@ def _curve(formula: Callable[[float], float], xs: Sequence[float]) -> Points:
 
 
 def _curves(table: Table, folder: Path) -> dict[str, Points]:
-    """Read the curves of the file that ``reference`` names, if it does."""
+    """Read the curves in the file that ``reference`` names, if that key is present."""
     file = table.text("reference")
     try:
         return {} if file is None else read_curves(folder / file)

@@ -1,4 +1,4 @@
-"""Shows what an experiment measured: a table, and the curves of its figure."""
+"""Turns the results of an experiment into a table and a chart."""
 
 from __future__ import annotations
 
@@ -9,28 +9,29 @@ from raftviz.experiments.chart import Axis, Chart, Curve
 from raftviz.experiments.experiment import Experiment, Points, Series
 from raftviz.experiments.trials import Results
 
-SHARES = (0.1, 0.5, 0.9, 0.99)
-SURE = 1.96
-"""Standard deviations within which 95 % of all results lie."""
+QUANTILES = (0.1, 0.5, 0.9, 0.99)
+Z_95 = 1.96
+"""The z-score of a 95 % confidence interval."""
 
 
 def quantile(ordered: Sequence[float], share: float) -> float:
-    """Return the value that this share of an ordered list does not exceed."""
+    """Return the nearest-rank quantile of a sorted sequence, or NaN if it is empty."""
     return ordered[max(math.ceil(share * len(ordered)) - 1, 0)] if ordered else math.nan
 
 
-def likely(counted: Sequence[float]) -> tuple[float, float]:
-    """Return the percentages between which the true one lies, with 95 % certainty (Wilson)."""
+def wilson_interval(counted: Sequence[float]) -> tuple[float, float]:
+    """Return the 95 % confidence interval, in percent, for a sequence of zeros and ones."""
     trials = len(counted)
-    share, spread = sum(counted) / trials, SURE**2 / trials
+    share, spread = sum(counted) / trials, Z_95**2 / trials
     middle = (share + spread / 2) / (1 + spread)
     half = math.sqrt(share * (1 - share) * spread + spread**2 / 4) / (1 + spread)
     return 100 * (middle - half), 100 * (middle + half)
 
 
 def table(experiment: Experiment, results: Results) -> Iterator[str]:
-    """Yield a row for each series, with what was measured beside what it is held against."""
-    heads = ["  percent", " 95 % certain"] if experiment.counts else [f"{s:>9.0%}" for s in SHARES]
+    """Yield a header, and a row for each series with its results and its reference value."""
+    quantiles = [f"{share:>9.0%}" for share in QUANTILES]
+    heads = ["  percent", " 95 % certain"] if experiment.counts else quantiles
     width = max(len(experiment.measure), *(len(series.name) for series in experiment.series))
     reference = "reference" if experiment.reference else ""
     middle = "" if experiment.counts or not reference else " 50%"
@@ -40,30 +41,30 @@ def table(experiment: Experiment, results: Results) -> Iterator[str]:
         counted = [value for value in measured if value < math.inf]
         row = f"{series.name:<{width}}{len(measured):>7}"
         if not experiment.counts:
-            row += "".join(f"{_ms(quantile(measured, share)):>9}" for share in SHARES)
+            row += "".join(f"{_ms(quantile(measured, share)):>9}" for share in QUANTILES)
         elif counted:
-            low, high = likely(counted)
+            low, high = wilson_interval(counted)
             row += f"{_middle(experiment, measured):9.1f}{f'{low:.1f}–{high:.1f}':>13}"
         else:
             row += f"{'–':>9}{'':>13}"
-        yield (row + _beside(experiment, series, _middle(experiment, measured))).rstrip()
+        yield (row + _reference_cell(experiment, series, _middle(experiment, measured))).rstrip()
 
 
 def _ms(value: float) -> str:
-    if not value < math.inf:  # given up, or never tried
+    if not value < math.inf:  # timed out, or not run
         return "–"
     return f"{value:.1f}" if value < 10 else f"{value:.0f}"
 
 
 def _middle(experiment: Experiment, measured: Sequence[float]) -> float:
-    """Return the one number of a series: its median, or in how many percent something held."""
+    """Return the median of a series, or the percentage of trials in which the condition held."""
     counted = [value for value in measured if value < math.inf]
     if not experiment.counts:
         return quantile(measured, 0.5)
     return 100 * sum(counted) / len(counted) if counted else math.nan
 
 
-def _beside(experiment: Experiment, series: Series, middle: float) -> str:
+def _reference_cell(experiment: Experiment, series: Series, middle: float) -> str:
     expected = series.expected
     if series.x is None and (points := experiment.reference.get(series.line)):
         expected = quantile([ms for ms, _ in points], 0.5)
@@ -77,7 +78,7 @@ def _beside(experiment: Experiment, series: Series, middle: float) -> str:
 
 
 def chart(experiment: Experiment, results: Results) -> Chart:
-    """Return the figure: how the times are spread, or what is measured against ``x``."""
+    """Return the chart: the results against ``x``, or else their cumulative distribution."""
     points: dict[str, Points] = {series.line: [] for series in experiment.series}
     for series in experiment.series:
         measured = results.of(series)

@@ -31,7 +31,7 @@ _REGROUPED = re.compile(r"[0-9]{1,3}(\.[0-9]{3}){2,}")
 
 
 class ResultsFile:
-    """The trials of earlier runs, and the place for new ones."""
+    """Loads the trials of earlier runs, and appends new ones."""
 
     def __init__(self, file: Path, job: TrialJob) -> None:
         """Read the file, or create it. Raises OSError, and CsvError without changing the file."""

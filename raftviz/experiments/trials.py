@@ -24,20 +24,20 @@ class Trial:
     series: str
     number: int
     value: float
-    """The milliseconds that it took, infinite if it was given up; or 1 if what is counted held."""
+    """The duration in milliseconds, or 1 or 0 in a counting experiment. Infinite on a timeout."""
 
 
 @dataclass(frozen=True, slots=True)
 class TrialJob:
-    """What a campaign does with each number: trials of all series, one after the other."""
+    """The job for ``campaign``. Consecutive seeds cycle through the experiment's series."""
 
     experiment: Experiment
     known: Mapping[Key, float] = field(default_factory=dict)
-    """What was measured before: those trials are not made again."""
+    """The results of earlier runs. These trials are not run again."""
     in_process: bool = True
 
     def run(self, seed: int) -> Trial:
-        """Run a trial. Raises LabError if its scene cannot be set."""
+        """Run one trial. Raises LabError if a command of its scene fails."""
         all_series = self.experiment.series
         series, number = all_series[seed % len(all_series)], seed // len(all_series) + 1
         if (value := self.known.get((series.name, number))) is not None:
@@ -47,7 +47,7 @@ class TrialJob:
         return Trial(series.name, number, value)
 
     def summary(self) -> Results:
-        """Return no results yet."""
+        """Return an empty summary for ``campaign`` to fill."""
         return Results()
 
 
@@ -62,25 +62,23 @@ async def _measure(lab: Lab, series: Series, number: int) -> float:
         return math.inf
     if counts:
         return float((await lab.command(counts)).ok)
-    return round(1000 * (lab.now() - begun), 6)  # as in the CSV, so that a resumed run is alike
+    return round(1000 * (lab.now() - begun), 6)  # the CSV's precision, so resuming changes nothing
 
 
 @dataclass(slots=True)
 class Results:
-    """What many trials measured."""
+    """The trials that have run."""
 
     trials: list[Trial] = field(default_factory=list)
     failures: list[Trial] = field(default_factory=list)
-    """None: a trial that was given up is a result, too."""
+    """Required by ``campaign``, and always empty: a timeout is a valid result."""
 
     def add(self, outcome: Trial) -> None:
-        """Count a trial."""
         self.trials.append(outcome)
 
     def merge(self, other: Results) -> None:
-        """Count the trials of other results."""
         self.trials += other.trials
 
     def of(self, series: Series) -> list[float]:
-        """Return what the trials of a series measured, in order of size."""
+        """Return the sorted values of a series."""
         return sorted(trial.value for trial in self.trials if trial.series == series.name)

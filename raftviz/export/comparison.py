@@ -1,4 +1,4 @@
-"""Two runs side by side: where they part, and what came of each."""
+"""Compares two runs: finds the first event at which they diverge, and summarizes both."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from raftviz.model.text.events import clock_text, describe
 from raftviz.model.text.json import HOST_FIELDS, event_json
 from raftviz.model.trace import change_of
 
-SAME = 5e-9
-"""Seconds by which two times may differ that are the same."""
+TOLERANCE = 5e-9
+"""Two times that differ by less than this many seconds are considered equal."""
 
 _ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured | ev.Verdict) | (
     ev.CommandBegun | ev.CommandGiven | ev.StepTaught | ev.RuleBroken | RuleApplied
@@ -28,26 +28,26 @@ _ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured | ev.Ver
 _WORDING = {ev.ServerExited: "how", ev.OperationReturned: "detail", MessageIgnored: "reason"}
 """The field of an event that holds prose."""
 _NOT_CHOSEN = {"cluster", "rate", "in_process", "version", "simulation", *HOST_FIELDS}
-"""Settings that change nothing of what happens."""
+"""The fields of ``LabStarted`` that do not affect the run."""
 
 
 class ComparedRun:
-    """One of the two, as far as it has been read."""
+    """One side of a comparison: a cursor over its events, and a summary of those consumed."""
 
     def __init__(self, name: str, events: Iterable[ev.Event]) -> None:
         self.name = name
         self.summary = RunSummary()
         self.commands: list[str] = []
         self.began: ev.LabStarted | None = None
-        """With all that was chosen then."""
+        """The run's settings."""
         self.event: ev.Event | None = None
-        """What happens next: it is not in the summary yet."""
+        """The current event. It is not in the summary yet."""
         events = iter(events)
         opening = list(islice(events, 2))
-        self.opened = max((event.sequence for event in opening[:1]), default=0)
-        """The number of the last event that tells only how things stood at first."""
-        self.is_retold = len({event.sequence for event in opening}) < len(opening)
-        """It was not heard from its very beginning."""
+        self.skip_until = max((event.sequence for event in opening[:1]), default=0)
+        """Events up to this sequence number describe the initial state and are not compared."""
+        self.starts_late = len({event.sequence for event in opening}) < len(opening)
+        """Whether the events start with a description of the state instead of the run's start."""
         starts = (event.what for event in opening if isinstance(event.what, ev.LabStarted))
         self.release = next((start.version for start in starts), "")
         """The version of raftviz that recorded the run."""
@@ -56,14 +56,14 @@ class ComparedRun:
         self._events = chain(opening, events)
 
     def next(self) -> ev.Event | None:
-        """Return the next thing that the cluster did; None: it is over."""
-        self._take_in()
+        """Advance to the next event that is compared and return it, or None at the end."""
+        self._summarize_current()
         for event in self._events:
             if isinstance(event.what, ev.CommandGiven):
                 self.commands.append(describe(event))
             elif isinstance(event.what, ev.LabStarted):
                 self.began = event.what
-            if event.sequence > self.opened and self._is_compared(event):
+            if event.sequence > self.skip_until and self._is_compared(event):
                 self.event = event
                 return event
             self.summary.apply(event)
@@ -74,45 +74,45 @@ class ComparedRun:
             return change_of(event) is not None
         return not isinstance(event.what, _ASIDE)
 
-    def newest(self) -> str:
-        """Say in words what happens next."""
+    def format_current(self) -> str:
         assert self.event is not None
         text = describe(self.event, self.summary.view)
         return f"  {self.name}: {clock_text(self.event.virtual_time)}  {text}"
 
-    def _take_in(self) -> None:
+    def _summarize_current(self) -> None:
         if self.event is not None:
             self.summary.apply(self.event)
             self.event = None
 
     def finish(self) -> None:
-        """Read the rest."""
-        self._take_in()
+        """Add all remaining events to the summary."""
+        self._summarize_current()
         for event in self._events:
             self.summary.apply(event)
 
 
 def compare(one: ComparedRun, other: ComparedRun) -> tuple[bool, Iterator[str]]:
-    """Return whether both tell the same, as far as both go, and that in words.
+    """Return whether two runs match until one of them ends, and the lines of a report.
 
     Releases may differ in the events that they emit, so only the traces of their runs are compared.
     """
     one.trace_only = other.trace_only = one.release != other.release
     same = _same_change if one.trace_only else _same
-    if one.is_retold or other.is_retold:
-        one.opened = other.opened = max(one.opened, other.opened)
+    if one.starts_late or other.starts_late:
+        one.skip_until = other.skip_until = max(one.skip_until, other.skip_until)
     count = 0
     while True:
         here, there = one.next(), other.next()
         if here is None or there is None or not same(here, there):
             break
         count += 1
-    parted = here is not None and there is not None
-    said = list(_parting(one, other, count))
+    diverged = here is not None and there is not None
+    verdict = list(_divergence(one, other, count))
     one.finish()
     other.finish()
     table = *_table(one, other), *_failures(one, other), *_failures(other, one)
-    return not parted, iter([*_releases(one, other), *_settings(one, other), *said, "", *table])
+    lines = [*_releases(one, other), *_settings(one, other), *verdict, "", *table]
+    return not diverged, iter(lines)
 
 
 def _releases(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
@@ -130,17 +130,17 @@ def _failures(run: ComparedRun, other: ComparedRun) -> Iterator[str]:
         yield f"{run.name}: `{printable(text, 40)}` failed"
 
 
-def _parting(one: ComparedRun, other: ComparedRun, count: int) -> Iterator[str]:
+def _divergence(one: ComparedRun, other: ComparedRun, count: int) -> Iterator[str]:
     if one.event is None and other.event is None:
-        yield f"both tell the same: {count:,} events"
+        yield f"both runs match: {count:,} events"
         return
     if one.event is None or other.event is None:
-        yield f"both tell the same for {count:,} events; then only one goes on:"
-        yield (other if one.event is None else one).newest()
+        yield f"both runs match for {count:,} events; then only one continues:"
+        yield (other if one.event is None else one).format_current()
         return
     yield f"the first {count:,} events are the same, and then:" if count else "they differ at once:"
-    yield one.newest()
-    yield other.newest()
+    yield one.format_current()
+    yield other.format_current()
     if one.commands[-1:] != other.commands[-1:]:
         yield "the last command before that:"
         for run in (one, other):
@@ -148,7 +148,7 @@ def _parting(one: ComparedRun, other: ComparedRun, count: int) -> Iterator[str]:
 
 
 def _settings(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
-    """Yield what was chosen otherwise when the two began."""
+    """Yield a line for each setting in which the runs differ."""
     here, there = one.began, other.began
     for field in fields(ev.LabStarted):
         values = getattr(here, field.name), getattr(there, field.name)
@@ -179,12 +179,12 @@ def _same_change(one: ev.Event, other: ev.Event) -> bool:
 
 
 def _same(one: ev.Event, other: ev.Event) -> bool:
-    near = abs(one.virtual_time - other.virtual_time) < SAME and one.source == other.source
-    return near and (one.what == other.what or _alike(_story(one), _story(other)))
+    near = abs(one.virtual_time - other.virtual_time) < TOLERANCE and one.source == other.source
+    return near and (one.what == other.what or _alike(_essence(one), _essence(other)))
 
 
-def _story(event: ev.Event) -> Any:
-    """Return what happened, without wording and without what depends on the host."""
+def _essence(event: ev.Event) -> Any:
+    """Return an event's payload as JSON, without prose and without host-dependent fields."""
     what = json.loads(event_json(event, comparable=True))["event"]
     what.pop(_WORDING.get(type(event.what)), None)
     return what
@@ -197,5 +197,5 @@ def _alike(one: Any, other: Any) -> bool:
         case list(), list():
             return len(one) == len(other) and all(map(_alike, one, other))
         case float(), float():
-            return math.isclose(one, other, abs_tol=SAME)
+            return math.isclose(one, other, abs_tol=TOLERANCE)
     return bool(one == other)

@@ -1,4 +1,4 @@
-"""A moment of a recording as a lesson of one step, which opens there. Its text is left to write."""
+"""Exports a moment of a recording as a one-step lesson with placeholder text."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ from raftviz.model.text.events import clock_text
 
 
 def lesson(events: Iterable[Event]) -> Iterator[str]:
-    """Yield the lines of a lesson that opens after these events of a cluster.
+    """Yield the lines of a lesson whose scene replays these events of a cluster.
 
-    Raises RecordingError if no lesson can have such a scene.
+    Raises RecordingError if the run exceeds the limits of a lesson.
     """
     lines = list(_lines(list(events)))
     try:
@@ -31,11 +31,11 @@ def lesson(events: Iterable[Event]) -> Iterator[str]:
     yield from lines
 
 
-def _lines(known: list[Event]) -> Iterator[str]:
-    began = next(event.what for event in known if isinstance(event.what, LabStarted))
+def _lines(events: list[Event]) -> Iterator[str]:
+    began = next(event.what for event in events if isinstance(event.what, LabStarted))
     options = options_of(began)
-    commands = [line for line in scenario(known) if line and not line.startswith("#")]
-    if options.rate == 0:  # in a lesson time runs at first
+    commands = [line for line in scenario(events) if line and not line.startswith("#")]
+    if options.rate == 0:  # a lesson starts with time running
         commands.insert(0, "freeze")
     if began.programs:
         raise RecordingError("it ran with --program, and no lesson starts other programs")
@@ -45,7 +45,7 @@ def _lines(known: list[Event]) -> Iterator[str]:
         raise RecordingError(f"a lesson has at most {MAX_SERVERS} servers, not {options.servers}")
     if len(commands) >= MAX_COMMANDS:
         raise RecordingError(f"a lesson's scene has at most {MAX_COMMANDS} commands")
-    time = clock_text(known[-1].virtual_time)
+    time = clock_text(events[-1].virtual_time)
     yield "+++"
     yield f'title = "What happened at {time}"'
     yield f"servers = {options.servers}"
@@ -58,16 +58,16 @@ def _lines(known: list[Event]) -> Iterator[str]:
     yield from ("+++", "", f"## At {time}", "", "```toml", "leader = 0", "scene = [")
     yield from (f"    {_quoted(command)}," for command in [*commands, "freeze"])
     yield from ("]", "```", "")
-    yield "Write here what there is to see. `raftviz lesson check FILE` tries the scene."
+    yield "Describe here what the reader should see. `raftviz lesson check FILE` tests the scene."
 
 
 def _settings(options: LabOptions) -> str:
-    """Return what is not as usual, in the words of the command ``begin``."""
-    usual = LabOptions()
+    """Return the settings that differ from the defaults, in the syntax of ``begin``."""
+    defaults = LabOptions()
     names = set(Begin.__dataclass_fields__) - {"servers", "seed"}
-    chosen = {name: getattr(options, name) for name in sorted(names)}
-    other = {name: value for name, value in chosen.items() if value != getattr(usual, name)}
-    return str(Begin(**other)).removeprefix("begin").lstrip()
+    values = {name: getattr(options, name) for name in names}
+    changed = {name: value for name, value in values.items() if value != getattr(defaults, name)}
+    return str(Begin(**changed)).removeprefix("begin").lstrip()
 
 
 def _quoted(text: str) -> str:

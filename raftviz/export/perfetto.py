@@ -1,8 +1,8 @@
-"""A recording as a trace for Perfetto (https://ui.perfetto.dev): JSON in the Trace Event Format.
+"""Exports a recording for Perfetto (https://ui.perfetto.dev), in the JSON Trace Event Format.
 
-Every server is a process with two threads: its role and term as slices, and its messages. Arrows
-lead from where a message was sent to where it arrived. Commands are marks across all of them.
-Times are in microseconds of the cluster's time.
+Each server is a process with two threads: one has its role and term as slices, the other its
+messages. A flow arrow links the sending of a message to its delivery. Commands are global instant
+events. Times are in microseconds of simulated time.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from raftviz.model.view import ClusterView, ServerView
 
 ROLES, MESSAGES = 1, 2
 """The threads of a server."""
-SHOWN = 1.0
-"""Microseconds that the sending, or the arrival, of a message takes in the trace: an arrow needs a
-slice to begin and to end at, and slices must not overlap."""
+MESSAGE_SLICE = 1.0
+"""The length in microseconds of the slice for a send or a delivery. A flow arrow must start and end
+at a slice, and slices must not overlap."""
 
 Record = dict[str, Any]
 
@@ -40,12 +40,11 @@ class _Trace:
     def __init__(self) -> None:
         self._view = ClusterView()
         self._roles: dict[ServerId, tuple[str, float]] = {}
-        """What each server is, and since when."""
+        """The label of each server's open role slice, and its start time."""
         self._free: dict[ServerId, float] = {}
-        """From when on there is room for the next message of a server."""
+        """The earliest start of each server's next message slice."""
 
     def records(self, events: Iterable[ev.Event]) -> Iterator[Record]:
-        """Yield what the trace consists of."""
         for event in events:
             yield from self._messages(event)
             if isinstance(event.what, ev.CommandGiven):
@@ -67,9 +66,9 @@ class _Trace:
         self, number: int, message: Message, server: ServerId, event: ev.Event, flow: str
     ) -> Record:
         begin = max(_microseconds(event.virtual_time), self._free.get(server, 0.0))
-        self._free[server] = begin + SHOWN
+        self._free[server] = begin + MESSAGE_SLICE
         return {
-            **_slice(message_name(message), server, MESSAGES, begin, SHOWN),
+            **_slice(message_name(message), server, MESSAGES, begin, MESSAGE_SLICE),
             "bind_id": number,
             flow: True,
             "args": {"message": message_line(message)},
@@ -91,7 +90,7 @@ class _Trace:
             yield from self._becomes(server.id, role, event.virtual_time)
 
     def _becomes(self, server: ServerId, role: str, now: float) -> Iterator[Record]:
-        """Yield what a server was up to now."""
+        """Open a new role slice, and yield the one that it closes."""
         was, since = self._roles[server]
         self._roles[server] = role, now
         if was and now > since:

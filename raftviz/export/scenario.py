@@ -1,4 +1,4 @@
-"""A recording as a scenario: a script for ``raftviz run`` that tells the same story again."""
+"""Exports a recording as a scenario: a script for ``raftviz run`` that repeats the run."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ from raftviz.recording.legacy_commands import with_current_commands
 from raftviz.script.parser import MAX_BYTES
 
 NANOSECOND = 9
-"""Digits behind the point: what is due this close together is due together."""
+"""Times are rounded to this many decimals: timers that are closer together fire together."""
 
 
 def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
-    """Yield the lines. Raises RecordingError for a run that cannot be repeated.
+    """Yield the lines of the script. Raises RecordingError if the run cannot be replayed.
 
-    A command that was refused is left out: it changed nothing, and would end the script.
+    Refused commands are omitted: they changed nothing, and would abort the script.
     """
     lines = list(_lines(with_current_commands(events)))
     if sum(len(line.encode()) + 1 for line in lines) > MAX_BYTES:
@@ -48,7 +48,7 @@ def _lines(events: Iterable[ev.Event]) -> Iterator[str]:
                 yield from _opening(event.what)
             case ev.CommandBegun(number, text):
                 steps.command(number, text, now)
-            case ev.CommandGiven(ok=ok, number=number) if number:  # else it was chaos
+            case ev.CommandGiven(ok=ok, number=number) if number:  # 0 is an action of `chaos`
                 steps.done(number)
                 refused |= set() if ok else {number}
             case ev.ClockChanged(rate=rate):
@@ -65,7 +65,7 @@ def _escaped(command: Command, typed: str) -> str:
 
 def _opening(began: ev.LabStarted) -> Iterator[str]:
     yield shebang_line(options_of(began))
-    yield "# a session that was recorded"
+    yield "# a recorded session"
     for program in began.programs:
         given = printable(f"{program.server or 'all'}={program.command}")
         yield f"# no file starts other programs: give --program {given}"
@@ -73,50 +73,50 @@ def _opening(began: ev.LabStarted) -> Iterator[str]:
 
 
 class _Steps:
-    """What was done, and when; while time stood still, no line waits."""
+    """Collects the commands and their times. Commands run in frozen time need no ``wait``."""
 
     def __init__(self) -> None:
         self._steps: list[tuple[int, float, str]] = []
-        """The number of each command, when it began (0: time did not run), and its text."""
-        self._under_way: set[int] = set()
-        """Commands on time: they stop it, and let it run."""
+        """The number, start time (0 if time was frozen) and text of each command."""
+        self._in_flight: set[int] = set()
+        """The unfinished time commands. They account for any change of the clock."""
         self._long: dict[int, str] = {}
-        """Those of them that take many steps, and what lets time go on in their place."""
+        """The unfinished multi-step commands, each with its substitute if the run ends in it."""
         self._runs = True
 
     def command(self, number: int, text: str, now: float) -> None:
-        """Take note of a command."""
+        """Record the start of a command."""
         try:
             command = parse(text)
         except CommandError:
             return
         if isinstance(command, TimeCommand):
-            self._under_way.add(number)
+            self._in_flight.add(number)
         if isinstance(command, StepUntil | Advance | RunUntil) or (
             isinstance(command, StepCommand) and command.count > 1
         ):
             self._long[number] = "" if self._runs else "thaw"
-        if not isinstance(command, ScriptCommand | FreezeAt):  # when that came is known now
+        if not isinstance(command, ScriptCommand | FreezeAt):  # `wait until` replaces these
             self._add(number, now, _escaped(command, text.strip()))
 
     def _add(self, number: int, now: float, text: str) -> None:
         self._steps.append((number, now if self._runs else 0.0, text))
 
     def done(self, number: int) -> None:
-        """Take note of the end of a command."""
-        self._under_way.discard(number)
+        """Record the end of a command."""
+        self._in_flight.discard(number)
         self._long.pop(number, None)
 
     def clock(self, now: float, *, runs: bool) -> None:
-        """Take note that time runs, or stands still: perhaps without a command, as after a fork."""
-        if now > 0 and runs != self._runs and not self._under_way:
+        """Record a clock change. Add a line if no command caused it, as after a fork."""
+        if now > 0 and runs != self._runs and not self._in_flight:
             self._add(0, now, "thaw" if runs else "freeze")
         self._runs = runs
 
     def lines(self, refused: set[int], end: float) -> Iterator[str]:
-        """Yield all of it as lines of a script that goes on to the end.
+        """Yield the lines of a script that runs until ``end``.
 
-        A command that is still taking its steps there would go beyond: time runs in its place.
+        A multi-step command that is unfinished at ``end`` would overshoot, so time runs instead.
         """
         reached = 0.0
         last = (0, end if self._runs or self._long else 0.0, "")

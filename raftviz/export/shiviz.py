@@ -1,9 +1,9 @@
-"""A recording as a log for ShiViz (https://bestchai.bitbucket.io/shiviz/).
+"""Exports a recording as a log for ShiViz (https://bestchai.bitbucket.io/shiviz/).
 
-That draws space and time: a line for every server, an arrow for every message.
-Each event has a vector clock: how many events of every server it can know of. A server counts its
-own events, and takes over with a message what its sender knew. The first line of the log tells
-ShiViz how to read the others, and the second one that there is one run in it.
+ShiViz draws a space-time diagram with a line for each server and an arrow for each message. It
+needs a vector clock on every event: a server increments its own component, and merges the sender's
+clock when a message is delivered. The first line of the log is the regular expression that parses
+the events. The second line is empty, which means that the log holds a single run.
 """
 
 from __future__ import annotations
@@ -24,21 +24,21 @@ Clock = Counter[ServerId]
 
 
 def shiviz_log(events: Iterable[ev.Event]) -> Iterator[str]:
-    """Yield the lines: all messages, and whatever servers do that is part of the story."""
+    """Yield the lines of the log: all messages, and the noteworthy events of each server."""
     yield from (HEAD, "")
     view = ClusterView()
     clocks: dict[ServerId, Clock] = {}
     sent: dict[int, Clock] = {}
-    """What the sender of each message knew that is on its way."""
+    """The sender's vector clock for each message in flight."""
     for event in events:
-        server = _place(event, view)
+        server = _server_of(event, view)
         if server:
             clock = clocks.setdefault(server, Clock())
             if isinstance(event.what, ev.MessageDelivered):
                 clock |= sent.get(event.what.message_id, Clock())
             clock[server] += 1
-            told = json.dumps({f"S{one}": count for one, count in sorted(clock.items())})
-            yield f"S{server} {told} {clock_text(event.virtual_time)} {describe(event, view)}"
+            vector = json.dumps({f"S{one}": count for one, count in sorted(clock.items())})
+            yield f"S{server} {vector} {clock_text(event.virtual_time)} {describe(event, view)}"
         match event.what:
             case ev.MessageSent(number) if server:
                 sent[number] = clocks[server].copy()
@@ -49,8 +49,8 @@ def shiviz_log(events: Iterable[ev.Event]) -> Iterator[str]:
         view.apply(event)
 
 
-def _place(event: ev.Event, view: ClusterView) -> ServerId:
-    """Return the server at which something happened that is to be seen, 0 if there is none."""
+def _server_of(event: ev.Event, view: ClusterView) -> ServerId:
+    """Return the server on whose line the event appears, or 0 if the log omits it."""
     match event.what:
         case ev.MessageSent(message=message):
             return message.src

@@ -1,4 +1,8 @@
-"""Lessons: text files that lead through Raft, step by step, beside a live cluster (design §11)."""
+"""How does a lesson run?
+
+A lesson is a Markdown file that guides a reader through Raft on a live cluster. Its format is
+described in ``lessons/README.md``.
+"""
 
 from raftviz.lesson.lesson import Advice, Lesson, LessonError, Outline, Question, Step
 from raftviz.lesson.library import after, load, names, outlines

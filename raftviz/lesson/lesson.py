@@ -1,4 +1,4 @@
-"""What a lesson is: steps beside a live cluster, each with a scene, a text and a goal."""
+"""The data model of a lesson: a sequence of steps, each with a scene, a text and a goal."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from raft.core.messages import ServerId
 from raft.printable import abridged, printable
 from raftviz.model.simulation import SIMULATION_VERSION
 
-MAX_ACCOUNT = 300
-"""Characters to which both parts of an error message are shortened: they repeat the file."""
+MAX_ERROR_PART = 300
+"""The length limit for each part of an error message, which may quote the file."""
 
 
 class LessonError(Exception):
-    """A lesson file cannot be used: where, what is wrong there, and what would be right."""
+    """A lesson file is invalid. The message has the location, the problem and a remedy."""
 
     def __init__(self, file: str, line: int, wrong: str, right: str, column: int = 0) -> None:
-        """Say so; the line counts from 1, and the column, too, if it is known."""
-        wrong, right = (abridged(text, MAX_ACCOUNT) for text in (wrong, right))
+        """Lines and columns count from 1. A ``column`` of 0 means that it is unknown."""
+        wrong, right = (abridged(text, MAX_ERROR_PART) for text in (wrong, right))
         place = f"line {line}, column {column}" if column else f"line {line}"
         super().__init__(f"{printable(file)}, {place}: {wrong}; {right}")
         self.file = file
@@ -28,7 +28,7 @@ class LessonError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """Something to predict before it is seen. ``answer`` is the right choice's place, from 0."""
+    """A multiple-choice question. ``answer`` is the index of the correct choice."""
 
     text: str
     choices: tuple[str, ...]
@@ -38,7 +38,7 @@ class Question:
 
 @dataclass(frozen=True, slots=True)
 class Advice:
-    """A text that helps while ``condition`` holds on the live cluster; None: always."""
+    """A text that applies while ``condition`` holds on the cluster, or always if that is None."""
 
     text: str
     condition: str | None = None
@@ -54,41 +54,41 @@ def _is_old_call(_self: object, *args: object, **kwargs: Any) -> bool:
 @old_arguments(when=_is_old_call)
 @dataclass(frozen=True, slots=True)
 class Step:
-    """One idea: what to read, what to predict, what to do, and why it went as it did."""
+    """One step of a lesson: a text, optionally with a question, a task and an explanation."""
 
     title: str
     narrative: str
-    """Markdown, read first."""
+    """The Markdown that is shown first."""
     explanation: str = ""
-    """Markdown, shown when the question is answered, or without one when the goal is reached."""
+    """The Markdown that is shown once the question is answered and the goal is reached."""
     settings: str = ""
-    """What the step's cluster begins with, in the words of the command ``begin``."""
+    """The settings of the step's cluster, in the syntax of the ``begin`` command."""
     leader: ServerId | None = None
-    """Who leads that cluster before the scene; None: anybody. 0: nobody yet, it is time 0."""
+    """The leader before the scene starts. None accepts any; 0 starts at time 0, without one."""
     scene: tuple[str, ...] = ()
-    """Commands that set the stage."""
+    """The commands that prepare the cluster."""
     question: Question | None = None
     task: str | None = None
-    """What to do."""
+    """The instructions for the reader."""
     goal: str | None = None
-    """The condition on the live cluster that the learner makes true."""
+    """The condition that the reader has to make true."""
     solution: tuple[str, ...] = ()
-    """Commands that do it."""
+    """Commands that reach the goal."""
     hints: tuple[Advice, ...] = ()
-    """Each is more of a help than the one before."""
+    """Hints in order of increasing detail."""
     lost: tuple[Advice, ...] = ()
-    """When the goal can no longer be reached, and why."""
+    """The conditions under which the goal is no longer reachable, each with the reason."""
     rule: str = ""
-    """The rule that the step shows, as ``break`` names it: without it the step ends otherwise."""
+    """The rule that the step demonstrates, as ``break`` names it. Breaking it changes the end."""
     notes: str = ""
-    """For whoever teaches: shown only to viewers that attach."""
+    """Notes for the teacher, shown only in attached terminals."""
     line: int = field(default=0, compare=False)
-    """Where it begins in its file, from 1."""
+    """The line of the step's heading in the file, from 1."""
 
 
 @dataclass(frozen=True, slots=True)
 class Outline:
-    """What a lesson is about, without what is in it."""
+    """The metadata of a lesson, without the content of its steps."""
 
     name: str
     title: str
@@ -101,10 +101,10 @@ class Outline:
 
 @dataclass(frozen=True, slots=True)
 class Lesson:
-    """A lesson for a cluster of ``servers``, whose time runs at ``rate`` while one learns."""
+    """A lesson for a cluster of ``servers`` whose time runs at ``rate``."""
 
     name: str
-    """By which ``load`` finds it: of one's own lesson the whole path."""
+    """The argument for ``load``: the name of a built-in lesson, or an absolute path."""
     title: str
     servers: int
     rate: float
@@ -112,10 +112,10 @@ class Lesson:
     topic: str = ""
     """The part of Raft that it belongs to."""
     minutes: int = 0
-    """How long it takes; 0: nobody said."""
+    """The estimated duration, or 0 if the lesson states none."""
     place: int = 0
-    """Its place on the way through all lessons, from 1; 0: it is not on it."""
+    """The position in the recommended order, from 1, or 0 if the lesson has none."""
     seed: int = 1
-    """Decides all chance in it, so that everybody sees the same."""
+    """The random seed, which gives every reader the same run."""
     simulation: int = SIMULATION_VERSION
     """The simulation version for which the seed was chosen."""

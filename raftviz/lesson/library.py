@@ -1,4 +1,4 @@
-"""Finds lessons: those that came with the program, and a teacher's own files."""
+"""Finds and loads the built-in lessons and the user's own files."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ SUFFIX = ".md"
 
 
 def names() -> list[str]:
-    """Return the names of the lessons that came with the program."""
+    """Return the names of the built-in lessons."""
     found = (entry.name for entry in folder().iterdir())
     lessons = (name.removesuffix(SUFFIX) for name in found if name.endswith(SUFFIX))
     return sorted(name for name in lessons if name != "README")
 
 
 def outlines() -> list[Outline]:
-    """Return what the lessons that came with the program are about, in the order to read them."""
+    """Return the outlines of the built-in lessons, in the recommended order."""
     found = [
         outline(name, (folder() / (name + SUFFIX)).read_text(encoding="utf-8"), name + SUFFIX)
         for name in names()
@@ -32,14 +32,14 @@ def outlines() -> list[Outline]:
 
 
 def after(name: str) -> Outline | None:
-    """Return the lesson that comes after this one; None after the last, and one's own."""
-    way = outlines()
-    here = next((place for place, one in enumerate(way) if one.name == name), len(way))
-    return way[here + 1] if here + 1 < len(way) else None
+    """Return the next lesson in that order, or None for the last one and for a user's file."""
+    ordered = outlines()
+    index = next((n for n, one in enumerate(ordered) if one.name == name), len(ordered))
+    return ordered[index + 1] if index + 1 < len(ordered) else None
 
 
 def load(name: str) -> Lesson:
-    """Return the lesson called ``name``; a name that ends in .md is a file of the user's own.
+    """Load the built-in lesson ``name``, or the file ``name`` if that ends in .md.
 
     Raises LessonError, also when there is no such lesson.
     """
@@ -74,7 +74,7 @@ def _open(name: str, path: Traversable, file: str) -> Lesson:
 
 
 def read(name: str, raw: bytes, file: str) -> Lesson:
-    """Return the lesson in the bytes of a file, which errors call ``file``. Raises LessonError."""
+    """Decode and parse a lesson. ``file`` is the name used in errors. Raises LessonError."""
     try:
         text = text_of(raw, MAX_BYTES)
     except TextError as error:

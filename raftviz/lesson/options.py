@@ -14,7 +14,7 @@ def with_lesson(
 ) -> tuple[LabOptions, Lesson]:
     """Load a lesson and return it with the options of its lab. Raises LessonError.
 
-    A seed in ``options`` overrides the lesson's, and so does a ``rate`` at which time runs.
+    A seed in ``options`` overrides the lesson's seed, and a nonzero ``rate`` overrides its rate.
     """
     lesson = load(name)
     if options.seed is not None:

@@ -1,8 +1,7 @@
-"""Reads the text of a lesson. Every mistake in it is reported with its line, before it runs.
+"""Parses and validates a lesson. Each error is reported with its line, before the lesson runs.
 
-A lesson comes from anywhere, so nothing in it is trusted: it names no files, its commands are
-those that the laboratory knows, its conditions are compiled and never evaluated as Python,
-and a character that a terminal would obey is refused.
+A lesson is untrusted input. It cannot name files, it can use only lab and script commands, its
+conditions are CEL and never Python, and terminal control characters are rejected.
 """
 
 from __future__ import annotations
@@ -35,7 +34,7 @@ MAX_TEXT = 20_000
 MAX_BLOCKS = 500
 """Lines, list items and table cells in one step: the screen makes a widget of each."""
 MAX_CHOICES = 5
-"""Further letters have other meanings on the screen."""
+"""Each choice is a letter key, and the letters after E are bound to other actions."""
 MAX_SERVERS = 9
 MAX_MINUTES = 240
 MAX_PLACE = 999
@@ -47,18 +46,18 @@ _CONTAINERS = re.compile(r"(?:\s*+(?:>|[-+*]\s|[0-9]++[.)]\s))*+")
 RULE = "---"
 _RULES = (RULE, "\u2014", "\u2014-", "\u2013-")
 """The rule as typed, and as autocorrection leaves it."""
-ANYBODY = -1
+ANY_LEADER = -1
 SHARED = re.compile(r"\s*scene\s+(.*)", re.IGNORECASE | re.DOTALL)
-"""Names a shared scene where a command could stand."""
+"""A reference to a shared scene, which can appear in a list of commands."""
 
 _SINCE_START = ("goal", "hints", "lost")
-"""What is judged while one reads, and can be compared with how the step began."""
-# A scene waits for an election as a script does; what only a viewer obeys has no place in it.
+"""The keys whose conditions can use ``start``, the state of the cluster when the step began."""
+# Scenes can wait, as scripts do, but cannot use the commands of a viewer.
 _ALLOWED = (*typing.get_args(language.LabCommand), *typing.get_args(language.ScriptCommand))
 
 
 def outline(name: str, text: str, file: str) -> Outline:
-    """Return what the lesson written in ``text`` is about: a fraction of the work of ``parse``."""
+    """Parse only the front matter and the headings, which is much faster than ``parse``."""
     source = Source(file, tuple(text.split("\n")))
     front, end = _front(source)
     return Outline(
@@ -101,7 +100,7 @@ def parse(name: str, text: str, file: str) -> Lesson:
 
 @dataclass(slots=True)
 class _Section:
-    """The lines of one step; its heading stands on line ``line``."""
+    """The lines of one step. ``line`` is the line number of its heading."""
 
     title: str
     line: int
@@ -120,16 +119,16 @@ def _marker(line: str) -> str:
 
 
 def _front(source: Source) -> tuple[Table, int]:
-    """Return the front part's table and the number of the line that closes it."""
+    """Return the table of the front matter and the number of the line that closes it."""
     markers = ((n, marker) for n, line in enumerate(source.lines, 1) if (marker := _marker(line)))
     opening, marker = next(markers, (1, ""))
     if marker != FRONT:
         right = f"begin with {FRONT}, a title, and {FRONT} again"
-        raise source.error(opening, "no front part", right)
+        raise source.error(opening, "no front matter", right)
     for number, marker in markers:
         if marker == FRONT:
             return source.toml(opening + 1, number - 1), number
-    raise source.error(opening, "the front part has no end", f"close it with a line {FRONT}")
+    raise source.error(opening, "the front matter has no end", f"close it with a line {FRONT}")
 
 
 def _sections(source: Source, front_end: int) -> list[_Section]:
@@ -147,7 +146,7 @@ def _sections(source: Source, front_end: int) -> list[_Section]:
 
 
 def _block(source: Source, section: _Section) -> tuple[Table, str]:
-    """Return the table of the block right under the heading (empty without one), and the rest."""
+    """Split a step into the TOML block below its heading (empty if absent) and its text."""
     lines = section.lines
     start = next((n for n, line in enumerate(lines) if line.strip()), 0)
     if not lines or _marker(lines[start]) != FENCE + "toml":
@@ -167,15 +166,15 @@ def _block(source: Source, section: _Section) -> tuple[Table, str]:
 def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> Step:
     table, text = _block(source, section)
     _refuse_long_text(source, section, text)
-    narrative, explanation = _parted(text)
+    narrative, explanation = _split_at_rule(text)
     settings = _settings(table, settings)
-    servers = _beginning(settings).servers or 1
-    known = _first(servers)
+    servers = _parse_begin(settings).servers or 1
+    known = _initial_servers(servers)
     if not section.title:
         raise source.error(section.line, "a step without a title", "write it after the ##")
     if not narrative:
-        raise source.error(section.line, "a step without text", "tell what there is to see")
-    leader = table.number("leader", ANYBODY, 0, servers)
+        raise source.error(section.line, "a step without text", "describe what there is to see")
+    leader = table.number("leader", ANY_LEADER, 0, servers)
     step = Step(
         title=section.title,
         narrative=narrative,
@@ -189,7 +188,7 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> 
         notes=table.prose("notes") or "",
         question=_question(table.table("question")),
         solution=_commands(table, "solution", known),
-        leader=None if leader == ANYBODY else ServerId(leader),
+        leader=None if leader == ANY_LEADER else ServerId(leader),
         task=table.prose("task"),
         line=section.line,
     )
@@ -215,15 +214,15 @@ def _refuse_long_text(source: Source, section: _Section, text: str) -> None:
 
 
 def _blocks(paragraph: str) -> int:
-    """Estimate from above how many blocks Markdown makes of a paragraph."""
+    """Return an upper bound on the number of Markdown blocks in a paragraph."""
     lines = paragraph.split("\n")
     columns = max(line.count("|") for line in lines) + 1
     prefixes = (match[0] for line in lines if (match := _CONTAINERS.match(line)))
     return len(lines) * columns + sum(len(p.replace(">", "> ").split()) for p in prefixes)
 
 
-def _parted(text: str) -> tuple[str, str]:
-    """Return what is read first, and what only after the answer: below the first line ``---``."""
+def _split_at_rule(text: str) -> tuple[str, str]:
+    """Split a step's text at the first ``---`` line into the narrative and the explanation."""
     lines = text.split("\n")
     rules = (n for rule in _RULES for n, line in enumerate(lines) if line.rstrip() == rule)
     at = next(rules, len(lines))
@@ -273,11 +272,11 @@ _Scenes = Mapping[str, tuple[str, ...]]
 
 
 def _scenes(table: Table | None, servers: int) -> _Scenes:
-    """Take the shared scenes; each may begin with those that stand before it."""
+    """Read the shared scenes. Each one can include those that are defined before it."""
     scenes: dict[str, tuple[str, ...]] = {}
     if table is not None:
         for name in table.names():
-            scenes[name] = _commands(table, name, _first(servers), scenes)
+            scenes[name] = _commands(table, name, _initial_servers(servers), scenes)
     return scenes
 
 
@@ -296,26 +295,26 @@ def _rule(table: Table) -> str:
 
 
 def _settings(table: Table, before: str) -> str:
-    """Take the settings of a cluster, behind those that hold for the whole lesson."""
+    """Validate the table's ``settings`` and append them to the inherited ones in ``before``."""
     settings = table.text("settings") or ""
     _command(table, "settings", f"begin {settings}", near="settings")
     return f"{before} {settings}".strip()
 
 
-def _beginning(settings: str) -> language.Begin:
+def _parse_begin(settings: str) -> language.Begin:
     begin = language.parse(f"begin {settings}")
     assert isinstance(begin, language.Begin)
     return begin
 
 
-def _first(servers: int) -> set[ServerId]:
+def _initial_servers(servers: int) -> set[ServerId]:
     return set(map(ServerId, range(1, servers + 1)))
 
 
 def _commands(
     table: Table, key: str, known: set[ServerId], scenes: _Scenes = MappingProxyType({})
 ) -> tuple[str, ...]:
-    """Take commands that the laboratory can carry out; ``known`` gets the servers that they add."""
+    """Read and validate a list of commands. Servers that they add are inserted into ``known``."""
     texts = tuple(_with_shared(table, key, scenes))
     if len(texts) > MAX_COMMANDS:
         raise table.error(key, f"{len(texts)} commands", f"write at most {MAX_COMMANDS}")
@@ -324,7 +323,7 @@ def _commands(
         if not isinstance(command, _ALLOWED):
             raise table.error(key, f"`{text}` is for a viewer", "command the cluster", near=text)
         if isinstance(command, language.BeginCommand) and key != "solution":
-            raise table.error(key, f"`{text}`", "say it in settings", near=text)
+            raise table.error(key, f"`{text}`", "use the key settings instead", near=text)
         if unknown := {*servers_named(command)} - {CLIENT, *known}:
             right = f"this step has {names(sorted(known))}"
             raise table.error(key, f"`{text}` names server {min(unknown)}", right, near=text)
@@ -336,7 +335,7 @@ def _commands(
 
 
 def _with_shared(table: Table, key: str, scenes: _Scenes) -> Iterator[str]:
-    """Take a list of commands, with those of a shared scene where its name stands."""
+    """Yield the commands under ``key``, with references to shared scenes expanded."""
     for text in table.texts(key):
         shared = SHARED.match(text)
         if shared is None:
@@ -359,7 +358,7 @@ def _command(table: Table, key: str, text: str, *, near: str) -> language.Comman
 
 
 def _check_condition(table: Table, key: str, text: str, servers: int, *, near: str) -> None:
-    """Make sure that a condition compiles, and can be judged on a cluster that has just begun."""
+    """Raise LessonError unless a condition compiles and can be evaluated on a new cluster."""
     view = ClusterView()
     ids = tuple(map(ServerId, range(1, servers + 1)))
     view.apply(Event(1, 0.0, 0.0, ServerId(0), LabStarted("", ids, 0.0, 0.0, 0.0, 0)))
@@ -367,6 +366,6 @@ def _check_condition(table: Table, key: str, text: str, servers: int, *, near: s
     try:
         Condition(text).holds(view, extra=start)
     except ConditionError as error:
-        right = "lessons/README.md lists what a condition can say"
+        right = "lessons/README.md lists what a condition can use"
         shown = " ".join(text.split())
         raise table.error(key, f"`{shown}`: {error}", right, near=near) from error

@@ -66,7 +66,7 @@ class _Document:
         return members
 
     def update(self, lesson: str, reading: LessonProgress) -> None:
-        """Store a reading. The entry keeps its unknown fields and its completed steps."""
+        """Store a lesson's progress. The entry keeps its unknown fields and completed steps."""
         entry = self.entries.pop(lesson, {})
         before = _from_json(entry)
         if not isinstance(entry, dict):

@@ -1,8 +1,7 @@
-"""Plays a lesson without a reader, in one process, and says what is wrong with it.
+"""Plays a lesson without a reader to find the problems that the parser cannot.
 
-What reading the file cannot tell: a scene that cannot be set, a goal that holds before anybody did
-anything or that the solution does not reach, and a rule that a step shows although nothing changes
-without it.
+These are a scene that fails, a goal that already holds or that the solution does not reach, and a
+step that claims to demonstrate a rule but ends the same when that rule is broken.
 """
 
 from __future__ import annotations
@@ -19,12 +18,12 @@ from raftviz.lesson.run import LessonRun, SceneError
 from raftviz.model.checkers.safety import SafetyProperty
 from raftviz.model.view import ClusterView
 
-IN_VAIN = 2.0
-"""Seconds of cluster time after which a step without its rule has failed: it took less with it."""
+BROKEN_RULE_TIMEOUT = 2.0
+"""Simulated seconds after which a step with its rule broken has failed. Intact, it needs less."""
 
 
 class _Rehearsal:
-    """A lesson on a laboratory, with nobody who reads it."""
+    """Plays the steps of one lesson on one lab."""
 
     def __init__(self, lesson: Lesson, lab: Lab, rules: int) -> None:
         self._rules = rules
@@ -34,8 +33,8 @@ class _Rehearsal:
         self.run = LessonRun(lesson, lab, self.view)
 
     @asynccontextmanager
-    async def attended(self) -> AsyncIterator[None]:
-        """Follow what happens."""
+    async def following(self) -> AsyncIterator[None]:
+        """Apply the lab's events to the view while the context is active."""
         following = asyncio.create_task(self._follow())
         try:
             yield
@@ -48,16 +47,16 @@ class _Rehearsal:
                 self.view.apply(event)
             self.run.view_changed()
 
-    async def play(self, place: int) -> str | None:
-        """Play a step to its end; return what is wrong with it."""
-        step = self.lesson.steps[place]
+    async def play(self, index: int) -> str | None:
+        """Play a step to its end. Return its problem, or None if it has none."""
+        step = self.lesson.steps[index]
         try:
-            await self.run.go(place)
+            await self.run.go(index)
             self._answer(step)
             if self.run.goal_met:
-                return "its goal holds before anybody did anything"
+                return "its goal holds before the reader has done anything"
             if (lost := self.run.lost) is not None:
-                return f"its goal is given up before anybody did anything: {lost}"
+                return f"its goal is lost before the reader has done anything: {lost}"
             if rest := await self.run.solve():
                 return f"its goal is reached too early, before `{rest[0]}` of its solution"
         except SceneError as error:
@@ -65,21 +64,23 @@ class _Rehearsal:
         if not step.rule or self._rules == 0:
             return None
         self._rules -= 1
-        return await self._without(step, place)
+        return await self._play_with_broken_rule(step, index)
 
     def _answer(self, step: Step) -> None:
-        """Give every answer to the question, the right one last."""
+        """Submit each choice of the question, the correct one last."""
         if (question := step.question) is not None:
-            wrong = [place for place in range(len(question.choices)) if place != question.answer]
+            wrong = [choice for choice in range(len(question.choices)) if choice != question.answer]
             for choice in (*wrong, question.answer):
                 self.run.ask_again()
                 self.run.answer(choice)
 
-    async def _without(self, step: Step, place: int) -> str | None:
-        """Play a step without the rule that it shows: it must not end as it says."""
-        self.run = LessonRun(self.lesson, self.lab, self.view, patience=IN_VAIN, without=step.rule)
+    async def _play_with_broken_rule(self, step: Step, index: int) -> str | None:
+        """Play a step with its rule broken. It must fail or violate a safety property."""
+        self.run = LessonRun(
+            self.lesson, self.lab, self.view, patience=BROKEN_RULE_TIMEOUT, without=step.rule
+        )
         try:
-            await self.run.go(place)
+            await self.run.go(index)
             await self.run.solve()
         except SceneError as error:
             problem = str(error).partition(": ")[2]
@@ -93,29 +94,28 @@ class _Rehearsal:
 
 def rehearse(
     lesson: Lesson,
-    heard: Callable[[Step, str | None], object],
+    report: Callable[[Step, str | None], object],
     *,
     in_process: bool = True,
     rules: int = -1,
     backwards: bool = False,
 ) -> bool:
-    """Play all steps; tell of each what is wrong with it (None: nothing). True: all are right.
+    """Play all steps and return whether none has a problem. Raises LabError.
 
-    Of the steps that show a rule the first ``rules`` (-1: all) are played without it, too. With
-    ``backwards`` the last step is the first, as for a reader who goes back at each.
-
-    Raises LabError if there cannot be a laboratory.
+    ``report`` receives each step with its problem, or None. The first ``rules`` steps that
+    demonstrate a rule (all of them if -1) are also played with that rule broken. With
+    ``backwards``, the steps are played from last to first.
     """
 
     async def main(lab: Lab) -> bool:
-        rehearsal, wrong = _Rehearsal(lesson, lab, rules), 0
-        async with rehearsal.attended():
-            places = range(len(lesson.steps))
-            for place in reversed(places) if backwards else places:
-                problem = await rehearsal.play(place)
-                wrong += problem is not None
-                heard(lesson.steps[place], problem)
-        return not wrong
+        rehearsal, failures = _Rehearsal(lesson, lab, rules), 0
+        async with rehearsal.following():
+            indexes = range(len(lesson.steps))
+            for index in reversed(indexes) if backwards else indexes:
+                problem = await rehearsal.play(index)
+                failures += problem is not None
+                report(lesson.steps[index], problem)
+        return not failures
 
     options = LabOptions(servers=lesson.servers, seed=lesson.seed, in_process=in_process)
     return asyncio.run(run_batch(options, main))

@@ -1,12 +1,12 @@
-"""One reading of a lesson on a live cluster: sets scenes, judges goals, goes anywhere.
+"""Runs a lesson on a live cluster: sets up each step's scene and evaluates its goal.
 
-A reader may leave a step in any state: servers dead or paused, links cut, time frozen. So each
-step has a cluster of its own, which begins with the lesson's seed: a step that is set again is the
-same in all that happens. One leads and all logs are equal, and then the scene is played. A teacher
-writes only what is special about the step.
+A reader may leave a step in any state, with servers dead, links cut or time frozen. Each step
+therefore starts a new cluster from the lesson's seed, and repeats exactly when it is revisited.
+The cluster first elects a leader and equalizes its logs, so that a scene needs only the commands
+that are specific to its step.
 
-All of that is one script, which the laboratory plays as fast as it can: nobody waits, and a busy
-machine changes nothing about a scene.
+The setup is sent as one script, which the lab runs as fast as possible. The reader does not wait,
+and load on the host cannot change the scene.
 """
 
 from __future__ import annotations
@@ -25,19 +25,18 @@ from raftviz.model.events import LabStarted
 from raftviz.model.text.quoting import on_one_line
 from raftviz.model.view import ClusterView
 
-WHOLE_WITHIN = 10.0
-"""Seconds of cluster time in which a whole cluster must have elected and repaired its logs, or a
-solution must have led to its goal."""
+SETTLE_WITHIN = 10.0
+"""Simulated seconds in which a new cluster must settle, or a solution must reach its goal."""
 
 
 class SceneError(Exception):
-    """A step's scene, or its solution, could not be played; the message says which line and why."""
+    """A step's scene or solution failed. The message names the command and the reason."""
 
 
 class LessonRun:
-    """A lesson, the laboratory it plays in, and the view of it that somebody else keeps folding.
+    """The state of one reader's pass through a lesson.
 
-    Call ``view_changed`` each time after events were folded into the view.
+    The caller applies the lab's events to the view, and calls ``view_changed`` after each batch.
     """
 
     def __init__(
@@ -46,71 +45,71 @@ class LessonRun:
         lab: Lab,
         view: ClusterView,
         *,
-        patience: float = WHOLE_WITHIN,
+        patience: float = SETTLE_WITHIN,
         without: str = "",
         usual: LabStarted | None = None,
     ) -> None:
-        """Prepare it.
+        """Prepare the lesson without sending any command.
 
-        A scene, and a solution, have ``patience`` seconds of cluster time. All is played
-        ``without`` a rule, if one is named as ``break`` takes it. ``usual`` is how the laboratory
-        began, if there has been another cluster since.
+        ``patience`` is the time limit, in simulated seconds, for settling and for a solution.
+        ``without`` names a rule to break in every step. ``usual`` holds the lab's initial settings;
+        pass it if the view already shows a later cluster.
         """
         self._patience = patience
         self._without = without
         self.lesson = lesson
         self.index = 0
         self.done: set[int] = set()
-        """The steps of which all was ever done: the goal reached, or what has none answered."""
+        """The indexes of completed steps: the goal was reached or, without one, the step read."""
         self.answers: dict[int, int] = {}
-        """The choices that the reader made, from 0, by the places of their steps."""
+        """The index of the reader's choice, by the index of the step."""
         self.goal_met = False
-        """Whether this step's goal was reached since its scene was set; it then stays reached."""
+        """Whether the current step's goal has held at any time since its scene was set."""
         self._lab = lab
         self._view = view
         self._changed = asyncio.Event()
         self._scene: asyncio.Task[None] | None = None
         self.lost: str | None = None
-        """Why this step's goal can no longer be reached; None: it can, as far as is known."""
+        """Why the current goal is no longer reachable, or None if it may still be."""
         self._goal: Condition | None = None
         self._lost: list[tuple[Condition, str]] = []
         self._hints: list[tuple[Condition, str]] = []
         self._skipped = self._left_undone = False
-        """Whether the reader went on without an answer; without reaching the goal."""
+        """Whether the reader skipped the question, and whether they skipped the task."""
         self._start: Mapping[str, Any] | None = None
         self._usual = usual
-        """How the laboratory began: so is a step's cluster in all that its settings leave out."""
+        """The lab's initial settings. A step's cluster inherits those that the step omits."""
 
     @property
     def step(self) -> Step:
-        """The step that the reader is on."""
+        """The current step."""
         return self.lesson.steps[self.index]
 
     @property
     def progress(self) -> str:
-        """Where the reader is, as ``step 3 of 8``."""
+        """The reader's position, such as ``step 3 of 8``."""
         return f"step {self.index + 1} of {len(self.lesson.steps)}"
 
     @property
     def ready(self) -> bool:
-        """Whether the scene is set; the goal counts from then on."""
+        """Whether the scene is set. The goal is evaluated only from then on."""
         return self._start is not None
 
     @property
     def reading(self) -> LessonProgress:
-        """How far the reader is."""
+        """The reader's progress, in the form in which it is saved."""
         titles = [step.title for step in self.lesson.steps]
-        answers = {titles[place]: choice for place, choice in self.answers.items()}
+        answers = {titles[index]: choice for index, choice in self.answers.items()}
         return LessonProgress(titles[self.index], frozenset(titles[n] for n in self.done), answers)
 
     def resume(self, reading: LessonProgress) -> int:
-        """Take up what was done before; return the step to go on with."""
+        """Restore saved progress, and return the index of the step to continue with."""
         titles = [step.title for step in self.lesson.steps]
-        self.done |= {place for place, title in enumerate(titles) if title in reading.done}
-        for place, step in enumerate(self.lesson.steps):
+        self.done |= {index for index, title in enumerate(titles) if title in reading.done}
+        for index, step in enumerate(self.lesson.steps):
             choice = reading.answers.get(step.title, -1)
             if step.question is not None and 0 <= choice < len(step.question.choices):
-                self.answers[place] = choice
+                self.answers[index] = choice
         return titles.index(reading.at) if reading.at in titles else 0
 
     async def next(self) -> None:
@@ -119,13 +118,13 @@ class LessonRun:
             await self.go(self.index + 1)
 
     async def back(self) -> None:
-        """Go to the step before; on the first one set its scene again."""
+        """Go to the previous step. On the first step, set its scene again."""
         await self.go(max(self.index - 1, 0))
 
     async def go(self, index: int) -> None:
         """Go to step ``index`` (from 0) and set its scene.
 
-        ``step`` is the new one at once. If the scene of an earlier call is still being set,
+        ``step`` changes immediately. If the scene of an earlier call is still being set,
         it is cancelled, and that call returns. Raises SceneError, and IndexError if there is no
         such step.
         """
@@ -135,7 +134,7 @@ class LessonRun:
             self._scene.cancel()
         self.index = index
         self._goal = None if self.step.goal is None else Condition(self.step.goal)
-        self._lost, self._hints = _judged(self.step.lost), _judged(self.step.hints)
+        self._lost, self._hints = _compile(self.step.lost), _compile(self.step.hints)
         self._skipped = self._left_undone = False
         self._start = None
         self.goal_met, self.lost = False, None
@@ -152,9 +151,9 @@ class LessonRun:
 
         Returns the commands that were not needed, because the goal was reached before them.
         """
-        for place, line in enumerate(self.step.solution):  # one by one, as a reader gives them
+        for index, line in enumerate(self.step.solution):  # one at a time, as a reader would
             if self.goal_met:
-                return self.step.solution[place:]
+                return self.step.solution[index:]
             await self._play(line)
         end = self._view.time + self._patience
         while self._goal is not None and not self.goal_met:
@@ -164,10 +163,10 @@ class LessonRun:
         return ()
 
     def view_changed(self) -> None:
-        """Judge the goal. Call this after every batch of events that was folded into the view.
+        """Evaluate the goal. Call this after applying each batch of events to the view.
 
-        Raises SceneError, once, if the goal cannot be judged, for example because it compares a
-        number with a text.
+        Raises SceneError, once, if the goal cannot be evaluated, for example because it compares a
+        number with a string.
         """
         self._changed.set()
         if self._goal is None or self._start is None or self.goal_met:
@@ -184,10 +183,10 @@ class LessonRun:
             return condition.holds(self._view, extra={"start": self._start})
         except ConditionError as error:
             self._goal = None
-            raise self._error(condition.text, f"cannot be judged: {error}") from error
+            raise self._error(condition.text, f"cannot be evaluated: {error}") from error
 
     def hints(self) -> list[str]:
-        """Return the hints that help as the cluster is now, the best one last.
+        """Return the hints that apply to the cluster's current state, the most detailed last.
 
         Raises SceneError, as ``view_changed`` does.
         """
@@ -197,16 +196,16 @@ class LessonRun:
 
     @property
     def asks(self) -> bool:
-        """Whether the step's question comes next: what is to be done waits for the answer."""
+        """Whether the step's question is open. The task is shown only after it."""
         return self.step.question is not None and not (self._skipped or self.index in self.answers)
 
     @property
     def explains(self) -> bool:
-        """Whether it is time for the step's explanation: it speaks of what the reader has done."""
+        """Whether to show the explanation: the question and the goal are completed or skipped."""
         return not self.asks and (self.step.goal is None or self.goal_met or self._left_undone)
 
     def answer(self, choice: int) -> None:
-        """Answer the step's question, once. ``choice`` counts from 0; there may be no such one."""
+        """Record the index of the reader's choice. Ignore a second answer or an invalid index."""
         question = self.step.question
         if question and self.index not in self.answers and 0 <= choice < len(question.choices):
             self.answers[self.index] = choice
@@ -214,7 +213,7 @@ class LessonRun:
                 self.done.add(self.index)
 
     def pass_by(self) -> bool:
-        """Go on within the step, without an answer or the deed. False: nothing else comes in it."""
+        """Skip the open question or task. Return False if the step has nothing more to show."""
         if self.asks and self.step.task is not None:
             self._skipped = True
             return True
@@ -222,7 +221,7 @@ class LessonRun:
             self._left_undone = True
             return True
         if self.step.question is None and self.step.goal is None:
-            self.done.add(self.index)  # it was read, and asks for nothing
+            self.done.add(self.index)  # a step that is only text is complete once it is read
         return False
 
     def ask_again(self) -> None:
@@ -233,7 +232,7 @@ class LessonRun:
 
     async def _set_scene(self, step: Step) -> None:
         breaking = [f"break {self._without}"] if self._without else []
-        # First, so that time goes on at this rate also after a scene that freezes it.
+        # Set the rate first, so that it also applies when time resumes after a frozen scene.
         rate = f"rate {format_rate(self.lesson.rate)}"
         begin = " ".join(f"begin seed {self.lesson.seed} {step.settings}".split())
         opening = begin, rate, *breaking, *self._opening()
@@ -242,26 +241,26 @@ class LessonRun:
         self.view_changed()
 
     def _opening(self) -> Iterator[str]:
-        """Yield commands after which one leads, all logs are equal, and nothing is in flight."""
+        """Yield commands that wait for a leader, equal logs and, if possible, an empty network."""
         step = self.step
         self._usual = usual = self._usual or self._view.settings
         if step.leader == 0:
             return
         begin = language.parse(f"begin {step.settings}")
         assert isinstance(begin, language.Begin)
-        whole = "settled"
+        condition = "settled"
         if step.leader is not None:
             yield f"timeout {step.leader}"
-            whole += f" && leader == {step.leader}"
+            condition += f" && leader == {step.leader}"
         if 2 * (begin.delay or usual.delay) < (begin.heartbeat or usual.heartbeat_interval):
-            whole += " && size(messages) == 0"  # there is such a moment between two heartbeats
-        yield f"wait {whole} within {format_duration(self._patience)}"
+            condition += " && size(messages) == 0"  # the network is empty between two heartbeats
+        yield f"wait {condition} within {format_duration(self._patience)}"
 
     def _error(self, what: str, reason: str) -> SceneError:
         return SceneError(f"{self.progress}: `{' '.join(what.split())}` {reason}")
 
     async def _play(self, *lines: str) -> None:
-        """Let the laboratory play a script; wait until the view shows it. Raises SceneError."""
+        """Run a script in the lab and wait until the view has its events. Raises SceneError."""
         script = "".join(f"{on_one_line(line)}\n" for line in lines)
         answer = await self._lab.command(script)
         if not answer.ok:
@@ -271,5 +270,5 @@ class LessonRun:
             await self._changed.wait()
 
 
-def _judged(advice: tuple[Advice, ...]) -> list[tuple[Condition, str]]:
+def _compile(advice: tuple[Advice, ...]) -> list[tuple[Condition, str]]:
     return [(Condition(one.condition or "true"), one.text) for one in advice]

@@ -1,4 +1,4 @@
-"""A TOML table of a lesson, read key by key; whatever is wrong is said with its line."""
+"""Typed access to the TOML tables of lessons and experiments, with line numbers in errors."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ class Source:
         return next(found, first)
 
     def toml(self, first: int, last: int) -> Table:
-        """Read the lines from ``first`` to ``last``. Raises LessonError."""
+        """Parse the lines from ``first`` to ``last`` as TOML. Raises LessonError."""
         if len(self._text(first, last)) > first + MAX_TABLE:
             right = "write long texts below the block"
             raise self.error(first, f"more than {MAX_TABLE} characters of TOML", right)
@@ -61,11 +61,11 @@ class Source:
         return Table(self, values, first, max(first, last))
 
     def _text(self, first: int, last: int) -> str:
-        """Return these lines after empty ones, so that TOML's errors count as the file does."""
+        """Join these lines, padded so that line numbers in TOML errors match the file."""
         return "\n" * (first - 1) + "\n".join(self.lines[first - 1 : last])
 
     def _is_too_much(self, first: int, last: int) -> bool:
-        """Tell whether Python refuses these lines for their size, not for their grammar."""
+        """Return whether parsing these lines fails on a size limit instead of a syntax error."""
         try:
             toml.loads(self._text(first, last))
         except tomllib.TOMLDecodeError:
@@ -87,18 +87,18 @@ def _remedy(line: str) -> str:
 
 
 def _shown(value: object) -> str:
-    """Return a value as it is written, shortened."""
+    """Return a shortened ``repr`` of a value."""
     try:
         return reprlib.repr(value)
-    except ValueError:  # Python reads such a number if it is hexadecimal, but does not write it
+    except ValueError:  # Python parses a huge hexadecimal integer, but refuses to format it
         return "a number of thousands of digits"
 
 
 class Table:
-    """Returns values of the right type, and remembers which keys it was asked for.
+    """A TOML table that checks the type of each value and tracks which keys were read.
 
-    Keys may be in any case. All methods raise LessonError.
-    For a key that is missing they return None, or nothing.
+    Keys are case-insensitive. The accessors raise LessonError for an invalid value. For a missing
+    key they return None, an empty sequence or the given default.
     """
 
     def __init__(self, source: Source, values: dict[str, Any], first: int, last: int) -> None:
@@ -106,14 +106,14 @@ class Table:
         self._values = values
         self._first = first
         self._last = last
-        self._asked: list[str] = []
+        self._requested: list[str] = []
 
     def error(
         self, key: str, wrong: str, right: str, *, near: str = "", place: int = 0
     ) -> LessonError:
         """Return the error to raise for ``key``.
 
-        ``near`` is a text on the line to blame, in which the mistake is at ``place`` (from 0).
+        ``near`` is text on the offending line, and ``place`` is the error's offset within it.
         """
         line = self._line_of(key, near)
         found = self._source.lines[line - 1].find(near) if near else -1
@@ -134,33 +134,33 @@ class Table:
 
     def _take(self, key: str, kinds: tuple[type, ...], right: str) -> Any:
         spelled = key if key in self._values else self._spelling(key)
-        self._asked.append(spelled)
+        self._requested.append(spelled)
         value = self._values.get(spelled)
         if value is not None and (isinstance(value, bool) or not isinstance(value, kinds)):
             raise self.error(key, f"{_shown(value)} is of the wrong kind", f"write {right}")
         return value
 
     def text(self, key: str) -> str | None:
-        """Take a text that is not empty."""
+        """Return a string that is not blank."""
         value: str | None = self._take(key, (str,), "a text in quotes")
         if value is not None and not value.strip():
             raise self.error(key, "is empty", "write a text, or leave the key out")
         return value
 
     def prose(self, key: str) -> str | None:
-        """Take a text that is only displayed, without its invisible characters."""
+        """Return a string for display, without its invisible characters."""
         value = self.text(key)
         return None if value is None else visible(value)
 
     def needed_text(self, key: str) -> str:
-        """Take a text that must be there."""
+        """Return a required string."""
         value = self.text(key)
         if value is None:
             raise self._source.error(self._first, f"{key} is missing", f'write {key} = "…"')
         return value
 
     def texts(self, key: str) -> tuple[str, ...]:
-        """Take a list of texts."""
+        """Return a list of strings."""
         right = f'a list of texts: {key} = ["…", "…"]'
         values = self._take(key, (list,), right) or []
         for value in values:
@@ -169,7 +169,7 @@ class Table:
         return tuple(values)
 
     def texts_or_tables(self, key: str) -> Iterator[str | Table]:
-        """Take a list of texts, and of tables such as ``{ when = "…", text = "…" }``."""
+        """Yield each string, and each table such as ``{ when = "…", text = "…" }``, of a list."""
         right = f'a list of texts, or of tables {{ when = "…", text = "…" }}: {key} = ["…", …]'
         for value in self._take(key, (list,), right) or []:
             if isinstance(value, dict):
@@ -180,7 +180,7 @@ class Table:
                 raise self.error(key, f"{_shown(value)} is neither", f"write {right}")
 
     def number(self, key: str, default: int, low: int, high: int) -> int:
-        """Take a whole number from ``low`` to ``high``; it may be in quotes."""
+        """Return an integer from ``low`` to ``high``. It may be quoted."""
         right = f"a whole number from {low} to {high}"
         value = self._take(key, (int, str), right)
         if value is None:
@@ -194,7 +194,6 @@ class Table:
         return int(value)
 
     def numbers(self, key: str) -> tuple[float, ...]:
-        """Take a list of numbers."""
         right = f"a list of numbers: {key} = [1, 2, 5]"
         values = self._take(key, (list,), right) or []
         for value in values:
@@ -206,14 +205,14 @@ class Table:
             raise self.error(key, "a number is too large", f"write {right}") from None
 
     def scalar(self, key: str, default: str) -> str:
-        """Take a number or a text, as text."""
+        """Return a number or a string, as a string."""
         value = self._take(key, (int, float, str), "a number, or a text in quotes")
         if value is None:
             return default
         return value if isinstance(value, str) else _shown(value)
 
     def table(self, key: str) -> Table | None:
-        """Take a table inside this one."""
+        """Return a nested table."""
         values = self._take(key, (dict,), f"a table under a line [{key}]")
         if values is None:
             return None
@@ -221,11 +220,11 @@ class Table:
         return Table(self._source, values, first, self._last)
 
     def names(self) -> tuple[str, ...]:
-        """Return the keys that are there, in their order."""
+        """Return the table's keys in the order of the file."""
         return tuple(self._values)
 
     def tables(self, key: str) -> Iterator[Table]:
-        """Take the tables under lines ``[[key]]``."""
+        """Yield the tables of the array ``[[key]]``."""
         right = f"tables, each under a line [[{key}]]"
         values = self._take(key, (list,), right) or []
         head = f"[[{key}]]"
@@ -240,9 +239,10 @@ class Table:
             yield Table(self._source, value, first, last)
 
     def finish(self) -> None:
-        """Refuse keys that nobody asked for: they must be misspelt."""
+        """Raise LessonError for a key that was never read, because it is probably misspelt."""
         for key in self._values:
-            if key not in self._asked:
-                close = difflib.get_close_matches(key, self._asked, 1)
-                right = f"did you mean {close[0]}?" if close else "known: " + ", ".join(self._asked)
+            if key not in self._requested:
+                close = difflib.get_close_matches(key, self._requested, 1)
+                known = ", ".join(self._requested)
+                right = f"did you mean {close[0]}?" if close else f"known: {known}"
                 raise self.error(key, "there is no such key", right)

@@ -1,1 +1,1 @@
-"""The screen shown to a room: a light page for everybody who has the link, and their votes."""
+"""How does a class watch? A web server sends the teacher's screen to guests and counts votes."""

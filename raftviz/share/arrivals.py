@@ -1,4 +1,4 @@
-"""How often one address may connect: a flood from one machine must not keep the others out."""
+"""Limits the connection rate per address, so that one host cannot lock the others out."""
 
 from __future__ import annotations
 
@@ -6,20 +6,20 @@ import time
 from collections import OrderedDict
 
 BURST, PER_SECOND = 1000, 100
-"""Connections that may come in a moment, and that many more with each second."""
+"""The capacity and the refill rate of each address's token bucket."""
 MAX_ADDRESSES = 4096
-"""Addresses that are remembered; those that came last."""
+"""The number of buckets. The least recently used one is evicted."""
 
 
 class ConnectionLimiter:
-    """Counts connections by where they come from."""
+    """A token bucket for each remote address."""
 
     def __init__(self) -> None:
         self._left: OrderedDict[str, tuple[float, float]] = OrderedDict()
-        """How many each may still make, and when that was counted."""
+        """The tokens left for each address, and the time at which they were counted."""
 
     def allow(self, address: str) -> bool:
-        """Tell whether one more may come from there."""
+        """Return whether the address may open a connection, and if so consume a token."""
         now = time.monotonic()
         left, since = self._left.pop(address, (float(BURST), now))
         left = min(left + (now - since) * PER_SECOND, BURST)

@@ -1,4 +1,4 @@
-"""What guests may do to the cluster, once the teacher has handed it over."""
+"""Filters and rate-limits the commands of guests, once the teacher has enabled them."""
 
 from __future__ import annotations
 
@@ -11,28 +11,28 @@ from raftviz.commands import language as cmd
 MAX_COMMAND = 200
 """Bytes of a guest's command."""
 PAUSE = 0.5
-"""Real seconds between two commands of the whole room: all should see what each one does."""
+"""The least real seconds between any two guest commands, so that the class can follow each one."""
 MAX_IN_FLIGHT = 8
 NOT_HANDED_OVER = "the teacher has not handed the cluster over"
 
 ALLOWED = cmd.ServerCommand | cmd.NetworkCommand | cmd.MessageCommand | cmd.ClientCommand
-"""None of these touches the teacher's files, screen or lesson, or keeps the machine busy."""
+"""None of these touches the teacher's files, screen or lesson, or keeps the host busy."""
 
 
 class GuestCommands:
-    """Carries out the commands of a room, as long as there is an ``obey``."""
+    """Passes allowed commands to ``handler``. Refuses all commands while that is None."""
 
     def __init__(self) -> None:
         self.handler: Callable[[str], Awaitable[Answer]] | None = None
         self._next = 0.0
-        self._under_way = 0
+        self._in_flight = 0
 
     async def execute(self, text: str) -> Answer:
-        """Carry out what a guest has typed, or say why not."""
+        """Execute a guest's command, or return the reason for refusing it."""
         if self.handler is None:
             return Answer(False, NOT_HANDED_OVER)
-        if time.monotonic() < self._next or self._under_way >= MAX_IN_FLIGHT:
-            return Answer(False, "somebody else was faster; try again in a moment")
+        if time.monotonic() < self._next or self._in_flight >= MAX_IN_FLIGHT:
+            return Answer(False, "another guest was faster; try again in a moment")
         self._next = time.monotonic() + PAUSE
         if not text.isprintable():  # with a line break it would be a script
             return Answer(False, "expected one line of text")
@@ -44,8 +44,8 @@ class GuestCommands:
             return Answer(
                 False, "that is for the teacher; try kill, restart, cut, heal, put or get"
             )
-        self._under_way += 1
+        self._in_flight += 1
         try:
             return await self.handler(text)
         finally:
-            self._under_way -= 1
+            self._in_flight -= 1

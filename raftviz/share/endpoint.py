@@ -1,4 +1,4 @@
-"""Where a room finds the page: an address of this machine, and a secret behind it."""
+"""The listening socket of a shared screen, and its secret link."""
 
 from __future__ import annotations
 
@@ -12,48 +12,45 @@ from raft.printable import printable
 from raft.transport.addresses import format_address, is_unspecified, parse_address
 
 LOOPBACK = "127.0.0.1"
-"""Where nobody listens but this machine."""
 LETTERS = "23456789abcdefghjkmnpqrstuvwxyz"
-"""Those that nobody mistakes for another when a link is typed."""
+"""The alphabet of a secret. It omits characters that are easily confused when typed."""
 LENGTH = 12
-"""Letters of a secret: 59 bits, of which a hundred a second can be tried."""
+"""The length of a secret: 59 bits, against a limit of 100 connections per second and address."""
 ELSEWHERE = ("192.0.2.1", 9)
-"""An address that nobody has (RFC 5737)."""
+"""An address that is reserved for documentation (RFC 5737), used only to look up a route."""
 
 
 class ShareError(Exception):
-    """The screen cannot be shown at an address; the message says why, and which one would do."""
+    """The screen cannot be shared. The message gives the reason and a remedy."""
 
 
 @dataclass(frozen=True, slots=True)
 class ShareEndpoint:
-    """Sockets that listen, and the link that leads to them."""
+    """Listening sockets, and the link that reaches them."""
 
     sockets: tuple[socket.socket, ...]
     address: str
-    """Host and port, as they stand in the link."""
+    """The host and port as they appear in the link."""
     secret: str
     tls: SSLContext | None = None
-    """What encrypts all connections; None: nothing does."""
+    """The TLS context for all connections, or None for plain HTTP."""
 
     @property
     def scheme(self) -> str:
-        """How its links begin."""
         return "http" if self.tls is None else "https"
 
     @property
     def link(self) -> str:
-        """What a guest opens."""
         return f"{self.scheme}://{self.address}/{self.secret}"
 
     @property
     def is_loopback(self) -> bool:
-        """Whether no other machine reaches it."""
+        """Whether only this host can connect."""
         return all(s.getsockname()[0] in (LOOPBACK, "::1") for s in self.sockets)
 
 
 def listen(address: str, tls: SSLContext | None = None) -> ShareEndpoint:
-    """Listen at ``HOST`` or ``HOST:PORT``, without a port at one that is free.
+    """Listen at ``HOST:PORT``, or at a free port of ``HOST``, and generate a secret.
 
     Raises ShareError.
     """
@@ -69,12 +66,13 @@ def listen(address: str, tls: SSLContext | None = None) -> ShareEndpoint:
     port = listener.getsockname()[1]
     shown = (own_address() or LOOPBACK) if is_unspecified(host) else host
     secret = "".join(secrets.choice(LETTERS) for _ in range(LENGTH))
-    usual = ":80" if tls is None else ":443"  # browsers leave it out
-    return ShareEndpoint((listener,), format_address(shown, port).removesuffix(usual), secret, tls)
+    default = ":80" if tls is None else ":443"  # browsers omit it from the Host header
+    address = format_address(shown, port).removesuffix(default)
+    return ShareEndpoint((listener,), address, secret, tls)
 
 
 def host_and_port(address: str) -> tuple[str, int]:
-    """Read ``HOST`` or ``HOST:PORT``; without a port it is 0. Raises ShareError."""
+    """Parse ``HOST`` or ``HOST:PORT``. A missing port is 0. Raises ShareError."""
     for text in (address, f"{address}:0", f"[{address}]:0"):
         try:
             return parse_address(text)
@@ -85,14 +83,14 @@ def host_and_port(address: str) -> tuple[str, int]:
 
 def _advice() -> str:
     own = own_address()
-    return f"this machine has {own}" if own else "this machine has no network"
+    return f"this host has {own}" if own else "this host has no network"
 
 
 def own_address() -> str | None:
-    """Return the address under which others in the network find this machine."""
+    """Return this host's address on its default route, or None if it has no such route."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
         try:
-            probe.connect(ELSEWHERE)  # sends nothing, but chooses the way there
+            probe.connect(ELSEWHERE)  # selects a route, but sends no packet
         except OSError:
             return None
         own: str = probe.getsockname()[0]

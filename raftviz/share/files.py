@@ -1,4 +1,4 @@
-"""The files of the whole explorer, for guests who look around alone."""
+"""Serves the files of the web explorer to guests who inspect the cluster on their own."""
 
 from __future__ import annotations
 
@@ -20,24 +20,24 @@ KINDS = {
     ".zip": "application/zip",
 }
 REQUIRED = {"index.html", "page.mjs", "worker.mjs", "python.zip"}
-"""By which the folder is known."""
-AT_ONCE = 8
-"""Files that are on their way at the same time; the others wait. The pictures need the network."""
+"""The files that identify a folder as the output of ``raftviz page``."""
+MAX_TRANSFERS = 8
+"""The most concurrent downloads. Others wait, which leaves bandwidth for screen updates."""
 POLICY = (
     "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self' 'unsafe-inline'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
-PIECE = 64 * 1024
-"""Bytes that are handed on at a time."""
-PATIENCE, WHOLE = 20.0, 300.0
-"""Seconds that a guest has to take a piece, and to wait for a file and get it."""
+CHUNK = 64 * 1024
+"""Bytes per write."""
+CHUNK_TIMEOUT, FILE_TIMEOUT = 20.0, 300.0
+"""Seconds that a guest has to read one chunk, and to queue for a file and read all of it."""
 
 
 class PageFiles:
-    """What ``raftviz page`` has written into a folder, compressed when somebody first wants it."""
+    """The output of ``raftviz page``. Each file is compressed and cached on its first request."""
 
     def __init__(self, folder: Path) -> None:
-        """Look at what is there. Raises ShareError."""
+        """List the folder. Raises ShareError if it does not hold the page."""
         shown = printable(str(folder), 200)
         try:
             self._paths = {path.name: path for path in folder.iterdir() if path.suffix in KINDS}
@@ -48,30 +48,29 @@ class PageFiles:
                 f"the explorer's page is not in {shown}; raftviz page {shown} makes it"
             )
         self._packed: dict[str, asyncio.Task[bytes]] = {}
-        self._turns = asyncio.Semaphore(AT_ONCE)
+        self._transfers = asyncio.Semaphore(MAX_TRANSFERS)
 
     def __contains__(self, name: str) -> bool:
-        """Tell whether there is such a file."""
         return name in self._paths
 
     async def send(self, name: str, guest: GuestConnection) -> None:
-        """Send a file as the answer to a guest's request, and end the connection."""
-        guest.allow(WHOLE)
-        async with self._turns:
+        """Send a file as the HTTP response, and close the connection."""
+        guest.set_deadline(FILE_TIMEOUT)
+        async with self._transfers:
             if name not in self._packed:
                 work = asyncio.to_thread(_pack, self._paths[name])
                 self._packed[name] = asyncio.create_task(work)
             try:
                 data = memoryview(await asyncio.shield(self._packed[name]))
-            except OSError:  # perhaps the page is being made anew
+            except OSError:  # the page may be in the middle of a rebuild
                 self._packed.pop(name, None)
                 raise
-            for at in range(0, len(data), PIECE):
+            for at in range(0, len(data), CHUNK):
                 if guest.transport.is_closing():
                     break
-                guest.transport.write(data[at : at + PIECE])
+                guest.transport.write(data[at : at + CHUNK])
                 try:
-                    async with asyncio.timeout(PATIENCE):
+                    async with asyncio.timeout(CHUNK_TIMEOUT):
                         await guest.drain()
                 except TimeoutError:
                     guest.transport.abort()
@@ -80,7 +79,7 @@ class PageFiles:
 
 
 def _pack(path: Path) -> bytes:
-    """Return a whole answer with a file in it."""
+    """Return a complete HTTP response with the gzipped file as its body."""
     data = gzip.compress(path.read_bytes(), 6, mtime=0)
     head = (
         "HTTP/1.1 200 OK",

@@ -1,4 +1,4 @@
-"""Those who have come: connections that may send little, and who of them watches the same."""
+"""Guests' connections with their limits, and broadcasts to groups of guests."""
 
 from __future__ import annotations
 
@@ -13,54 +13,55 @@ from typing import Any, Protocol, cast
 from websockets.asyncio.server import ServerConnection, broadcast
 
 MAX_RECEIVED = 32 * 1024
-"""Bytes that are taken from a connection: hours of a page's signs of life."""
-UNREAD = 64 * 1024
-"""Bytes that the system keeps for a guest that does not read: a few pictures."""
-SOON = 10.0
-"""Seconds within which whoever connects must have asked for something, and read the answer."""
+"""The most bytes that one connection may send. This allows for hours of keepalive replies."""
+SEND_BUFFER = 64 * 1024
+"""The kernel's send buffer per guest, in bytes: a few screen updates."""
+REQUEST_TIMEOUT = 10.0
+"""Seconds in which a new connection must send its request and read the response."""
 
 
 class ConnectionRegistry(Protocol):
-    """Who lets visitors in."""
+    """Tracks the open connections and limits their number."""
 
-    def enter(self, visitor: GuestConnection) -> bool:
-        """Tell whether there is room for one more connection."""
+    def enter(self, connection: GuestConnection) -> bool:
+        """Register a new connection. Return False if it must be refused."""
 
-    def leave(self, visitor: GuestConnection) -> None:
-        """Take note that a connection has ended."""
+    def leave(self, connection: GuestConnection) -> None:
+        """Unregister a closed connection."""
 
 
 class GuestConnection(ServerConnection):
-    """A connection that may send little, and that ends unless it is given time."""
+    """A WebSocket connection with a limit on received bytes, and a deadline."""
 
     guest = ""
-    """By which a browser that comes again is known: nobody votes twice."""
-    alone = False
-    """It wants the events of the cluster, and not the picture."""
+    """The guest's id from a cookie. It survives a reconnect, so that each browser votes once."""
+    wants_events = False
+    """Whether the guest runs its own explorer, and so needs events instead of the screen."""
 
     def __init__(
-        self, reception: ConnectionRegistry, tls: SSLContext | None, *arguments: Any, **options: Any
+        self, registry: ConnectionRegistry, tls: SSLContext | None, *arguments: Any, **options: Any
     ) -> None:
         super().__init__(*arguments, **options)
-        self._reception = reception
+        self._registry = registry
         self._tls = tls
         self._securing: asyncio.Task[None] | None = None
         self._early: list[bytes] | None = []
-        """What has come before the connection began; None: it has begun."""
-        self._heard = 0
-        self._end: asyncio.TimerHandle | None = None
+        """Data received before the WebSocket protocol was started. None once it has started."""
+        self._received = 0
+        self._deadline: asyncio.TimerHandle | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Begin, or end at once if there is no room.
+        """Start the connection, or abort it if the registry refuses it.
 
-        TLS begins only here, so that its handshakes are counted and bounded like all else.
+        TLS starts here instead of in the listener, so that the limits also cover its handshake.
         """
         self.transport = cast(asyncio.Transport, transport)
-        self.allow(SOON)
-        if not self._reception.enter(self):
+        self.set_deadline(REQUEST_TIMEOUT)
+        if not self._registry.enter(self):
             self.transport.abort()
             return
-        transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, UNREAD)
+        raw = transport.get_extra_info("socket")
+        raw.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, SEND_BUFFER)
         if self._tls is None:
             self._begin(transport)
         else:
@@ -82,28 +83,27 @@ class GuestConnection(ServerConnection):
         if early:
             super().data_received(b"".join(early))
 
-    def allow(self, seconds: float | None) -> None:
-        """End the connection after this time; None: only when it wants to."""
-        if self._end is not None:
-            self._end.cancel()
-        self._end = None if seconds is None else self.loop.call_later(seconds, self.transport.abort)
+    def set_deadline(self, seconds: float | None) -> None:
+        """Abort the connection after ``seconds``. None removes the deadline."""
+        if self._deadline is not None:
+            self._deadline.cancel()
+            self._deadline = None
+        if seconds is not None:
+            self._deadline = self.loop.call_later(seconds, self.transport.abort)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """End."""
         if self._early is None:
             super().connection_lost(exc)
-        self.allow(None)
-        self._reception.leave(self)
+        self.set_deadline(None)
+        self._registry.leave(self)
 
     def eof_received(self) -> None:
-        """Hear that nothing more will come."""
         if self._early is None:
             super().eof_received()
 
     def data_received(self, data: bytes) -> None:
-        """Hear a guest, but not for ever."""
-        self._heard += len(data)
-        if self._heard > MAX_RECEIVED:
+        self._received += len(data)
+        if self._received > MAX_RECEIVED:
             self.transport.abort()
         elif self._early is not None:
             self._early.append(data)
@@ -112,36 +112,34 @@ class GuestConnection(ServerConnection):
 
 
 class Audience:
-    """Guests who watch the same: each gets all of it once, and then what changes.
+    """Guests that receive the same stream: the full state once, and then deltas.
 
-    Whoever has not read the last change when the next one comes misses it, and gets all anew. All
-    are sent the same bytes.
+    A guest whose write buffer is not empty skips the update, and gets the full state once it has
+    caught up. Each update is compressed once, for all guests.
     """
 
     def __init__(self) -> None:
         self._guests: dict[GuestConnection, bool] = {}
-        """With each whether it has the last change."""
-        self._told = ""
+        """For each guest, whether it has received every delta since its last full state."""
+        self._status = ""
 
     def __len__(self) -> int:
-        """Return how many watch."""
         return len(self._guests)
 
     def add(self, guest: GuestConnection) -> None:
-        """Let a guest watch from the next change on."""
+        """Add a guest. It gets the full state with the next update."""
         self._guests[guest] = False
 
     def remove(self, guest: GuestConnection) -> None:
-        """Let a guest go."""
         del self._guests[guest]
 
-    def show(self, whole: Callable[[], bytes], change: bytes | None, told: str) -> None:
-        """Send what has changed, or to those who lack something all; and ``told`` if it is new.
+    def send(self, whole: Callable[[], bytes], change: bytes | None, status: str) -> None:
+        """Send the delta ``change`` to guests that are up to date, and ``whole()`` to the others.
 
-        Without a change, None, everybody needs all; one that is empty is not sent. Both go packed
-        by zlib, and ``told`` as text.
+        If ``change`` is None, all guests get the full state. If it is empty, it is not sent. Both
+        are compressed with zlib. ``status`` is sent as text when it changes and after a full state.
         """
-        is_new, self._told = told != self._told, told
+        is_new, self._status = status != self._status, status
         late = []
         current = []
         for guest, has_last in self._guests.items():
@@ -156,5 +154,5 @@ class Audience:
         if late:
             broadcast(late, zlib.compress(whole()))
             self._guests.update(dict.fromkeys(late, True))
-        if asked := [*current, *late] if is_new else late:
-            broadcast(asked, told)
+        if recipients := [*current, *late] if is_new else late:
+            broadcast(recipients, status)

@@ -1,4 +1,4 @@
-"""A question to a room, and how it votes."""
+"""A question for the guests, and their votes."""
 
 from __future__ import annotations
 
@@ -10,27 +10,27 @@ MAX_GUESTS = 400
 
 @dataclass(frozen=True, slots=True)
 class Poll:
-    """What the room is asked."""
+    """A multiple-choice question for the guests."""
 
     question: str
     choices: tuple[str, ...]
     answer: int | None = None
-    """The place of the right choice, from 0, once it is told. Then nobody votes any more."""
+    """The index of the correct choice once it is revealed, which closes the vote."""
 
 
 @dataclass(slots=True)
 class Ballot:
-    """Counts one vote for each guest: the last one."""
+    """Counts the votes. A guest's new vote replaces their previous one."""
 
     poll: Poll | None = None
-    """What the room is asked now."""
+    """The current question."""
     number: int = 0
-    """Tells a question from the one before."""
+    """Incremented for each new question, so that late votes can be recognized."""
     _asked: object = None
     _votes: dict[str, int] = field(default_factory=dict)
 
     def ask(self, poll: Poll | None) -> None:
-        """Ask something, or nothing more. The votes stay until there is another question."""
+        """Set or hide the question. The votes are kept until a different question is set."""
         self.poll = poll
         if poll is not None and (asked := (poll.question, poll.choices)) != self._asked:
             self._asked = asked
@@ -38,10 +38,10 @@ class Ballot:
             self._votes.clear()
 
     def vote(self, guest: str, number: int, choice: int, present: Container[str] = ()) -> None:
-        """Take a guest's vote on question ``number``. One that comes too late changes nothing.
+        """Record a guest's vote on question ``number``. Ignore it if that question is closed.
 
-        If there is no room for it, it takes the place of the newest one of somebody who is not
-        ``present``: whoever comes again and again under new names keeps nobody else from voting.
+        If the ballot is full, the vote evicts the newest one of a guest that is not ``present``.
+        A client that keeps reconnecting under new ids therefore cannot lock others out.
         """
         poll = self.poll
         if poll is None or poll.answer is not None or number != self.number:
@@ -57,12 +57,12 @@ class Ballot:
 
     @property
     def votes(self) -> tuple[int, ...]:
-        """How many have chosen each answer; without a question, none."""
+        """The number of votes for each choice. Empty if there is no question."""
         chosen = list(self._votes.values())
         return tuple(map(chosen.count, range(len(self.poll.choices)))) if self.poll else ()
 
     def public_state(self) -> dict[str, object] | None:
-        """Return what guests are told of it. They learn the votes with the answer."""
+        """Return the question as guests receive it. The counts are revealed with the answer."""
         poll = self.poll
         if poll is None:
             return None

@@ -1,11 +1,12 @@
-"""Everybody who watches: each gets the picture, and may vote; none can slow down anybody else.
+"""The HTTP and WebSocket server that sends the screen to guests and receives their votes.
 
-Whoever wants to look around alone gets the whole explorer, and the events of the cluster in place
-of the picture.
+A guest can also load the web explorer, and then receives the cluster's events instead of the
+screen. A slow guest never delays another.
 
-Nobody is trusted. Who does not know the secret gets nothing. Of what a guest sends only a vote is
-read, which is two numbers; and a command, over TLS, while the teacher wants that. Connections,
-their number in a second and what each may send are bounded; the page opens a new one by itself.
+Guests are untrusted. A request without the secret gets no content. The server accepts only two
+messages: a vote, which is two numbers, and a command, which requires TLS and the teacher's
+permission. The number of connections, their rate and the bytes that each may send are limited. The
+page reconnects when its connection is closed.
 """
 
 from __future__ import annotations
@@ -39,151 +40,153 @@ from raftviz.share.guests import Audience, GuestConnection
 from raftviz.share.poll import MAX_GUESTS, Ballot
 
 MAX_CONNECTIONS = 1000
-"""Guests and others."""
+"""Including connections that have not presented the secret."""
 MAX_ANSWER = 500
 """Characters of the answer to a guest's command."""
 EXPLORER_PATH = "explorer/"
-"""Where the whole explorer is, behind the secret."""
+"""The path of the web explorer, after the secret."""
 NO_LINK = 'id="alone" hidden'
-"""What the page has in place of the link to it."""
+"""The placeholder in ``page.html`` for the link to the web explorer."""
 
 _VOTE = re.compile(r"([0-9]{1,9}) ([0-9])")
 _COOKIE = re.compile(r"(?:^|; ?)guest=([0-9a-f]{16})(?:;|$)")
 _SILENT = logging.getLogger("raftviz.share")
 _SILENT.addHandler(logging.NullHandler())
-_SILENT.propagate = False  # a terminal on which somebody draws is no place for a stranger's errors
+_SILENT.propagate = False  # log output would corrupt the explorer's screen
 
 
 class ShareServer:
-    """Shows a picture to guests, and counts their votes. ``open`` makes one."""
+    """Serves one shared screen. Create it with ``open``."""
 
-    def __init__(self, place: ShareEndpoint, files: PageFiles | None = None) -> None:
-        self.endpoint = place
+    def __init__(self, endpoint: ShareEndpoint, files: PageFiles | None = None) -> None:
+        self.endpoint = endpoint
         self.ballot = Ballot()
         self.commands = GuestCommands()
-        self._obeying: dict[GuestConnection, asyncio.Task[None]] = {}
+        self._command_tasks: dict[GuestConnection, asyncio.Task[None]] = {}
         self.screen_audience, self.event_audience = Audience(), Audience()
-        """Who sees the picture, and who hears of the events and looks around alone."""
+        """The guests that receive the screen, and those that run their own explorer."""
         self._present = Counter[str]()
-        """How many connections each guest has."""
+        """The number of connections of each guest id."""
         self._files = files
         self._server: Server
-        self._arrivals = ConnectionLimiter()
-        self._strangers: dict[GuestConnection, None] = {}
-        """Connections that have not shown the secret, the oldest first."""
-        self._known: set[GuestConnection] = set()
-        """Those that have: guests, and who only loads a page."""
+        self._limiter = ConnectionLimiter()
+        self._unauthenticated: dict[GuestConnection, None] = {}
+        """The connections that have not presented the secret, oldest first."""
+        self._authenticated: set[GuestConnection] = set()
+        """The connections that have, including plain HTTP requests."""
 
     @classmethod
-    async def open(cls, place: ShareEndpoint, files: PageFiles | None = None) -> ShareServer:
-        """Let guests in. With ``files`` they can look around alone."""
+    async def open(cls, endpoint: ShareEndpoint, files: PageFiles | None = None) -> ShareServer:
+        """Start serving. With ``files``, guests can also load the web explorer."""
         raise_open_file_limit()
-        room = cls(place, files)
-        # What the library calls a type is only ever called.
-        visitor = cast("type[ServerConnection]", partial(GuestConnection, room, place.tls))
-        (listener,) = place.sockets
-        room._server = await serve(
-            room._attend,
+        server = cls(endpoint, files)
+        # websockets declares this argument as a class, but only calls it.
+        factory = cast("type[ServerConnection]", partial(GuestConnection, server, endpoint.tls))
+        (listener,) = endpoint.sockets
+        server._server = await serve(
+            server._serve_guest,
             sock=listener,
-            process_request=room._receive,
-            create_connection=visitor,
-            open_timeout=None,  # a visitor has its own
+            process_request=server._handle_request,
+            create_connection=factory,
+            open_timeout=None,  # GuestConnection has its own deadline
             compression=None,
             max_size=1 + MAX_COMMAND,
             max_queue=4,
             server_header=None,
             logger=_SILENT,
         )
-        return room
+        return server
 
     async def close(self) -> None:
-        """Send everybody away, and let nobody in any more."""
+        """Stop listening and abort all connections."""
         self._server.close(close_connections=False)
-        for visitor in (*self._strangers, *self._known):
-            visitor.transport.abort()
-        for task in self._obeying.values():
+        for connection in (*self._unauthenticated, *self._authenticated):
+            connection.transport.abort()
+        for task in self._command_tasks.values():
             task.cancel()
         await self._server.wait_closed()
 
     @property
     def guests(self) -> int:
-        """How many watch."""
+        """The number of open WebSocket connections."""
         return len(self.screen_audience) + len(self.event_audience)
 
     def send_screen(self, whole: Callable[[], str], change: str | None) -> None:
-        """Show the next picture: what has changed since the last one. None: everything has.
+        """Send the next frame as a delta, or as ``whole()`` if ``change`` is None.
 
-        Both are JSON as the page reads it.
+        Both are JSON in the format that ``page.html`` reads.
         """
         packed = None if change is None else change.encode()
-        self.screen_audience.show(lambda: whole().encode(), packed, self._told())
+        self.screen_audience.send(lambda: whole().encode(), packed, self._status())
 
     def send_events(self, whole: Callable[[], bytes], events: bytes) -> None:
-        """Tell those who look around alone what has happened; ``whole`` says how all stands.
+        """Send new events to the guests' explorers. ``whole()`` describes the full state.
 
-        Both are frames as viewers of a laboratory get them.
+        Both are encoded ``ViewerFrame`` messages.
         """
-        self.event_audience.show(whole, events, self._told())
+        self.event_audience.send(whole, events, self._status())
 
-    def _told(self) -> str:
-        """Return what guests can do now, as JSON."""
-        told = {"ask": self.ballot.public_state(), "commands": self.commands.handler is not None}
-        return json.dumps(told, ensure_ascii=False)
+    def _status(self) -> str:
+        """Return the current question and whether commands are enabled, as JSON."""
+        status = {"ask": self.ballot.public_state(), "commands": self.commands.handler is not None}
+        return json.dumps(status, ensure_ascii=False)
 
     # --- Guests ------------------------------------------------------------------------------
 
-    def enter(self, visitor: GuestConnection) -> bool:
-        """Tell whether there is room for one more connection.
+    def enter(self, connection: GuestConnection) -> bool:
+        """Register a new connection. Return False if its address exceeds the rate limit.
 
-        If there is none, it is made: whoever has come first without saying what for has to go.
+        At ``MAX_CONNECTIONS``, the oldest unauthenticated connection is aborted.
         """
-        if not visitor.remote_address or not self._arrivals.allow(visitor.remote_address[0]):
+        if not connection.remote_address or not self._limiter.allow(connection.remote_address[0]):
             return False
-        self._strangers[visitor] = None
-        if len(self._strangers) + len(self._known) > MAX_CONNECTIONS:
-            first = next(iter(self._strangers))
-            del self._strangers[first]
-            first.transport.abort()
+        self._unauthenticated[connection] = None
+        if len(self._unauthenticated) + len(self._authenticated) > MAX_CONNECTIONS:
+            oldest = next(iter(self._unauthenticated))
+            del self._unauthenticated[oldest]
+            oldest.transport.abort()
         return True
 
-    def leave(self, visitor: GuestConnection) -> None:
-        """Take note that a connection has ended."""
-        self._strangers.pop(visitor, None)
-        self._known.discard(visitor)
+    def leave(self, connection: GuestConnection) -> None:
+        self._unauthenticated.pop(connection, None)
+        self._authenticated.discard(connection)
 
-    async def _receive(self, connection: ServerConnection, request: Request) -> Response | None:
-        """Answer a request; None lets a guest in."""
+    async def _handle_request(
+        self, connection: ServerConnection, request: Request
+    ) -> Response | None:
+        """Return an HTTP response, or None to accept the WebSocket upgrade."""
         host = _only(request, "Host")
         if host is None or host not in (self.endpoint.address, _address_of(connection)):
             return connection.respond(421, "This is not the address in the link.\n")
         secret, _, name = request.path.partition("?")[0].removeprefix("/").partition("/")
-        is_known = compare_digest(secret.encode(errors="replace"), self.endpoint.secret.encode())
+        has_secret = compare_digest(secret.encode(errors="replace"), self.endpoint.secret.encode())
         is_file = self._files is not None and name.startswith(EXPLORER_PATH)
-        if not is_known or (name and not is_file):
+        if not has_secret or (name and not is_file):
             return connection.respond(404, "There is nothing here. Is the link complete?\n")
-        visitor = cast(GuestConnection, connection)
-        if visitor in self._strangers:
-            del self._strangers[visitor]
-            self._known.add(visitor)
-        known = _COOKIE.search(_only(request, "Cookie") or "")
-        guest = known[1] if known else secrets.token_hex(8)
+        connection = cast(GuestConnection, connection)
+        if connection in self._unauthenticated:
+            del self._unauthenticated[connection]
+            self._authenticated.add(connection)
+        cookie = _COOKIE.search(_only(request, "Cookie") or "")
+        guest = cookie[1] if cookie else secrets.token_hex(8)
         if "Upgrade" not in request.headers:
             if is_file:
-                return await self._file(name.removeprefix(EXPLORER_PATH) or "index.html", visitor)
+                file = name.removeprefix(EXPLORER_PATH) or "index.html"
+                return await self._file(file, connection)
             return self._page(connection, host, guest)
         if _only(request, "Origin") != f"{self.endpoint.scheme}://{host}":
-            return connection.respond(403, "Only this machine's own page may watch.\n")
+            return connection.respond(403, "Only this server's own page may connect.\n")
         if self.guests >= MAX_GUESTS:
             return connection.respond(503, "The room is full.\n")
-        visitor.guest, visitor.alone = guest, is_file
-        visitor.allow(None)
+        connection.guest, connection.wants_events = guest, is_file
+        connection.set_deadline(None)
         return None
 
-    async def _file(self, name: str, visitor: GuestConnection) -> Response:
+    async def _file(self, name: str, connection: GuestConnection) -> Response:
         assert self._files is not None
         if name in self._files:
-            await self._files.send(name, visitor)
-        return visitor.respond(404, "There is no such file.\n")
+            await self._files.send(name, connection)
+        return connection.respond(404, "There is no such file.\n")
 
     def _page(self, connection: ServerConnection, host: str, guest: str) -> Response:
         text, script = _read_page()
@@ -191,10 +194,10 @@ class ShareServer:
             text = text.replace(
                 NO_LINK, f'id="alone" href="/{self.endpoint.secret}/{EXPLORER_PATH}?watch"'
             )
-        line = f"{self.endpoint.scheme.replace('http', 'ws')}://{host}"
+        origin = f"{self.endpoint.scheme.replace('http', 'ws')}://{host}"
         policy = (
             f"default-src 'none'; script-src '{script}'; style-src 'unsafe-inline'; img-src data:; "
-            f"connect-src {line}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+            f"connect-src {origin}; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
         )
         response = connection.respond(200, text)
         cookie = f"guest={guest}; Path=/{self.endpoint.secret}; HttpOnly; SameSite=Strict"
@@ -211,42 +214,43 @@ class ShareServer:
         )
         return response
 
-    async def _attend(self, connection: ServerConnection) -> None:
-        visitor = cast(GuestConnection, connection)
-        audience = self.event_audience if visitor.alone else self.screen_audience
-        audience.add(visitor)
-        self._present[visitor.guest] += 1
+    async def _serve_guest(self, connection: ServerConnection) -> None:
+        connection = cast(GuestConnection, connection)
+        audience = self.event_audience if connection.wants_events else self.screen_audience
+        audience.add(connection)
+        self._present[connection.guest] += 1
         try:
             with suppress(ConnectionClosed):
-                async for message in visitor:
-                    if not isinstance(message, str) or not self._hear(visitor, message):
+                async for message in connection:
+                    if not isinstance(message, str) or not self._on_message(connection, message):
                         break
         finally:
-            audience.remove(visitor)
-            self._present -= Counter([visitor.guest])
+            audience.remove(connection)
+            self._present -= Counter([connection.guest])
 
-    def _hear(self, visitor: GuestConnection, message: str) -> bool:
-        """Take a vote, or a command behind a colon; False: it is neither."""
+    def _on_message(self, connection: GuestConnection, message: str) -> bool:
+        """Handle a vote or a ``:command``. Return False for any other message."""
         if vote := _VOTE.fullmatch(message):
-            self.ballot.vote(visitor.guest, int(vote[1]), int(vote[2]), self._present)
+            self.ballot.vote(connection.guest, int(vote[1]), int(vote[2]), self._present)
         elif not message.startswith(":") or self.endpoint.tls is None:
             return False
-        elif visitor not in self._obeying:  # one at a time; its votes need not wait for it
-            self._obeying[visitor] = asyncio.create_task(self._obey(visitor, message[1:]))
+        elif connection not in self._command_tasks:  # one at a time, without blocking its votes
+            task = asyncio.create_task(self._execute(connection, message[1:]))
+            self._command_tasks[connection] = task
         return True
 
-    async def _obey(self, visitor: GuestConnection, command: str) -> None:
+    async def _execute(self, connection: GuestConnection, command: str) -> None:
         try:
             answer = await self.commands.execute(command)
             text = printable(answer.text.replace("\n", "; "), MAX_ANSWER)
             with suppress(ConnectionClosed):
-                await visitor.send(json.dumps({"ok": answer.ok, "answer": text}))
+                await connection.send(json.dumps({"ok": answer.ok, "answer": text}))
         finally:
-            del self._obeying[visitor]
+            del self._command_tasks[connection]
 
 
 def _only(request: Request, name: str) -> str | None:
-    """Return a header that stands there once."""
+    """Return a header's value, or None if the header is missing or repeated."""
     values = request.headers.get_all(name)
     return values[0] if len(values) == 1 else None
 
@@ -258,7 +262,7 @@ def _address_of(connection: ServerConnection) -> str:
 
 @cache
 def _read_page() -> tuple[str, str]:
-    """Return the page, and how a browser knows its script from any other."""
+    """Return the page, and the hash of its script for the Content-Security-Policy."""
     text = resources.files("raftviz.share").joinpath("page.html").read_text(encoding="utf-8")
     script = text.partition("<script>")[2].partition("</script>")[0]
     return text, f"sha256-{b64encode(hashlib.sha256(script.encode()).digest()).decode()}"

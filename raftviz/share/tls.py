@@ -1,4 +1,4 @@
-"""Encrypts a room: with the teacher's certificate, or with one that is made for this hour."""
+"""TLS for a shared screen, with the teacher's certificate or a temporary self-signed one."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from raft.printable import printable
 from raftviz.share.endpoint import ShareError
 
 VALID = datetime.timedelta(days=2)
-"""Before and after now: the clock of a telephone may be wrong."""
+"""The validity before and after now. It is generous because a phone's clock may be wrong."""
 
 
 def from_file(path: Path) -> ssl.SSLContext:
-    """Return TLS with the key and the certificates in a PEM file. Raises ShareError."""
+    """Create a context from a PEM file with a key and its certificates. Raises ShareError."""
     context, name = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), printable(str(path), 200)
     try:
         # With no password at all, OpenSSL would ask for one on the terminal.
@@ -34,7 +34,7 @@ def from_file(path: Path) -> ssl.SSLContext:
 
 
 def self_signed(host: str) -> ssl.SSLContext:
-    """Return TLS with a new certificate. No browser knows it, so each warns. Raises ShareError."""
+    """Create a context with a new certificate, about which browsers warn. Raises ShareError."""
     key, now = ec.generate_private_key(ec.SECP256R1()), datetime.datetime.now(datetime.UTC)
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "raftviz")])
     certificate = (
@@ -46,7 +46,7 @@ def self_signed(host: str) -> ssl.SSLContext:
     )
     pem, plain = serialization.Encoding.PEM, serialization.NoEncryption()
     try:
-        with tempfile.NamedTemporaryFile(buffering=0) as file:  # Python reads keys from files alone
+        with tempfile.NamedTemporaryFile(buffering=0) as file:  # ssl loads keys only from files
             file.write(key.private_bytes(pem, serialization.PrivateFormat.PKCS8, plain))
             file.write(certificate.public_bytes(pem))
             return from_file(Path(file.name))

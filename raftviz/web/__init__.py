@@ -1,1 +1,5 @@
-"""The explorer in a web page: what makes the page, and what runs in it."""
+"""How does the explorer run in a browser?
+
+``build``, ``pack`` and ``output_folder`` create the page. The other modules run in it, under
+Pyodide.
+"""

@@ -1,9 +1,9 @@
-"""What a page's address asks for: ``?lesson=figure-8``, ``?play=split-vote``, ``?seed=7``.
+"""Parses the query string of a page: ``?lesson=figure-8``, ``?play=split-vote``, ``?seed=7``.
 
-All else that ``raftviz run`` has as an option can stand there, too, in the same words. ``do`` has
-commands, a line each: the page opens where they have led. ``?replay=run.raftviz`` opens a recording
-that lies beside the page. ``step=3`` opens a lesson at its third step, a story after three lines,
-and a recording at its third event. Other names are passed over: sites add their own to links.
+Every lab setting is a parameter with the name and syntax of its flag. ``do`` holds commands, one
+per line, that run before the page opens. ``?replay=run.raftviz`` opens a recording in the page's
+folder. ``step=3`` opens a lesson at its third step, a walkthrough after three lines, and a
+recording at its third event. Unknown parameters are ignored, because sites add their own to links.
 """
 
 from __future__ import annotations
@@ -32,49 +32,49 @@ STEP = re.compile(r"[0-9]{1,9}")
 
 
 class AddressError(Exception):
-    """An address that asks for what is not there. The message says what, safe to print."""
+    """A link is invalid. The message gives the reason and is safe to print."""
 
 
 @dataclass(frozen=True, slots=True)
 class PageRequest:
-    """What a page starts with."""
+    """The content that a link asks the page to open."""
 
     options: LabOptions
     guide: Lesson | Walkthrough | None = None
     commands: str = ""
-    """What has been done already when the page opens."""
+    """A script to run before the page opens."""
     recording: str = ""
-    """The file with the run that is shown."""
+    """The file name of a recording to open."""
     step: int = 0
-    """Where to be in the lesson, the story or the recording; 0: as usual."""
+    """The position in the lesson, walkthrough or recording, or 0 for the default."""
     unknown: tuple[str, ...] = ()
-    """The names in the address that mean nothing."""
+    """The parameters that were ignored."""
 
 
 def parse_link(address: str) -> PageRequest:
-    """Read the part of an address from the question mark on. Raises AddressError."""
-    asked = _parameters(address)
-    step = asked.pop("step", "0")
+    """Parse a query string, including its question mark. Raises AddressError."""
+    query = _parameters(address)
+    step = query.pop("step", "0")
     if not STEP.fullmatch(step):
         raise AddressError(f"{printable(step, 40)!r} is not a step; expected a whole number")
-    if recording := asked.get("replay"):
+    if recording := query.get("replay"):
         if not FILE.fullmatch(recording):
-            raise AddressError("a recording lies beside the page: its name has no folder")
+            raise AddressError("a recording must be in the page's folder: expected a file name")
         return PageRequest(LabOptions(in_process=True), recording=recording, step=int(step))
-    commands = asked.pop("do", "")
-    unknown = tuple(name for name in asked if not _is_known(name))
-    options, told = _opened({name: asked[name] for name in asked if name not in unknown})
-    return PageRequest(options, told, commands, step=int(step), unknown=unknown)
+    commands = query.pop("do", "")
+    unknown = tuple(name for name in query if not _is_known(name))
+    options, guide = _resolve({name: query[name] for name in query if name not in unknown})
+    return PageRequest(options, guide, commands, step=int(step), unknown=unknown)
 
 
 def at_step(address: str, step: int, lesson: str = "") -> str:
-    """Return what leads to a step of what an address has opened, or of another ``lesson``."""
-    asked = _parameters(address)
-    if lesson and asked.get("lesson") != lesson:
-        asked = {"lesson": lesson}
-    if "seed" in asked:
-        asked.setdefault("simulation", str(UNSTATED_VERSION))
-    kept = {name: asked[name] for name in asked if name == "replay" or _is_known(name)}
+    """Return the query string for a step of the current content, or of another ``lesson``."""
+    query = _parameters(address)
+    if lesson and query.get("lesson") != lesson:
+        query = {"lesson": lesson}
+    if "seed" in query:
+        query.setdefault("simulation", str(UNSTATED_VERSION))
+    kept = {name: query[name] for name in query if name == "replay" or _is_known(name)}
     return "?" + urlencode({**kept, "step": step} if step else kept, quote_via=quote)
 
 
@@ -90,7 +90,7 @@ def _parameters(address: str) -> dict[str, str]:
 
 
 def _is_known(name: str) -> bool:
-    """Tell whether a name says what is opened, or is an option of a laboratory."""
+    """Return whether a parameter selects a lesson or a walkthrough, or is an option of a lab."""
     if name in ("lesson", "play"):
         return True
     from raftviz.api.flags import is_lab_option  # slow to import
@@ -98,12 +98,12 @@ def _is_known(name: str) -> bool:
     return is_lab_option(f"--{name}")
 
 
-def _opened(asked: dict[str, str]) -> tuple[LabOptions, Lesson | Walkthrough | None]:
-    lesson, story = asked.pop("lesson", None), asked.pop("play", None)
-    if not asked and story is None:
+def _resolve(query: dict[str, str]) -> tuple[LabOptions, Lesson | Walkthrough | None]:
+    lesson, scenario = query.pop("lesson", None), query.pop("play", None)
+    if not query and scenario is None:  # the common case, which must not import click
         options = LabOptions(rate=SLOW_MOTION, in_process=True)
         return (options, None) if lesson is None else _lesson(options, lesson)
-    return _with_options(asked, lesson, story)
+    return _with_options(query, lesson, scenario)
 
 
 def _lesson(options: LabOptions, name: str, rate: float | None = None) -> tuple[LabOptions, Lesson]:
@@ -119,18 +119,18 @@ def _lesson(options: LabOptions, name: str, rate: float | None = None) -> tuple[
 
 
 def _with_options(
-    asked: dict[str, str], lesson: str | None, story: str | None
+    query: dict[str, str], lesson: str | None, scenario: str | None
 ) -> tuple[LabOptions, Lesson | Walkthrough | None]:
     """Parse options as a script's first line is parsed. The parser is slow to import."""
     import click
 
     from raftviz.api.flags import EffectError, SettingsError, read_settings, resolve_options
 
-    words = [f"--{name}={value}" if value else f"--{name}" for name, value in asked.items()]
+    words = [f"--{name}={value}" if value else f"--{name}" for name, value in query.items()]
     try:
         settings = read_settings(words) | {"in_process": True}
-        if story is not None:
-            return _story(story, settings)
+        if scenario is not None:
+            return _walkthrough(scenario, settings)
         options = resolve_options(settings, on_screen=True)
     except EffectError as error:
         reason = f"{error.flag} needs a computer of your own: this is a web page"
@@ -140,7 +140,7 @@ def _with_options(
     return (options, None) if lesson is None else _lesson(options, lesson, settings.get("rate"))
 
 
-def _story(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Walkthrough]:
+def _walkthrough(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Walkthrough]:
     from raftviz.scenarios import names
     from raftviz.script.loader import load_script
     from raftviz.script.parser import ScriptError
@@ -148,7 +148,7 @@ def _story(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Walkthrough
 
     if name not in names():
         known = ", ".join(names())
-        raise AddressError(f"there is no story {printable(name, 40)!r}; there are {known}")
+        raise AddressError(f"there is no scenario {printable(name, 40)!r}; there are {known}")
     try:
         script = load_script(name, settings, on_screen=True)
     except ScriptError as error:

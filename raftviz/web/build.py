@@ -1,9 +1,9 @@
-"""Makes the page: a folder that any static host can serve.
+"""Builds the page: a folder that any static host can serve.
 
-The program goes there as it is installed here, with all that it imports, compiled by the very
-Python that will run it. That Python is Pyodide. It comes from npm, as does xterm.js, which draws
-the terminal; both are copied into the folder, so a visitor's page asks nobody else for anything.
-Deno fetches them, and runs Pyodide here. Its makers publish it for pip, so nobody needs Node.js.
+The installed raftviz and its dependencies are compiled by Pyodide, the Python that runs them in
+the browser. Pyodide and the terminal emulator xterm.js come from npm and are copied into the
+folder, so the page makes no third-party requests. Deno downloads both and runs Pyodide during the
+build. Deno has an official package on PyPI, so Node.js is not needed.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from raftviz.web.output_folder import foreign_files, install
 
 PYODIDE, XTERM, FIT = "314.0.8", "6.0.0", "0.11.0"
 PACKAGES = {"pyodide": PYODIDE, "@xterm/xterm": XTERM, "@xterm/addon-fit": FIT}
-"""What comes from npm. Python in the page is the one of this version of Pyodide."""
+"""The npm packages and their versions. Pyodide's version determines the page's Python version."""
 
 PARTS = (
     "pyodide/pyodide.mjs",
@@ -41,30 +41,30 @@ PARTS = (
     "@xterm/xterm/css/xterm.css",
     "@xterm/addon-fit/lib/addon-fit.mjs",
 )
-"""The files that the page has of them."""
+"""The files of those packages that the page uses."""
 CHECKSUM = "9142d498822d9495fbbe4a62d35c5e10db068a3f1cc48d2a46aec50b0f6f3b2c"
-"""The SHA-256 of all of these, one after the other."""
+"""The SHA-256 of the concatenation of ``PARTS``."""
 LOCK = "pyodide/pyodide-lock.json"
-"""Which version it is, and where its packages are: the page has no need of any."""
+"""Pyodide's version information and package index. The page gets it with an empty index."""
 
 RECORDING = "run.raftviz"
-"""The run with which the page opens, if it has one."""
+"""The file name of the recording that an exported page opens."""
 MADE = ("python.zip", ARCHIVE, "still.svg")
-"""The files that ``pack`` makes."""
+"""The files that ``pack`` creates."""
 
 PROXIES = ("HTTPS_PROXY", "HTTP_PROXY", "ALL_PROXY")
 """The environment variables from which Deno takes a proxy, in either case."""
 
 IMPORTED = ("textual", "click")
-"""The Python packages that the explorer needs in the page, beside those that they need."""
+"""The page's direct Python dependencies."""
 
 
 class BuildError(Exception):
-    """The page cannot be made here. The message says what is missing."""
+    """The page cannot be built. The message gives the reason."""
 
 
 def build(folder: Path, recording: Path | None = None) -> None:
-    """Write the page into a folder, which may exist; it may open with a recording.
+    """Write the page into a folder, which may exist. With ``recording``, the page opens that.
 
     Only the files of an earlier page are replaced. Raises BuildError and OSError.
     """
@@ -102,19 +102,19 @@ def _check_folder(folder: Path, names: Iterable[str]) -> None:
 
 
 def _compile(parts: Path) -> dict[str, bytes]:
-    """Run ``pack`` in Pyodide, and return the files that it makes."""
+    """Run ``pack`` in Pyodide, and return the files that it creates."""
     with tempfile.TemporaryDirectory(prefix="raftviz-page-") as scratch:
         work = Path(scratch)
         gather(work / "program")
         with as_file(files(__package__) / "pack.mjs") as script:
-            may = ("--allow-read", "--allow-env", "--allow-sys", "--allow-write", "--no-lock")
+            flags = ("--allow-read", "--allow-env", "--allow-sys", "--allow-write", "--no-lock")
             python = parts / "pyodide" / "pyodide.mjs"
-            _deno(parts.parent, "run", *may, str(script), str(python), str(work))
+            _deno(parts.parent, "run", *flags, str(script), str(python), str(work))
         return {name: (work / name).read_bytes() for name in MADE}
 
 
 def _parts() -> Path:
-    """Return the folder with the packages of npm; they are fetched once."""
+    """Return the cached ``node_modules`` folder. Download it first if it is incomplete."""
     name = hashlib.sha256(json.dumps(PACKAGES).encode()).hexdigest()[:12]
     home = platformdirs.user_cache_path("raftviz", appauthor=False) / f"page-{name}"
     parts = home / "node_modules"
@@ -139,13 +139,13 @@ def _download_remedy() -> str:
 
 
 def _deno(home: Path, *words: str, remedy: str = "") -> None:
-    """Run Deno in a folder, where it also keeps what it fetches. Raises BuildError."""
+    """Run Deno in ``home``, which also holds its cache. Raises BuildError."""
     if find_spec("deno") is None:
-        raise BuildError("to make the page, install the extra first: pip install -e '.[page]'")
-    # With the certificates of the system, as pip: a university may have its own.
-    usual = {"DENO_TLS_CA_STORE": "system,mozilla", "DENO_DIR": str(home / "deno")}
+        raise BuildError("to build the page, install the extra first: pip install -e '.[page]'")
+    # Trust the system's certificates, as pip does: a university may have its own CA.
+    defaults = {"DENO_TLS_CA_STORE": "system,mozilla", "DENO_DIR": str(home / "deno")}
     quiet = {"NO_COLOR": "1", "RUST_BACKTRACE": "0", "RUST_LIB_BACKTRACE": "0"}
-    environment = {**usual, **os.environ, **quiet, "DENO_NO_UPDATE_CHECK": "1"}
+    environment = {**defaults, **os.environ, **quiet, "DENO_NO_UPDATE_CHECK": "1"}
     command = [sys.executable, "-P", "-m", "deno", *words]
     done = subprocess.run(
         command, cwd=home, env=environment, input="", capture_output=True, text=True, check=False
@@ -156,7 +156,7 @@ def _deno(home: Path, *words: str, remedy: str = "") -> None:
 
 
 def gather(folder: Path) -> None:
-    """Copy into a folder what Python needs there: our packages with their data, and the others."""
+    """Copy ``raft``, ``raftviz``, their data and the page's dependencies into a folder."""
     for package in ("raft", "raftviz"):
         _copy(Path(str(files(package))), folder / package)
     beside = Path(str(files("raftviz"))).parent
@@ -165,7 +165,7 @@ def gather(folder: Path) -> None:
     schemas = folder / "raft" / "schemas"
     schemas.mkdir(exist_ok=True)
     (schemas / LAYOUTS).write_text(json.dumps(layouts(), separators=(",", ":")))
-    for name in _with_needed(IMPORTED):
+    for name in _with_dependencies(IMPORTED):
         for source, target in _files_of(name):
             (folder / target).parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(source, folder / target)
@@ -175,29 +175,30 @@ def _copy(source: Path, target: Path) -> None:
     shutil.copytree(source, target, ignore=shutil.ignore_patterns("__pycache__", "*.capnp"))
 
 
-def _with_needed(wanted: Iterable[str]) -> set[str]:
-    """Return the names of these packages and of all that they need, as ``name[extra]``."""
+def _with_dependencies(wanted: Iterable[str]) -> set[str]:
+    """Return these packages (``name`` or ``name[extra]``) and their transitive dependencies."""
     found: set[str] = set()
-    left = list(wanted)
-    while left:
-        name, _, extra = left.pop().removesuffix("]").partition("[")
+    pending = list(wanted)
+    while pending:
+        name, _, extra = pending.pop().removesuffix("]").partition("[")
         found.add(name)
-        for needed in distribution(name).requires or ():
-            requirement, _, condition = needed.partition(";")
+        for dependency in distribution(name).requires or ():
+            requirement, _, marker = dependency.partition(";")
             match = re.match(r"[\w.-]+(\[\w+\])?", requirement)
-            asked = "extra" not in condition or (extra and f'"{extra}"' in condition)
-            if match and asked and match[0].partition("[")[0] not in found and _is_here(match[0]):
-                left.append(match[0])
+            applies = "extra" not in marker or (extra and f'"{extra}"' in marker)
+            is_new = match and match[0].partition("[")[0] not in found
+            if match and applies and is_new and _is_installed(match[0]):
+                pending.append(match[0])
     return found
 
 
-def _is_here(name: str) -> bool:
-    """Tell whether a package is installed: some are for other systems."""
+def _is_installed(name: str) -> bool:
+    """Return whether a package is installed. Dependencies for other platforms are not."""
     return any(True for _ in Distribution.discover(name=name.partition("[")[0]))
 
 
 def _files_of(name: str) -> Iterator[tuple[str, str]]:
-    """Yield the modules of an installed package: where they are, and where they belong."""
+    """Yield the absolute and the relative path of each module of an installed package."""
     for file in distribution(name).files or ():
         if file.suffix == ".py" and ".." not in file.parts:
             yield str(file.locate()), str(file)

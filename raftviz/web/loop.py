@@ -1,7 +1,7 @@
-"""An event loop within the browser's own, which says when it has its turn.
+"""An asyncio event loop that the browser drives, one time slice at a time.
 
-Python's loop does all that is due in one turn. The one that Pyodide brings leaves and enters Python
-for each callback, and the explorer has thousands of these a second.
+Pyodide's own loop leaves and re-enters Python for every callback, and the explorer has thousands
+per second. This loop runs all due callbacks in a single call.
 """
 
 from __future__ import annotations
@@ -16,22 +16,22 @@ from typing import Any, TypeVar
 _T = TypeVar("_T")
 
 SLICE = 0.020
-"""Seconds of work after which the browser has its turn: keys wait there."""
+"""Seconds of work after which the loop yields to the browser, so that key presses get through."""
 
 
 class PageLoop(asyncio.BaseEventLoop):
-    """Takes a turn when ``turn`` is called. ``wake`` asks for one at once."""
+    """Runs only during calls of ``turn``. It calls ``wake`` to request an immediate turn."""
 
     def __init__(self, wake: Callable[[], object]) -> None:
         super().__init__()
         self._wake = wake
         self.busy = 0.0
-        """Seconds of work so far."""
-        # The base class waits here for files and timers. In a page nothing can wait.
+        """The total seconds spent in ``turn``."""
+        # The base class blocks in the selector, but a page must never block.
         self._selector = SimpleNamespace(select=lambda timeout: [], close=lambda: None)
 
     def turn(self) -> float:
-        """Do what is due, for a while; return in how many seconds the next turn should be."""
+        """Run due callbacks for up to ``SLICE``. Return the seconds until the next turn is due."""
         begun = time.monotonic()
         other, hooks = asyncio._get_running_loop(), sys.get_asyncgen_hooks()
         asyncio._set_running_loop(self)
@@ -45,7 +45,7 @@ class PageLoop(asyncio.BaseEventLoop):
         return wait
 
     def _wait(self) -> float:
-        """Return in how many seconds there is something to do."""
+        """Return the seconds until a callback is due."""
         ready, timers = self._ready, self._scheduled  # type: ignore[attr-defined]
         if ready:
             return 0.0
@@ -54,7 +54,7 @@ class PageLoop(asyncio.BaseEventLoop):
     def run_in_executor(  # type: ignore[override]
         self, executor: object, func: Callable[..., _T], *args: Any
     ) -> asyncio.Future[_T]:
-        """Do at once what a thread would do: a page has no threads."""
+        """Call ``func`` immediately, because a page has no threads."""
         future: asyncio.Future[_T] = self.create_future()
         try:
             future.set_result(func(*args))
@@ -66,5 +66,5 @@ class PageLoop(asyncio.BaseEventLoop):
         """Do nothing: there are no files to watch."""
 
     def _write_to_self(self) -> None:
-        """Ask for a turn: something came from outside."""
+        """Request a turn, because a callback was scheduled from outside the loop."""
         self._wake()

@@ -1,4 +1,4 @@
-"""Finds the modules that the page does not load at first: they are in an archive of their own."""
+"""Downloads the page's second archive, which holds the rarely used modules, on first import."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from typing import Any
 
 ARCHIVE = "more.zip"
 NAMES = "more.txt"
-"""The file with the names of the modules in it, beside this one."""
+"""The file in this package that lists the modules of ``ARCHIVE``."""
 
 
 class ArchiveFinder:
-    """Fetches the archive as soon as one of its modules is imported."""
+    """A ``sys.meta_path`` finder that installs the archive when one of its modules is imported."""
 
     def __init__(self, names: Sequence[str], fetch: Callable[[str], Any]) -> None:
         self._names = frozenset(names)
@@ -26,19 +26,19 @@ class ArchiveFinder:
     def find_spec(
         self, name: str, path: Sequence[str] | None = None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """Find a module that nobody else has found."""
+        """Find a module that no earlier finder has found."""
         if name not in self._names:
             return None
         sys.meta_path.remove(self)
         archive = Path.home() / ARCHIVE
         archive.parent.mkdir(parents=True, exist_ok=True)
         archive.write_bytes(bytes(self._fetch(ARCHIVE)))
-        first = next(place for place in sys.path if place.endswith(".zip"))
+        first = next(entry for entry in sys.path if entry.endswith(".zip"))
         sys.path.append(str(archive))
         for module in list(sys.modules.values()):  # Packages have modules in both archives.
-            places = getattr(module, "__path__", None)
-            if isinstance(places, list):
-                places += [place.replace(first, str(archive)) for place in places]
+            entries = getattr(module, "__path__", None)
+            if isinstance(entries, list):
+                entries += [entry.replace(first, str(archive)) for entry in entries]
         importlib.invalidate_caches()
         return PathFinder.find_spec(name, path)
 
@@ -51,12 +51,12 @@ _fetch: Callable[[str], Any] = _nowhere
 
 
 def file_of_page(name: str) -> bytes:
-    """Return a file that lies beside the page; no bytes if there is none."""
+    """Download a file from the page's folder. Return empty bytes if it does not exist."""
     return bytes(_fetch(name))
 
 
 def find_in(fetch: Callable[[str], Any]) -> None:
-    """Find modules there, too. ``fetch`` returns the bytes of a file of the page, at once."""
+    """Install the finder. ``fetch`` synchronously returns the bytes of a file of the page."""
     global _fetch
     _fetch = fetch
     names = (files(__package__) / NAMES).read_text().split()

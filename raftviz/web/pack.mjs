@@ -1,4 +1,4 @@
-// Lets the Python of the page compile the program: deno run pack.mjs PYODIDE FOLDER
+// Runs raftviz.web.pack in Pyodide. Usage: deno run pack.mjs PYODIDE FOLDER
 import { dirname } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
@@ -23,6 +23,6 @@ problem
   if (problem) console.error(problem);
   process.exit(problem ? 1 : 0);
 } catch (error) {
-  console.error(error.message); // without the source of Pyodide, which is one long line
+  console.error(error.message); // a stack trace would include Pyodide's source, which is one long line
   process.exit(1);
 }

@@ -1,7 +1,7 @@
-"""Runs in the page's own Python, while the page is made: compiles the program into two archives.
+"""Compiles the program into two archives. Runs in Pyodide while the page is built.
 
-The first has what is imported until the explorer has been seen for a while, the second all else.
-Source is left out, and so are docstrings: the page loads in half the time.
+The first archive has the modules that a short session imports, and the second has all others.
+Both omit source code and docstrings, which halves the page's load time.
 """
 
 from __future__ import annotations
@@ -19,28 +19,28 @@ from raftviz.web.imports import CODE, DataclassCode
 from raftviz.web.more import ARCHIVE, NAMES
 
 TIMEOUT = 600.0
-"""Seconds after which an address counts as stuck. It needs a few on an idle machine."""
+"""Seconds after which a trial session counts as stuck. It takes a few on an idle host."""
 BUSY_TURNS = 50
 """Turns after which the next key is typed although the explorer is not idle."""
 WALKTHROUGH = "?play=split-vote&seed=7"
 TRIED = ("", "?lesson=elections", WALKTHROUGH)
 KEYS = (":", "help\r", "\x1b", "?", "\x1b", "k", "L", "\x1b")
 ALWAYS = ("encodings/cp437", "zipfile/", "importlib/", "raftviz/web/watched")
-"""What reads files from an archive: while the page is made, the program is in a folder. And what a
-guest needs, for whom there is no cluster to try here."""
+"""Prefixes that belong in the first archive although no trial session imports them: the code that
+reads archives (the build runs from a folder), and the guest's lab (the build has no teacher)."""
 NEVER = ("test/", "idlelib/", "tkinter/", "turtledemo/", "ensurepip/")
-"""Modules that nobody can ask for in a page, by how their names begin."""
+"""Prefixes of modules that a page never needs."""
 
 
 def pack(folder: str) -> None:
-    """Write both archives, and a still picture, beside the folder ``program``."""
+    """Write both archives and the loading screen's image next to ``folder/program``."""
     work = Path(folder)
     code = DataclassCode()
     code.install()
     for address in TRIED:
-        picture = _try(address)
+        screenshot = _try(address)
         if not address:
-            (work / "still.svg").write_text(picture, encoding="utf-8")
+            (work / "still.svg").write_text(screenshot, encoding="utf-8")
     library = next(path for path in sys.path if path.endswith(".zip"))
     needed = {getattr(module, "__file__", None) or "" for module in sys.modules.values()}
     program = work / "program"
@@ -72,37 +72,37 @@ def _try(address: str) -> str:
 
     Raises TimeoutError.
     """
-    from raftviz.web.start import Page  # All dataclasses are made after ``install``.
+    from raftviz.web.start import Page  # imported late, so that ``install`` sees its dataclasses
 
     drawn: list[str] = []
     page = Page(address, 160, 48, drawn.append, drawn.append, lambda: None)
-    keys, deadline, picture, turns = iter(KEYS), time.monotonic() + TIMEOUT, "", 0
+    keys, deadline, screenshot, turns = iter(KEYS), time.monotonic() + TIMEOUT, "", 0
     while time.monotonic() < deadline:
         is_idle = page.turn() != 0
         if page.explorer is None:
             continue
         view = page.explorer.state.view
         # A walkthrough waits for the user before any leader is elected.
-        if not (picture or view.leader or (address == WALKTHROUGH and view.servers)):
+        if not (screenshot or view.leader or (address == WALKTHROUGH and view.servers)):
             continue
         turns += 1
         if is_idle or turns >= BUSY_TURNS:
-            picture, turns = picture or _without_fonts(page.explorer.export_screenshot()), 0
+            screenshot, turns = screenshot or _without_fonts(page.explorer.export_screenshot()), 0
             if (key := next(keys, None)) is None:
-                return picture
+                return screenshot
             page.typed(key)
     raise TimeoutError(f"the explorer did not start in {TIMEOUT:g} s; retry on a less busy machine")
 
 
-def _without_fonts(picture: str) -> str:
-    """Take out of an SVG where its fonts are: a page asks no other for anything."""
-    return re.sub(r"@font-face\s*\{.*?\}", "", picture, flags=re.DOTALL)
+def _without_fonts(svg: str) -> str:
+    """Remove the web fonts from an SVG, because the page makes no third-party requests."""
+    return re.sub(r"@font-face\s*\{.*?\}", "", svg, flags=re.DOTALL)
 
 
 def _parse(source: bytes) -> ast.Module:
-    """Parse a module, and give decorated classes a short docstring that stays.
+    """Parse a module, and give each decorated class a ``__doc__`` that survives optimization.
 
-    A dataclass without one gets its signature as docstring, and to find that takes a while.
+    For a class without one, ``dataclasses`` generates it from the signature, which is slow.
     """
     module = ast.parse(source)
     for node in ast.walk(module):
@@ -117,7 +117,7 @@ def _add(archive: zipfile.ZipFile, name: str, data: bytes) -> None:
     if name.endswith(".py"):
         ours = name.startswith("raft")
         code = compile(_parse(data) if ours else data, name, "exec", dont_inherit=True, optimize=2)
-        # Such a file is taken as it is: no source is looked for.
+        # The header of an unchecked hash-based .pyc: Python does not look for its source.
         head = importlib.util.MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
         name, data = name + "c", head + marshal.dumps(code)
     archive.writestr(zipfile.ZipInfo(name), data, zipfile.ZIP_DEFLATED, 9)

@@ -1,4 +1,4 @@
-"""Runs the explorer in a page. The page's worker calls this, and takes turns with it."""
+"""Runs the explorer in a page. ``page/worker.mjs`` creates a ``Page`` and drives it."""
 
 from __future__ import annotations
 
@@ -27,19 +27,19 @@ if TYPE_CHECKING:
     from raftviz.web.watched import WatchedLab
 
 BUSY = 0.85
-"""The share of its core that the worker may take: in a browser, Python is three times as slow."""
+"""The share of a core that the worker may use. Python is three times slower in a browser."""
 WATCH = "?watch"
-"""The address at which a guest sees the cluster of whoever has sent the page."""
+"""The query string with which a guest watches the cluster of the host that served the page."""
 TO_THE_STEP = "the link leads to this step, without what you have done in it"
 NO_LINK = "no link leads beyond a recording; `save FILE` keeps all that was done"
 
 
 class Page:
-    """What a page's worker knows of Python.
+    """The interface between the page's worker and Python.
 
-    ``say`` takes a sentence for those who cannot see, ``keep`` what the browser should keep of the
-    lessons until next time, and ``kept`` is what it has kept. ``download`` takes the name and the
-    text of a file for the visitor.
+    The callbacks lead to JavaScript: ``draw`` takes terminal output, ``say`` a sentence for screen
+    readers, ``keep`` the lesson progress to store, and ``download`` the name and text of a file.
+    ``wake`` requests a turn. ``kept`` is the lesson progress that the browser has stored.
     """
 
     def __init__(
@@ -61,73 +61,72 @@ class Page:
         self.explorer: Explorer | None = None
         self._lab: PageLab | None = None
         self._watched = _watched() if address == WATCH else None
-        self._life = self.loop.create_task(self._live(address))
+        self._main = self.loop.create_task(self._run(address))
 
     def turn(self) -> float:
-        """Go on for a while; return in how many milliseconds to call again, -1: never."""
+        """Run one time slice. Return the milliseconds until the next, or -1 after the end."""
         wait = self.loop.turn()
-        if self._life.done():
-            self._life.result()
+        if self._main.done():
+            self._main.result()
             return -1
         return 1000 * wait
 
     def typed(self, text: str) -> None:
-        """Take what was typed."""
+        """Handle input from the terminal emulator."""
         self.loop.call_soon_threadsafe(self.screen.type, text)
 
     def resized(self, columns: int, rows: int) -> None:
-        """Have another size."""
         self.loop.call_soon_threadsafe(self.screen.resize, columns, rows)
 
     def heard(self, events: Iterable[int]) -> bool:
-        """Take events of a cluster elsewhere; False: we need to hear anew how all stands."""
+        """Handle events from the teacher. Return False to reconnect for the full state."""
         assert self._watched is not None
         keeps_up = self._watched.receive(bytes(events))
         self.loop.call_soon_threadsafe(self._watched.arrived.set)
         return keeps_up
 
     def lost(self) -> None:
-        """Note that nothing comes from that cluster any more."""
+        """Handle the loss of the connection to the teacher."""
         assert self._watched is not None
         self._watched.disconnect()
 
-    async def _live(self, address: str) -> None:
-        """Show a laboratory until it is left, or why there is none."""
-        asked, shown = None, asyncio.Event()
+    async def _run(self, address: str) -> None:
+        """Run the explorer until the user quits. If the link is invalid, it shows the error."""
+        request, shown = None, asyncio.Event()
         try:
             if self._watched is None:
-                asked = parse_link(address)
-                lab = self._start(asked, shown)
+                request = parse_link(address)
+                lab = self._start(request, shown)
             else:
                 lab = _present(self._watched)
         except AddressError as error:
             lab = _refuse(str(error))
         self.explorer = explorer = _Explorer(
             lab,
-            None if asked is None else asked.guide,
+            None if request is None else request.guide,
             progress=self._progress,
-            simulation=SIMULATION_VERSION if asked is None else asked.options.simulation,
+            simulation=SIMULATION_VERSION if request is None else request.options.simulation,
             pace=FrameRate(cost=lambda: self.loop.busy, busy=BUSY),
             driver=cast(type[Driver], partial(PageDriver, self.screen)),
         )
         explorer.say, explorer.download, explorer.shown = self._say, self._download, shown
-        if asked is not None:
-            explorer.open_at(asked)
+        if request is not None:
+            explorer.open_at(request)
         await explorer.run_async()
 
-    async def _start(self, asked: PageRequest, shown: asyncio.Event) -> Lab:
-        """Start a laboratory behind the first picture: it takes as long to load as the screen."""
+    async def _start(self, request: PageRequest, shown: asyncio.Event) -> Lab:
+        """Start the lab after the first frame, because it takes as long to load as the screen."""
         await shown.wait()
-        await asyncio.sleep(SLICE)  # The browser has the picture when this turn is over.
-        if asked.recording:
-            return _recorded(asked.recording)
+        await asyncio.sleep(SLICE)  # the browser gets the frame when this turn ends
+        if request.recording:
+            return _recorded(request.recording)
         from raftviz.web.lab import PageLab
 
         self._lab = PageLab()
-        return await self._lab.open(asked.options, asked.commands)
+        return await self._lab.open(request.options, request.commands)
 
     def address(self) -> str | None:
-        """Return what leads to the moment that is shown, from the ? on; None: nothing does."""
+        """Return a query string for the moment on screen, or None if no link can reach it."""
         explorer = self.explorer
         if explorer is None or explorer.actions.lab is None or self._watched is not None:
             return self._address
@@ -148,7 +147,7 @@ class Page:
 
 
 class _Progress(ProgressStore):
-    """How far one is in each lesson, kept by the browser."""
+    """Mirrors the progress file in the browser's storage."""
 
     def __init__(self, keep: Callable[[str], object], kept: str) -> None:
         super().__init__()
@@ -172,7 +171,7 @@ async def _present(lab: Lab) -> Lab:
 
 
 def _recorded(name: str) -> Lab:
-    """Return the laboratory of a recording that lies beside the page. Raises LabError."""
+    """Open a recording from the page's folder. Raises LabError."""
     from raftviz.lab.launch.playback import RecordedLab
     from raftviz.recording.chapters import read
     from raftviz.web.more import file_of_page
@@ -190,55 +189,55 @@ async def _refuse(why: str) -> Lab:
 
 
 class _Explorer(Explorer):
-    """Says what it shows, too, for those who cannot see it."""
+    """An explorer that also reports its text to screen readers."""
 
     say: Callable[[str], object]
     download: Callable[[str, str], object]
     shown: asyncio.Event
-    """The first picture is drawn."""
-    _said: object = None
-    _told: Sequence[str] = ()
+    """Set once the first frame is drawn."""
+    _spoken_caption: object = None
+    _spoken: Sequence[str] = ()
     _first_event = 0
-    """Where to go in a recording, once it is there."""
+    """The event to seek to once the recording has loaded."""
 
-    def open_at(self, asked: PageRequest) -> None:
-        """Be ready to show the step that an address names, and say what of it means nothing."""
+    def open_at(self, request: PageRequest) -> None:
+        """Prepare to show the link's step, and report its unknown parameters."""
         if self.panels.lesson is not None:
-            self.panels.lesson.opens_at = asked.step
-        elif asked.recording:
-            self._first_event = asked.step
-        if asked.unknown:
-            names = printable(", ".join(asked.unknown), 40)
-            self.state.notice = f"passed over, since it means nothing in this address: {names}"
+            self.panels.lesson.opens_at = request.step
+        elif request.recording:
+            self._first_event = request.step
+        if request.unknown:
+            names = printable(", ".join(request.unknown), 40)
+            self.state.notice = f"ignored unknown parameters of the link: {names}"
 
     def deliver_file(self, path: Path) -> Path:
-        """Let the browser save a file: it lies in the page's own memory, where nobody finds it."""
+        """Offer a file as a download, because the user cannot reach the page's file system."""
         self.download(path.name, path.read_text(encoding="utf-8"))
         path.unlink()
         return Path("Downloads", path.name)
 
     def on_ready(self) -> None:
-        """Let the laboratory start."""
+        """Signal the first frame, which allows the lab to start."""
         self.call_after_refresh(self.shown.set)
 
     def draw(self) -> None:
-        """Draw; say the sentence above the cluster, a lesson, and what is wrong, when it is new."""
+        """Draw, and speak each new caption, lesson text, error and notice."""
         if self._first_event and self.state.live.view.sequence:
             self.run_worker(self.travel.seek(self._first_event), group="travel")
             self._first_event = 0
         super().draw()
-        lesson, said = self.panels.lesson, self.state.last_command
-        told = [] if lesson is None else lesson.spoken_lines
-        if said is not None and said.answer is not None and not said.answer.ok:
-            told.append(said.answer.text)
-        told += filter(None, (self.state.notice, self.state.ended))
+        lesson, command = self.panels.lesson, self.state.last_command
+        texts = [] if lesson is None else lesson.spoken_lines
+        if command is not None and command.answer is not None and not command.answer.ok:
+            texts.append(command.answer.text)
+        texts += filter(None, (self.state.notice, self.state.ended))
         if isinstance(self.screen, TextScreen):
-            told.append(self.screen.spoken_text)
-        for text in told:
-            if text not in self._told:
+            texts.append(self.screen.spoken_text)
+        for text in texts:
+            if text not in self._spoken:
                 self.say(text)
-        self._told = told
+        self._spoken = texts
         line = self.state.caption.line
-        if line is not None and line is not self._said:
-            self._said = line
+        if line is not None and line is not self._spoken_caption:
+            self._spoken_caption = line
             self.say(line.text)

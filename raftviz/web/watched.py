@@ -1,7 +1,7 @@
-"""The laboratory that somebody shows to a room, for a guest who looks around alone.
+"""The teacher's lab as a guest's own explorer sees it.
 
-Its events come in portions, ten of them a second. They are shown a little later than they came,
-each when it is due: else messages would jump.
+Events arrive in ten batches per second. A jitter buffer delays them slightly and releases each one
+at its own time, so that the animation is smooth.
 """
 
 from __future__ import annotations
@@ -18,15 +18,15 @@ from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import Recorder
 
-LATER, MOST = 0.2, 0.5
-"""Real seconds that events are shown after they came, and at most."""
+DELAY, MAX_DELAY = 0.2, 0.5
+"""The target and the largest delay of the jitter buffer, in real seconds."""
 MAX_WAITING = 20_000
-"""Events that a slow page may have before it; then it begins again with how all stands."""
+"""The most buffered events. A page that falls further behind restarts from the full state."""
 ONLY_WATCHED = "you only watch this cluster: it is the teacher's"
 
 
 class WatchedLab:
-    """A ``Lab`` that hears what it is told. It remembers what has happened since it began to."""
+    """A read-only ``Lab`` that is fed through ``receive``, and records the events it releases."""
 
     name = ""
     watching = True
@@ -36,21 +36,21 @@ class WatchedLab:
     def __init__(self) -> None:
         self._waiting: deque[Event] = deque()
         self.arrived = asyncio.Event()
-        """To be set after ``hear``, in the loop of the lab."""
+        """The caller of ``receive`` must set this from within the event loop."""
         self._view = ClusterView()
         self._recorder = Recorder()
         self._at, self._since = 0.0, time.monotonic()
-        """What the machine's clock showed at a moment of ours."""
+        """The reference point of the playback clock: the lab's time, and ``time.monotonic()``."""
         self._end = math.inf
-        """Where it stands while nothing can come."""
+        """The time at which the playback clock stops while disconnected."""
 
     def receive(self, packed: bytes) -> bool:
-        """Take in a portion of events; False: there are too many. Raises LabError."""
+        """Buffer a batch of events. Return False if the buffer overflowed. Raises LabError."""
         try:
             events = list(events_of([packed]))
         except RecordingError:
             raise LabError("this page and the teacher's raftviz are of two versions") from None
-        if not events:  # the laboratory has not started yet
+        if not events:  # the lab has not started yet
             return True
         if len(self._waiting) > MAX_WAITING:
             self._waiting.clear()
@@ -59,20 +59,20 @@ class WatchedLab:
         self._end = math.inf
         now, speed = time.monotonic(), self._view.clock.speed
         newest = events[-1].monotonic_time
-        if not 0 <= newest - self.now() <= MOST * speed:
-            self._at, self._since = newest - LATER * speed, now
+        if not 0 <= newest - self.now() <= MAX_DELAY * speed:
+            self._at, self._since = newest - DELAY * speed, now
         return True
 
     def disconnect(self) -> None:
-        """Note that the line is gone: time stands still once all that came is shown."""
+        """Stop the playback clock once all buffered events are released."""
         self._end = max(self.now(), self._waiting[-1].monotonic_time if self._waiting else 0.0)
 
     def now(self) -> float:
-        """Return what the machine's clock shows that is seen."""
+        """Return the playback time, on the clock of the events' ``monotonic_time``."""
         return min(self._at + (time.monotonic() - self._since) * self._view.clock.speed, self._end)
 
     async def next_events(self) -> list[Event]:
-        """Return those that are due since the last call, at least one."""
+        """Wait until at least one event is due, and return all that are."""
         while not (due := self._due()):
             self.arrived.clear()
             wait = None
@@ -95,7 +95,6 @@ class WatchedLab:
         return due
 
     async def recall(self, event: int) -> Past:
-        """Return the chapter of the past that tells of an event."""
         return past_of(self._recorder.recall(event))
 
     async def command(self, text: str) -> Answer:
@@ -103,4 +102,4 @@ class WatchedLab:
         return Answer(False, ONLY_WATCHED)
 
     async def close(self) -> None:
-        """Let go of it."""
+        """Do nothing: the worker owns the connection."""

@@ -1,9 +1,9 @@
-// The page: draws the terminal, hands on what is typed, and tells in words what happens.
+// The main thread: hosts the terminal, forwards input to the worker, and logs events as text.
 import { FitAddon } from "./addon-fit.mjs";
 import { Terminal } from "./xterm.mjs";
 
-const MOST_WORDS = 200; // sentences that are kept
-const KEPT = "raftviz lessons"; // how far one is in the lessons
+const MAX_SENTENCES = 200; // in the text log
+const PROGRESS_KEY = "raftviz lessons"; // in localStorage
 const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the servers …"];
 
 const at = (id) => document.getElementById(id);
@@ -18,15 +18,16 @@ terminal.loadAddon(fit);
 terminal.open(at("screen"));
 fit.fit();
 
-function remembered() {
+function storedProgress() {
   try {
-    return localStorage.getItem(KEPT) ?? "";
+    return localStorage.getItem(PROGRESS_KEY) ?? "";
   } catch {
-    return ""; // This browser keeps nothing.
+    return ""; // Storage is disabled.
   }
 }
 
-const hear = {
+// The handlers of the worker's messages, by key.
+const handlers = {
   stage(number) {
     at("stage").textContent = STAGES[number];
     at("progress").value = number + 1;
@@ -41,14 +42,14 @@ const hear = {
     item.textContent = sentence;
     const words = at("words");
     words.append(item);
-    if (words.children.length > MOST_WORDS) words.firstChild.remove();
+    if (words.children.length > MAX_SENTENCES) words.firstChild.remove();
     item.scrollIntoView({ block: "nearest" });
   },
   keep(text) {
     try {
-      localStorage.setItem(KEPT, text);
+      localStorage.setItem(PROGRESS_KEY, text);
     } catch {
-      // This browser keeps nothing.
+      // Storage is disabled.
     }
   },
   download({ name, text }) {
@@ -58,10 +59,10 @@ const hear = {
     link.click();
     setTimeout(URL.revokeObjectURL, 60_000, link.href);
   },
-  address(asked) {
-    if (asked === undefined) return; // The explorer says why there is none.
-    // The address bar has it, too, where a page may not write into the clipboard.
-    history.replaceState(null, "", asked || location.pathname);
+  address(query) {
+    if (query === undefined) return; // The explorer shows why there is no link.
+    // Also put the link in the address bar, in case the clipboard is not available.
+    history.replaceState(null, "", query || location.pathname);
     const label = (text) => (at("share").textContent = text);
     navigator.clipboard?.writeText(location.href).then(() => label("Copied"), () => label("See above"));
     setTimeout(label, 2000, "Copy link");
@@ -85,9 +86,9 @@ const hear = {
 
 const worker = new Worker(new URL("./worker.mjs", import.meta.url), { type: "module" });
 worker.onmessage = ({ data }) => {
-  for (const [what, value] of Object.entries(data)) hear[what](value);
+  for (const [what, value] of Object.entries(data)) handlers[what](value);
 };
-worker.onerror = (event) => hear.over(`The page cannot run here: ${event.message ?? "its files are missing"}`);
+worker.onerror = (event) => handlers.over(`The page cannot run here: ${event.message ?? "its files are missing"}`);
 
 const send = (typed) => worker.postMessage({ typed });
 terminal.onData(send);
@@ -102,11 +103,11 @@ at("in-words").onclick = ({ target }) => {
   target.setAttribute("aria-expanded", at("words").classList.toggle("shown"));
   terminal.focus();
 };
-// The terminal takes all keys but one, so that nobody is caught in it.
+// The terminal captures every key except Shift+Tab, so that keyboard users can leave it.
 terminal.attachCustomKeyEventHandler(({ key, shiftKey }) => key !== "Tab" || !shiftKey);
 terminal.textarea.setAttribute("aria-label", "Keys for the cluster");
 
-// A tablet would open its keyboard at each touch: there it comes, and goes, with a button.
+// A tablet would open its keyboard at every touch, so a button toggles the keyboard instead.
 if (matchMedia("(pointer: coarse)").matches) {
   const { textarea } = terminal;
   textarea.inputMode = "none";
@@ -123,5 +124,5 @@ if (matchMedia("(pointer: coarse)").matches) {
 terminal.focus();
 worker.postMessage({ resized: [terminal.cols, terminal.rows] });
 worker.postMessage({
-  start: { address: location.search || (document.documentElement.dataset.opens ?? ""), kept: remembered() },
+  start: { address: location.search || (document.documentElement.dataset.opens ?? ""), kept: storedProgress() },
 });

@@ -1,11 +1,11 @@
-// Python with the explorer imported. The first visit keeps its memory as it is after the imports,
-// and later ones begin with it: that takes half the time.
+// Loads Pyodide and imports the explorer. The first visit caches a memory snapshot after the
+// imports, and later visits restore it, which halves the start-up time.
 import createPython from "./pyodide.asm.mjs";
 import { loadPyodide } from "./pyodide.mjs";
 
 const HOME = "/home/visitor";
 const here = new URL("./", import.meta.url).href;
-const keeps = "caches" in globalThis; // Browsers keep nothing for pages that come without TLS.
+const keeps = "caches" in globalThis; // The Cache API exists only in secure contexts.
 
 const load = (memory) =>
   loadPyodide({
@@ -17,12 +17,12 @@ const load = (memory) =>
     async createPyodideModule(settings) {
       const made = await createPython(settings);
       if (memory && memory.program !== (await program(made))) throw new Error("the page has changed");
-      if (memory) made.growMemory((await memory.bytes).byteLength); // Pyodide's issue 6254: it does not
+      if (memory) made.growMemory((await memory.bytes).byteLength); // works around Pyodide's issue 6254
       return made;
     },
   });
 
-// Memory fits only the very archive that was imported from: this is its SHA-256.
+// Return the SHA-256 of the archive. A snapshot is valid only for the archive that it was made from.
 async function program({ FS }) {
   const archive = FS.readdir("/lib").find((name) => name.endsWith(".zip"));
   return new Uint8Array(await crypto.subtle.digest("SHA-256", FS.readFile(`/lib/${archive}`))).join();
@@ -38,22 +38,22 @@ async function restored() {
   const kept = await (await caches.open("raftviz")).match("memory");
   if (!kept) return undefined;
   const python = await load({ program: kept.headers.get("program"), bytes: kept.arrayBuffer() });
-  python.pyimport("random").seed(); // Else all visits would have the same chances.
+  python.pyimport("random").seed(); // Otherwise every visit would continue from the snapshot's state.
   return python;
 }
 
-// "loaded" is called when Python is there, and the explorer is not.
+// "loaded" is called after Python has started and before the explorer is imported.
 async function imported(loaded) {
   const python = await load();
   loaded();
   const garbage = python.pyimport("gc");
-  garbage.disable(); // What is loaded is no garbage: to look for some takes a while.
+  garbage.disable(); // Imports create no garbage, and collecting is slow.
   python.pyimport("raftviz.web.imports").hasten();
   python.pyimport("raftviz.web.start");
   garbage.freeze();
   garbage.enable();
   garbage.set_threshold(10_000); // as on a terminal
-  if (keeps) keep(python).catch((error) => console.info("The next visit takes as long:", error.message));
+  if (keeps) keep(python).catch((error) => console.info("Cannot cache the snapshot:", error.message));
   return python;
 }
 
@@ -62,7 +62,7 @@ export async function explorer(loaded) {
     const python = keeps && (await restored());
     if (python) return python;
   } catch (error) {
-    console.info("Python starts anew:", error.message);
+    console.info("Cannot restore the snapshot:", error.message);
   }
   return imported(loaded);
 }

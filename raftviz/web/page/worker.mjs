@@ -1,27 +1,27 @@
-// Python runs here, beside the page, and takes turns with what the page says.
+// The worker: runs Python in time slices, and handles the main thread's messages between them.
 import { explorer } from "./python.mjs";
 
-const MOST_UNDRAWN = 2; // pictures that the page has not drawn yet: then Python waits
-const FIRST_TRIES = 8; // to reach a teacher's cluster: a whole class comes at the same moment
+const MAX_UNDRAWN = 2; // Python pauses while the main thread has more frames than this to draw
+const FIRST_TRIES = 8; // attempts to reach the teacher: a whole class connects at the same moment
 const here = new URL("./", import.meta.url).href;
 const turns = new MessageChannel(); // setTimeout would wait for 4 ms each time
-let page, size, timer, drawing = "", undrawn = 0, asked = false;
+let page, size, timer, drawing = "", undrawn = 0, requested = false;
 
-function ask() {
-  if (asked || undrawn > MOST_UNDRAWN) return;
-  asked = true;
+function requestTurn() {
+  if (requested || undrawn > MAX_UNDRAWN) return;
+  requested = true;
   turns.port2.postMessage(null);
 }
 
-// A visitor gets the last line; the console has all.
+// Show the last line of the error, and log all of it.
 function fail(error) {
   console.error(error);
   const why = String(error.message ?? error).trim().split("\n").at(-1);
-  postMessage({ over: `The page cannot go on: ${why}` });
+  postMessage({ over: `The page has stopped: ${why}` });
 }
 
 turns.port1.onmessage = () => {
-  asked = false;
+  requested = false;
   clearTimeout(timer);
   if (!page) return;
   let wait;
@@ -37,11 +37,11 @@ turns.port1.onmessage = () => {
     undrawn += 1;
   }
   if (wait < 0) postMessage({ over: "" });
-  else if (wait === 0) ask();
-  else timer = setTimeout(ask, wait);
+  else if (wait === 0) requestTurn();
+  else timer = setTimeout(requestTurn, wait);
 };
 
-// What is seldom needed comes when Python first asks for it, which cannot wait for an answer.
+// Download a file synchronously: Python's import system cannot await.
 function fetchNow(name) {
   const request = new XMLHttpRequest();
   request.open("GET", here + name, false);
@@ -50,37 +50,37 @@ function fetchNow(name) {
   return new Uint8Array(request.status === 200 ? request.response : 0);
 }
 
-// The cluster of a teacher, who has sent this page; and what the class is asked.
-// Once it was there, it is tried for ever: a teacher may begin anew.
+// Receive the cluster's events and the current question from the teacher who served this page.
+// After the first success, reconnect for ever, because the teacher may start sharing again.
 function watch(tries = FIRST_TRIES) {
-  const line = new WebSocket(here.replace("http", "ws"));
-  line.binaryType = "arraybuffer";
-  line.onopen = () => {
+  const socket = new WebSocket(here.replace("http", "ws"));
+  socket.binaryType = "arraybuffer";
+  socket.onopen = () => {
     tries = Infinity;
-    postMessage({ about: "This is the teacher's cluster. Look around: nobody else notices." });
+    postMessage({ about: "This is the teacher's cluster. Look around: it affects only your screen." });
   };
-  line.onmessage = ({ data }) => {
+  socket.onmessage = ({ data }) => {
     if (typeof data === "string") {
       postMessage({ asked: JSON.parse(data).ask });
       return;
     }
     try {
-      if (!page.heard(new Uint8Array(data))) line.close();
+      if (!page.heard(new Uint8Array(data))) socket.close();
     } catch (error) {
-      line.onclose = null;
-      line.close();
+      socket.onclose = null;
+      socket.close();
       fail(error);
     }
   };
-  line.onclose = () => {
+  socket.onclose = () => {
     if (tries <= 1) {
-      postMessage({ over: "Nobody shows a cluster here, or the room is full. Ask for the link of the class, or load the page again." });
+      postMessage({ over: "No cluster is shared here, or the room is full. Ask for the link of the class, or load the page again." });
       page = undefined;
       return;
     }
     page.lost();
-    postMessage({ about: "Nothing comes from the teacher's cluster. Trying again …" });
-    setTimeout(watch, 1000 + 2000 * Math.random(), tries - 1); // not all at the same moment
+    postMessage({ about: "No connection to the teacher's cluster. Trying again …" });
+    setTimeout(watch, 1000 + 2000 * Math.random(), tries - 1); // jitter spreads the class's reconnects
   };
 }
 
@@ -93,9 +93,9 @@ async function start({ address, kept }) {
   const keep = (keep) => postMessage({ keep });
   const download = (name, text) => postMessage({ download: { name, text } });
   const { Page } = python.pyimport("raftviz.web.start");
-  page = Page(address, ...size, draw, say, ask, keep, kept, download);
+  page = Page(address, ...size, draw, say, requestTurn, keep, kept, download);
   if (address === "?watch") watch();
-  ask();
+  requestTurn();
 }
 
 onmessage = ({ data }) => {
@@ -103,7 +103,7 @@ onmessage = ({ data }) => {
     start(data.start).catch(fail);
   } else if (data.drawn) {
     undrawn -= 1;
-    ask();
+    requestTurn();
   } else if (page && data.share) {
     postMessage({ address: page.address() });
   } else if (page && data.typed !== undefined) {

@@ -63,7 +63,7 @@ async def test_spawn_returns_with_all_servers_up_and_close_leaves_none(start_lab
     assert not any(process.is_running() for process in processes)
     assert not directory.exists()
     assert await lab.client.next_events() == []
-    assert await lab.client.command("kill 1") == Answer(False, "the laboratory ended")
+    assert await lab.client.command("kill 1") == Answer(False, "the lab ended")
 
 
 async def test_a_viewer_that_comes_late_sees_the_same_and_may_leave_again(start_lab):
@@ -119,7 +119,7 @@ async def test_a_laboratory_that_cannot_start_says_why(tmp_path):
 
 
 async def test_nobody_answers_where_no_laboratory_is(tmp_path):
-    with pytest.raises(LabError, match="no laboratory answers at"):
+    with pytest.raises(LabError, match="no lab answers at"):
         await LabClient.attach(tmp_path / "nothing")
 
 
@@ -130,7 +130,7 @@ async def test_when_the_laboratory_is_killed_its_viewer_is_told(start_lab):
     waiting = asyncio.ensure_future(lab.client.command("get x @1"))
     lab.process.kill()
     assert not (await waiting).ok
-    assert (await lab.client.command("kill 1")).text == "the laboratory ended"
+    assert (await lab.client.command("kill 1")).text == "the lab ended"
 
 
 def test_options_survive_their_way_to_the_laboratory():
@@ -495,7 +495,7 @@ async def test_waiting_for_a_moment_follows_the_clock_however_it_is_set():
 
 async def test_a_laboratory_whose_process_cannot_be_started_says_why(monkeypatch):
     monkeypatch.setattr(LabClient, "COMMAND", ("/nowhere",))
-    with pytest.raises(LabError, match="the laboratory did not start: No such file"):
+    with pytest.raises(LabError, match="the lab did not start: No such file"):
         await LabClient.spawn(LabOptions())
 
 

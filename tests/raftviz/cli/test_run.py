@@ -259,7 +259,7 @@ def test_a_server_killed_while_it_starts_leaves_no_files(
         "wait 1s\n", "--servers", "3", TMPDIR=str(tmp_path), PYTHONPATH=str(site)
     )
     assert (status, out) == (1, "")
-    assert errors.startswith("the laboratory did not start: S")
+    assert errors.startswith("the lab did not start: S")
     assert errors.endswith("did not start: killed (SIGKILL)\n")
     assert list(tmp_path.iterdir()) == []
 

@@ -173,7 +173,7 @@ def test_a_session_can_be_played_again_as_a_scenario(tmp_path):
     played = raftviz("run", str(script), "--record", str(again))
     assert played.exit_code == 0, played.stdout
     status, said = compare(first, again)
-    assert (status, said.partition(":")[0]) == (0, "both tell the same"), script.read_text() + said
+    assert (status, said.partition(":")[0]) == (0, "both runs match"), script.read_text() + said
 
 
 # --- Comparing -------------------------------------------------------------------------------
@@ -204,7 +204,7 @@ def test_a_run_is_the_same_as_its_json_and_whoever_goes_on_longer_is_named(recor
     whole, half = tmp_path / "whole.json", tmp_path / "half.json"
     whole.write_text("".join(lines))
     half.write_text("".join(lines[:-100]))
-    assert compare(recording, whole)[1].startswith("both tell the same: ")
+    assert compare(recording, whole)[1].startswith("both runs match: ")
     status, said = compare(half, whole)
     assert status == 0
     assert "only one goes on:\n  whole.json: 00:0" in said

@@ -106,7 +106,7 @@ def test_a_scene_can_have_every_command_but_those_of_the_screen(spec: CommandSpe
     front = FRONT.replace('"T"', '"T"\nservers = 9')
     text = front + STEP.format(f"scene = {list(spec.examples)}")
     if spec.name in {"begin", "fork"}:
-        with pytest.raises(LessonError, match="say it in settings"):
+        with pytest.raises(LessonError, match="use the key settings instead"):
             parse("name", text, "file.md")
     elif spec.scope is Scope.VIEWER:
         with pytest.raises(LessonError, match="is for a viewer"):
@@ -140,7 +140,7 @@ def test_what_is_not_said_has_a_default() -> None:
 
 
 BROKEN = {
-    "no front": ("## Step\nText.", 1, "no front part", "begin with +++"),
+    "no front": ("## Step\nText.", 1, "no front matter", "begin with +++"),
     "front without end": ('+++\ntitle = "T"\n', 1, "has no end", "close it with a line +++"),
     "no title": ("+++\n+++\n## S\nT", 2, "title is missing", 'title = "…"'),
     "title of the wrong kind": ("+++\ntitle = 3\n+++", 2, "title: 3", "a text in quotes"),

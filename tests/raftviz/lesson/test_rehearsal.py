@@ -30,7 +30,7 @@ S1 leads.
             'scene = ["expect leader == 0"]\ngoal',
             "`expect leader == 0` failed",
         ),
-        ("goal", 'scene = ["put x 1"]\ngoal', "its goal holds before anybody did anything"),
+        ("goal", 'scene = ["put x 1"]\ngoal', "its goal holds before the reader has done anything"),
         ("put x 1", "freeze", "`s1.last_index == 2` does not come true by the solution"),
         (
             'x 1"',

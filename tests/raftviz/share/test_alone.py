@@ -78,7 +78,7 @@ async def test_a_guest_looks_around_alone_in_the_same_cluster(
         lab.feed((4, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
         await show(pilot)
         heard = WatchedLab()
-        async with line_to(room.place, EXPLORER_PATH) as line:
+        async with line_to(room.endpoint, EXPLORER_PATH) as line:
             seen = await until_led(pilot, line, heard, 4)
             assert seen.servers == pilot.app.state.view.servers
             past = await heard.recall(before)  # when the guest was not there yet
@@ -86,7 +86,7 @@ async def test_a_guest_looks_around_alone_in_the_same_cluster(
         for term in (5, 6):
             lab.feed((1, RoleChanged(Role.LEADER, Term(term), RoleReason.WON_ELECTION)))
             await show(pilot)
-        async with line_to(room.place, EXPLORER_PATH) as line:  # the network was lost for a moment
+        async with line_to(room.endpoint, EXPLORER_PATH) as line:  # the network was lost for a moment
             again = await until_led(pilot, line, heard, 1)
             assert again.servers == pilot.app.state.view.servers
         assert not (await heard.command("kill 1")).ok
@@ -155,10 +155,10 @@ async def test_a_file_that_was_away_for_a_moment_can_be_had_again(
 async def test_who_does_not_take_a_file_keeps_nobody_from_it(
     room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(files, "PATIENCE", 0.05)
+    monkeypatch.setattr(files, "CHUNK_TIMEOUT", 0.05)
     monkeypatch.setattr(files, "_pack", lambda path: b"x" * 10_000_000)
     host = parse_address(room.endpoint.address)
-    lines = [await asyncio.open_connection(*host, limit=1) for _ in range(2 * files.AT_ONCE)]
+    lines = [await asyncio.open_connection(*host, limit=1) for _ in range(2 * files.MAX_TRANSFERS)]
     ask = f"GET /{room.endpoint.secret}/{EXPLORER_PATH} HTTP/1.1\r\nHost: {room.endpoint.address}\r\n\r\n"
     for _, writer in lines:
         writer.write(ask.encode())

@@ -43,8 +43,8 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
         app.actions.run_typed(Trusted("share commands"))
         assert "need an encrypted room" in app.state.last_command.answer.text
         room = await app.sharing.begin("127.0.0.1", tls="")
-        assert room.place.link.startswith("https://")
-        async with line_to(room.place) as line:
+        assert room.endpoint.link.startswith("https://")
+        async with line_to(room.endpoint) as line:
             assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
             app.actions.run_typed(Trusted("share commands"))
             await show(pilot)
@@ -61,7 +61,7 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
 async def test_without_tls_a_command_ends_the_connection(room):
     lab = FakeLab()
     room.commands.handler = lab.command
-    async with line_to(room.place) as line:
+    async with line_to(room.endpoint) as line:
         with suppress(ConnectionClosed):
             assert await give(line, "kill 1") is None
     assert lab.commands == []
@@ -70,20 +70,20 @@ async def test_without_tls_a_command_ends_the_connection(room):
 async def test_a_room_gives_one_command_at_a_time(encrypted, monkeypatch):
     monkeypatch.setattr(commands, "PAUSE", 3600)
     encrypted.commands.handler = FakeLab().command
-    async with line_to(encrypted.place) as one, line_to(encrypted.place) as other:
+    async with line_to(encrypted.endpoint) as one, line_to(encrypted.endpoint) as other:
         assert await give(one, "kill 1") == "done"
-        assert "somebody else was faster" in await give(other, "kill 2")
+        assert "another guest was faster" in await give(other, "kill 2")
 
 
 async def test_handshakes_that_never_end_make_room_for_guests(encrypted, monkeypatch):
     monkeypatch.setattr(room_module, "MAX_CONNECTIONS", 2)
-    where = encrypted.place.sockets[0].getsockname()
+    where = encrypted.endpoint.sockets[0].getsockname()
     strangers = [await asyncio.open_connection(*where) for _ in range(3)]
     strangers[2][1].write(b"GET / HTTP/1.1\r\n\r\n")
     for reader, _ in strangers[::2]:
         with suppress(ConnectionError):
             assert b"raftviz" not in await reader.read()
-    async with line_to(encrypted.place) as line:
+    async with line_to(encrypted.endpoint) as line:
         assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
     for _, writer in strangers:
         writer.close()
@@ -103,7 +103,7 @@ async def test_a_browser_gives_a_command(encrypted, tmp_path):
     def visit():
         with browser(tmp_path) as page:
             page.ask("Security.setIgnoreCertificateErrors", ignore=True)
-            page.open(encrypted.place.link)
+            page.open(encrypted.endpoint.link)
             page.until("document.querySelector('#command:not([hidden])')")
             page.evaluate("typed.value = 'kill leader'; typed.form.requestSubmit()")
             page.until("answered.textContent === '✓ done'")
@@ -112,7 +112,7 @@ async def test_a_browser_gives_a_command(encrypted, tmp_path):
     encrypted.commands.handler = lab.command
     visiting = asyncio.create_task(asyncio.to_thread(visit))
     while not visiting.done():
-        encrypted.show(lambda: RED, "")
+        encrypted.send_screen(lambda: RED, "")
         await asyncio.wait({visiting}, timeout=0.1)
     visiting.result()
     assert lab.commands == ["kill leader"]

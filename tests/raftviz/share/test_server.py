@@ -253,4 +253,4 @@ def test_an_address_that_will_not_do_is_told_with_one_that_will(address: str, wh
     with pytest.raises(ShareError) as told:
         listen(address)
     assert str(told.value).startswith(why)
-    assert "this machine has" in str(told.value)
+    assert "this host has" in str(told.value)

@@ -36,8 +36,8 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
     ("address", "why"),
     [
         ("?lesson=figure-9", "did you mean figure-8?"),
-        ("?play=figure-9", "there is no story 'figure-9'; there are clock-skew"),
-        ("?play=/etc/passwd", "there is no story"),
+        ("?play=figure-9", "there is no scenario 'figure-9'; there are clock-skew"),
+        ("?play=/etc/passwd", "there is no scenario"),
         ("?play=split-vote&servers=2", "split-vote, line 7: there is no S3 in a cluster of 2"),
         ("?seed=x", "Invalid value for '--seed'"),
         ("?lesson=figure-8&step=last", "'last' is not a step"),
