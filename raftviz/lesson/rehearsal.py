@@ -16,6 +16,7 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.run import LessonRun, SceneError
 from raftviz.model.checkers.safety import SafetyProperty
+from raftviz.model.events import CommandGiven
 from raftviz.model.view import ClusterView
 
 BROKEN_RULE_TIMEOUT = 2.0
@@ -27,6 +28,10 @@ class _Rehearsal:
 
     def __init__(self, lesson: Lesson, lab: Lab, rules: int) -> None:
         self._rules = rules
+        self._broke_rule = False
+        """Whether a ``break`` command has succeeded in the current step."""
+        self._goal_errors: list[SceneError] = []
+        """The errors from evaluating the current step's goal."""
         self.lesson = lesson
         self.lab = lab
         self.view = ClusterView()
@@ -45,11 +50,17 @@ class _Rehearsal:
         while events := await self.lab.next_events():
             for event in events:
                 self.view.apply(event)
-            self.run.view_changed()
+                if isinstance(event.what, CommandGiven) and event.what.ok:
+                    self._broke_rule |= event.what.text.startswith("break ")
+            try:
+                self.run.view_changed()
+            except SceneError as error:  # keep following, or the next step would wait for ever
+                self._goal_errors.append(error)
 
     async def play(self, index: int) -> str | None:
         """Play a step to its end. Return its problem, or None if it has none."""
         step = self.lesson.steps[index]
+        self._goal_errors.clear()
         try:
             await self.run.go(index)
             self._answer(step)
@@ -60,7 +71,9 @@ class _Rehearsal:
             if rest := await self.run.solve():
                 return f"its goal is reached too early, before `{rest[0]}` of its solution"
         except SceneError as error:
-            return str(error).partition(": ")[2]
+            return error.problem
+        if self._goal_errors:
+            return self._goal_errors[0].problem
         if not step.rule or self._rules == 0:
             return None
         self._rules -= 1
@@ -76,6 +89,7 @@ class _Rehearsal:
 
     async def _play_with_broken_rule(self, step: Step, index: int) -> str | None:
         """Play a step with its rule broken. It must fail or violate a safety property."""
+        self._broke_rule = False
         self.run = LessonRun(
             self.lesson, self.lab, self.view, patience=BROKEN_RULE_TIMEOUT, without=step.rule
         )
@@ -83,8 +97,8 @@ class _Rehearsal:
             await self.run.go(index)
             await self.run.solve()
         except SceneError as error:
-            problem = str(error).partition(": ")[2]
-            return problem if problem.startswith(f"`break {step.rule}`") else None
+            # The step is expected to fail, but only after the rule was really broken.
+            return None if self._broke_rule else error.problem
         finally:
             self.run = LessonRun(self.lesson, self.lab, self.view)
         if any(one.value in self.view.verdicts for one in SafetyProperty):

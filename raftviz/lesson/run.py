@@ -32,6 +32,9 @@ SETTLE_WITHIN = 10.0
 class SceneError(Exception):
     """A step's scene or solution failed. The message names the command and the reason."""
 
+    problem = ""
+    """The message without the step's number."""
+
 
 class LessonRun:
     """The state of one reader's pass through a lesson.
@@ -257,17 +260,22 @@ class LessonRun:
         yield f"wait {condition} within {format_duration(self._patience)}"
 
     def _error(self, what: str, reason: str) -> SceneError:
-        return SceneError(f"{self.progress}: `{' '.join(what.split())}` {reason}")
+        return self._scene_error(f"`{' '.join(what.split())}` {reason}")
+
+    def _scene_error(self, problem: str) -> SceneError:
+        error = SceneError(f"{self.progress}: {problem}")
+        error.problem = problem
+        return error
 
     async def _play(self, *lines: str) -> None:
         """Run a script in the lab and wait until the view has its events. Raises SceneError."""
         script = "".join(f"{on_one_line(line)}\n" for line in lines)
         answer = await self._lab.command(script)
-        if not answer.ok:
-            raise SceneError(f"{self.progress}: {answer.text}")
         while self._view.sequence < answer.sequence:
             self._changed.clear()
             await self._changed.wait()
+        if not answer.ok:
+            raise self._scene_error(answer.text)
 
 
 def _compile(advice: tuple[Advice, ...]) -> list[tuple[Condition, str]]:

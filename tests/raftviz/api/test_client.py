@@ -1,4 +1,4 @@
-"""The way between a viewer and a laboratory: attaching, watching, leaving, and abusing it."""
+"""The way between a viewer and a lab: attaching, watching, leaving, and abusing it."""
 
 import asyncio
 import json
@@ -50,7 +50,7 @@ from raftviz.model.view import ClusterView
 
 pytestmark = pytest.mark.processes
 
-# --- Real laboratories -----------------------------------------------------------------------
+# --- Real labs -----------------------------------------------------------------------
 
 
 async def test_spawn_returns_with_all_servers_up_and_close_leaves_none(start_lab):
@@ -89,7 +89,7 @@ async def test_a_viewer_that_comes_late_sees_the_same_and_may_leave_again(start_
     await lab.do("resume 3")
 
 
-async def test_after_the_story_so_far_events_are_numbered_without_a_gap(start_lab):
+async def test_after_the_initial_state_events_are_numbered_without_a_gap(start_lab):
     lab = await start_lab(seed=2, servers=3)
     await lab.leader()
     await lab.do("kill all")
@@ -100,7 +100,7 @@ async def test_after_the_story_so_far_events_are_numbered_without_a_gap(start_la
     assert isinstance(lab.events[-1].what, CommandGiven)
 
 
-async def test_kept_data_serves_the_next_laboratory(start_lab, tmp_path):
+async def test_kept_data_serves_the_next_lab(start_lab, tmp_path):
     first = await start_lab(servers=1, directory=Trusted(tmp_path / "data"))
     await first.do("put x 1")
     await first.close()
@@ -108,7 +108,7 @@ async def test_kept_data_serves_the_next_laboratory(start_lab, tmp_path):
     assert await second.do("get x") == "x is 1"
 
 
-async def test_a_laboratory_that_cannot_start_says_why(tmp_path):
+async def test_a_lab_that_cannot_start_says_why(tmp_path):
     (tmp_path / "data").write_text("in the way")
     before = set(psutil.Process().children())  # other tests keep some to start servers from
     with pytest.raises(LabError, match=r"did not start: .*data"):
@@ -118,12 +118,12 @@ async def test_a_laboratory_that_cannot_start_says_why(tmp_path):
     ] == []
 
 
-async def test_nobody_answers_where_no_laboratory_is(tmp_path):
+async def test_attaching_to_a_missing_lab_fails(tmp_path):
     with pytest.raises(LabError, match="no lab answers at"):
         await LabClient.attach(tmp_path / "nothing")
 
 
-async def test_when_the_laboratory_is_killed_its_viewer_is_told(start_lab):
+async def test_a_viewer_learns_that_its_lab_was_killed(start_lab):
     lab = await start_lab(servers=1)
     asking = asyncio.ensure_future(lab.client.command("wait"))
     await asking
@@ -133,7 +133,7 @@ async def test_when_the_laboratory_is_killed_its_viewer_is_told(start_lab):
     assert (await lab.client.command("kill 1")).text == "the lab ended"
 
 
-def test_options_survive_their_way_to_the_laboratory():
+def test_options_survive_their_way_to_the_lab():
     own = (Program(2, "./server --fast"),)
     options = LabOptions(
         3, 0.5, 0.02, (0.2, 0.4), 0.1, 7, Trusted(Path("/tmp/x")), programs=Trusted(own)
@@ -159,7 +159,7 @@ OTHERWISE = {
 }
 
 
-def test_two_laboratories_that_were_asked_for_different_things_begin_with_different_events():
+def test_different_options_give_different_first_events():
     plain = LabOptions(seed=1)
     told = {name: started_event(replace(plain, **{name: it})) for name, it in OTHERWISE.items()}
     own = {"programs": OTHERWISE["programs"]}
@@ -184,12 +184,12 @@ def test_two_laboratories_that_were_asked_for_different_things_begin_with_differ
     ],
 )
 def test_options_that_cannot_work_are_refused_with_a_reason(wrong):
-    with pytest.raises(ValueError, match=r"not -?\d|cannot take|do not fit"):
+    with pytest.raises(ValueError, match=r"not -?\d|must be finite|do not fit"):
         LabOptions(**wrong)
 
 
 @pytest.mark.parametrize("line", ["", "{", "[]", "{}", '{"servers": 5}', "7"])
-def test_what_are_no_options_is_refused(line):
+def test_malformed_options_are_refused(line):
     with pytest.raises(ValueError, match=r"invalid lab options|Expecting"):
         LabOptions.from_json(line)
 
@@ -208,7 +208,7 @@ async def test_unusable_options_are_no_traceback():
     assert err.count(b"\n") == 1
 
 
-async def test_a_laboratory_ends_when_its_starter_lets_go_though_nobody_ever_attached():
+async def test_a_lab_without_viewers_exits_when_its_stdin_closes():
     process = await asyncio.create_subprocess_exec(
         *LabClient.COMMAND, stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE
     )
@@ -328,7 +328,7 @@ async def test_a_command_that_cannot_be_sent_is_refused_and_the_next_one_is_not(
     ],
     ids=lambda told: type(getattr(told, "what", told)).__name__,
 )
-def test_a_viewer_hears_that_time_runs_as_fast_as_it_can(told):
+def test_a_viewer_learns_that_time_runs_as_fast_as_possible(told):
     assert decode_frame(encode_frame(told)) == told
 
 
@@ -362,14 +362,14 @@ async def test_the_lab_is_abandoned_when_its_last_owner_has_gone(room):
         await room.abandoned.wait()
 
 
-async def test_a_viewer_that_does_not_read_is_let_go_and_nobody_waits_for_it(room, monkeypatch):
+async def test_a_viewer_that_does_not_read_is_disconnected_and_blocks_nothing(room, monkeypatch):
     monkeypatch.setattr(viewers_module, "MAX_UNSENT", 100_000)
     deaf, good = await Guest.enter(room, Attach(False)), await Guest.enter(room, Attach(True))
     for guest in (deaf, good):
         await guest.until(Event)
     deaf.transport.pause_reading()
     for _ in range(100):
-        room.stream.tell(Warned("x" * 10_000))
+        room.stream.emit(Warned("x" * 10_000))
         await good.until(Event)
     assert len(room.viewers._attached) == 1
     deaf.transport.resume_reading()
@@ -388,14 +388,14 @@ async def test_a_viewer_that_falls_behind_is_reported_once_until_it_has_caught_u
     for times in (1, 2):
         slow.transport.pause_reading()
         for _ in range(100):
-            room.stream.tell(Warned("x" * 10_000))
+            room.stream.emit(Warned("x" * 10_000))
             await good.until(Event)
         assert room.times_late == times
         slow.transport.resume_reading()
-        room.stream.tell(Warned(f"last {times}"))
+        room.stream.emit(Warned(f"last {times}"))
         while (await slow.until(Event)).what != Warned(f"last {times}"):
             pass
-        room.stream.tell(Warned("it has caught up"))
+        room.stream.emit(Warned("it has caught up"))
         await slow.until(Event)
 
 
@@ -432,15 +432,13 @@ async def test_a_viewer_that_is_behind_brings_fast_time_back_to_real_time():
     assert told[2:] == [slowed, warned]
 
 
-async def test_a_client_whose_events_nobody_takes_reads_no_further_until_they_are_taken(
-    room, monkeypatch
-):
+async def test_a_client_pauses_reading_while_its_events_are_unread(room, monkeypatch):
     monkeypatch.setattr(api, "MAX_UNREAD_EVENTS", 10)
     client = await LabClient.attach(room.path)
     await client.command("a command waits for its answer, however much lies before it")
     total = 2000
     for _ in range(total):
-        room.stream.tell(Warned("x" * 1000))
+        room.stream.emit(Warned("x" * 1000))
         await asyncio.sleep(0)
     assert len(client._connection.events) < total / 2
     seen = 0
@@ -490,16 +488,16 @@ async def test_waiting_for_a_moment_follows_the_clock_however_it_is_set():
     assert time.clock.now() == 100.0, "never back"
 
 
-# --- A laboratory that does not start ----------------------------------------------------------
+# --- A lab that does not start ----------------------------------------------------------
 
 
-async def test_a_laboratory_whose_process_cannot_be_started_says_why(monkeypatch):
+async def test_a_lab_whose_process_cannot_be_started_says_why(monkeypatch):
     monkeypatch.setattr(LabClient, "COMMAND", ("/nowhere",))
     with pytest.raises(LabError, match="the lab did not start: No such file"):
         await LabClient.spawn(LabOptions())
 
 
-async def test_a_laboratory_in_one_process_whose_server_does_not_start_says_why(monkeypatch):
+async def test_a_lab_in_one_process_whose_server_does_not_start_says_why(monkeypatch):
     async def fail(self, server, *_):
         raise ServerStartError(server, "no room")
 
@@ -509,7 +507,7 @@ async def test_a_laboratory_in_one_process_whose_server_does_not_start_says_why(
 
 
 @pytest.mark.processes
-async def test_what_is_told_between_two_turns_bears_the_time_of_the_laboratory(start_lab):
+async def test_events_emitted_between_two_turns_have_the_time_of_the_lab(start_lab):
     lab = await start_lab(seed=1, servers=1, rate=0)
     guest = socket.socket(socket.AF_UNIX)
     guest.connect(str(lab.client.socket))
@@ -521,18 +519,18 @@ async def test_what_is_told_between_two_turns_bears_the_time_of_the_laboratory(s
     assert lab.view.time == 0
 
 
-def test_a_forked_laboratory_starts_while_its_viewer_is_busy() -> None:
+def test_a_forked_lab_starts_while_its_viewer_is_busy() -> None:
     """The explorer loads its screen meanwhile, and looks at nothing else."""
     viewer = """if True:
         import asyncio, os, psutil, time
-        from raftviz.lab.__main__ import live_forked
+        from raftviz.lab.__main__ import run_forked
         from raftviz.lab.api import LabClient, LabOptions
 
         async def main():
-            start = asyncio.create_task(LabClient.spawn(LabOptions(), forked=live_forked))
+            start = asyncio.create_task(LabClient.spawn(LabOptions(), forked=run_forked))
             await asyncio.sleep(0)
-            [laboratory] = psutil.Process().children()
-            while len(laboratory.children(recursive=True)) < 6:
+            [lab] = psutil.Process().children()
+            while len(lab.children(recursive=True)) < 6:
                 time.sleep(0.01)  # and not in the loop
             os._exit(0)
 

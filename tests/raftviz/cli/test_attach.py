@@ -1,4 +1,4 @@
-"""A running laboratory from another terminal: found, commanded, watched."""
+"""A running lab from another terminal: found, commanded, watched."""
 
 import asyncio
 import os
@@ -19,7 +19,7 @@ pytestmark = pytest.mark.processes
 
 @pytest.fixture
 def apart(monkeypatch):
-    """A temporary directory in which no other laboratory runs."""
+    """A temporary directory in which no other lab runs."""
     with tempfile.TemporaryDirectory(prefix="apart") as directory:
         monkeypatch.setenv("TMPDIR", directory)
         yield directory
@@ -59,7 +59,7 @@ async def test_the_one_that_runs_is_found_and_of_several_the_one_that_is_named(a
     assert await raftviz("do", "kill", "1") == (2, "no lab is running; start one with raftviz")
 
 
-async def test_who_watches_sees_everything_and_commands_nothing(start_lab):
+async def test_a_watcher_gets_all_events_and_its_commands_are_refused(start_lab):
     lab = await start_lab(servers=3, rate=0)
     watcher = await LabClient.attach(lab.client.socket, watching=True)
     answer = await watcher.command("kill 1")
@@ -78,7 +78,7 @@ async def test_who_watches_sees_everything_and_commands_nothing(start_lab):
 
 
 @pytest.mark.slow
-async def test_ctrl_c_stops_a_fork_and_the_present_goes_on(apart, start_lab):
+async def test_ctrl_c_cancels_a_fork_and_the_cluster_keeps_running(apart, start_lab):
     lab = await start_lab(servers=3, seed=5)
     await lab.do("\nwait leader != 0\nput x 1\nwait 20s\nfreeze")
     process = await asyncio.create_subprocess_exec(
@@ -93,7 +93,7 @@ async def test_ctrl_c_stops_a_fork_and_the_present_goes_on(apart, start_lab):
     assert await lab.do("get x") == "x is 1"
 
 
-async def test_it_is_told_in_sentences_where_there_is_no_terminal(apart, start_lab):
+async def test_watch_plain_prints_sentences_without_a_terminal(apart, start_lab):
     lab = await start_lab(servers=1, rate=0)
     words = (sys.executable, "-m", "raftviz", "watch", "--plain")
     process = await asyncio.create_subprocess_exec(*words, stdin=DEVNULL, stdout=PIPE)

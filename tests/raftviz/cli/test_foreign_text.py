@@ -1,4 +1,4 @@
-"""Lessons and scenarios come from anywhere: whatever is in one, it is read or refused in words."""
+"""Lessons and scenarios come from anywhere: each is either read or refused with a message."""
 
 from hypothesis import given
 from hypothesis import strategies as st
@@ -36,7 +36,9 @@ def spoilt(text: str, mistakes: list[Mistake]) -> bytes:
 
 
 @given(st.sampled_from([*LESSONS]), MISTAKES)
-def test_every_mistake_in_a_lesson_is_told_in_words(name: str, mistakes: list[Mistake]) -> None:
+def test_every_mistake_in_a_lesson_gets_an_error_message(
+    name: str, mistakes: list[Mistake]
+) -> None:
     raw = spoilt(LESSONS[name], mistakes)
     try:
         read(name, raw, f"{name}.md")
@@ -46,7 +48,9 @@ def test_every_mistake_in_a_lesson_is_told_in_words(name: str, mistakes: list[Mi
 
 
 @given(st.sampled_from([*SCENARIOS]), MISTAKES)
-def test_every_mistake_in_a_scenario_is_told_in_words(name: str, mistakes: list[Mistake]) -> None:
+def test_every_mistake_in_a_scenario_gets_an_error_message(
+    name: str, mistakes: list[Mistake]
+) -> None:
     raw = spoilt(SCENARIOS[name], mistakes)
     try:
         options(raw)

@@ -64,7 +64,7 @@ def test_without_a_command_the_explorer_opens(screen: Screen) -> None:
     assert screen.shown == [(LabOptions(rate=0.1), None)], "slow enough to see an election"
 
 
-def test_what_a_killed_laboratory_left_is_removed_when_the_explorer_ends(
+def test_what_a_killed_lab_left_is_removed_when_the_explorer_ends(
     screen: Screen, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     shown: list[int] = []
@@ -190,7 +190,7 @@ def test_a_wrong_option_is_named(screen: Screen, option: list[str], complaint: s
 
 
 @pytest.mark.parametrize("arguments", [[], ["lesson", "elections"]])
-def test_without_a_terminal_it_says_what_works_there(arguments: list[str]) -> None:
+def test_without_a_terminal_an_alternative_is_suggested(arguments: list[str]) -> None:
     found = raftviz(*arguments)
     assert found.exit_code == 2
     assert "raftviz run FILE" in found.stderr
@@ -231,7 +231,7 @@ def test_a_command_that_there_is_not_is_wrong_usage() -> None:
         ["run", "x" * 5000],
     ],
 )
-def test_what_is_long_is_not_repeated_whole(arguments: list[str]) -> None:
+def test_long_arguments_are_truncated_in_errors(arguments: list[str]) -> None:
     found = raftviz(*arguments)
     assert found.exit_code == 2
     assert "xxx…" in found.stderr
@@ -302,7 +302,7 @@ def test_an_unusable_script_starts_nothing(monkeypatch: pytest.MonkeyPatch, tmp_
     assert "standard input:1:6: there is no S4 in a cluster of 3" in found.stderr
 
 
-def test_a_laboratory_that_does_not_start_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_lab_that_does_not_start_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
     async def run_batch(options: LabOptions, *rest: object) -> None:
         raise LabError("no \x1bspace left")
 
@@ -339,7 +339,7 @@ HEAD = "#!/usr/bin/env -S raftviz run --servers 3 --seed 7 --pre-vote --one-entr
         ),
     ],
 )
-def test_a_script_says_how_it_is_run_unless_one_says_otherwise(
+def test_the_command_line_overrides_the_options_of_a_script(
     arguments: list[str], options: LabOptions, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     asked = []
@@ -366,7 +366,7 @@ def test_a_script_says_how_it_is_run_unless_one_says_otherwise(
         ("--help", "No such option"),
     ],
 )
-def test_a_wrong_first_line_of_a_script_is_said_to_be_so(words: str, reason: str) -> None:
+def test_an_invalid_first_line_of_a_script_is_reported(words: str, reason: str) -> None:
     found = raftviz("run", "-", given=f"#!raftviz run {words}\nkill 1")
     assert found.exit_code == 2
     assert found.output.startswith("standard input:1:1: ")
@@ -424,7 +424,7 @@ def test_a_shell_completes_words(
     assert {row.partition(",")[2] for row in run.output.splitlines() if row} == words
 
 
-def test_a_laboratory_that_runs_is_opened_or_watched(
+def test_a_lab_that_runs_is_opened_or_watched(
     screen: Screen, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     labs: dict[str, Path] = {}

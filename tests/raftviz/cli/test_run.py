@@ -229,7 +229,7 @@ def test_an_interrupted_script_leaves_no_process(number: signal.Signals, tmp_pat
     process.stderr.close()
 
 
-def test_what_a_program_has_started_ends_when_the_laboratory_is_killed(tmp_path: Path) -> None:
+def test_what_a_program_has_started_ends_when_the_lab_is_killed(tmp_path: Path) -> None:
     program = f"""1=sh -c 'sleep 1000 & exec {sys.executable} -m raft serve "$@"' sh"""
     with start("--servers", "1", "--program", program, "-", TMPDIR=str(tmp_path)) as process:
         assert process.stdin is not None

@@ -119,7 +119,7 @@ def test_a_figure_may_begin_and_end_at_zero(tmp_path):
     assert "both near, 0" in result.output
 
 
-def test_a_picture_that_cannot_be_written_takes_no_result_away(tmp_path):
+def test_an_unwritable_chart_loses_no_result(tmp_path):
     result, _ = run(tmp_path, FAILOVER, "--trials", "1", "--svg", str(tmp_path / "none" / "t.svg"))
     assert result.exit_code == 1
     assert "No such file or directory" in result.output
@@ -143,7 +143,7 @@ def test_figure_16_comes_out_as_in_the_paper():
     assert "Assumed: " in said
 
 
-def test_what_a_terminal_would_obey_is_only_shown(tmp_path):
+def test_terminal_control_characters_are_escaped(tmp_path):
     picture = tmp_path / "t.svg"
     text = FAILOVER.replace("nobody", r"\u001b]0;nobody\u0007").replace("slow", r"\u202eslow")
     result, _ = run(tmp_path, text, "--trials", "1", "--svg", str(picture))
@@ -163,7 +163,7 @@ def test_a_file_that_is_no_table_is_refused(tmp_path):
 
 
 @pytest.mark.parametrize("victim", ["mine.toml", "t.csv"])
-def test_the_picture_does_not_overwrite_an_input(tmp_path, victim):
+def test_the_chart_does_not_overwrite_an_input(tmp_path, victim):
     (tmp_path / "t.csv").write_text("line,x,trial,value,commands\n")
     result, rows = run(tmp_path, FAILOVER, "--trials", "1", "--svg", str(tmp_path / victim))
     assert result.exit_code == 2
@@ -283,7 +283,7 @@ def test_a_series_without_results_has_dashes_in_their_place():
         (WRITES, "1 2 90ms", "1 2 {y}ms", 19, "{y}ms"),
     ],
 )
-def test_what_is_wrong_is_said_with_its_line(text, before, wrong, line, reason):
+def test_an_error_is_reported_with_its_line(text, before, wrong, line, reason):
     with pytest.raises(LessonError) as error:
         parse("mine", text.replace(before, wrong))
     assert reason in str(error.value)

@@ -32,7 +32,7 @@ STORY = "wait leader != 0\nput x 1\nkill leader\nwait leader != 0\nput x 2\nwait
 
 
 def record(path, *scripts, **options):
-    """Let a laboratory carry out scripts, and record it."""
+    """Run scripts in a lab and record them."""
 
     async def main(lab):
         for script in scripts:
@@ -107,7 +107,7 @@ def test_a_trace_has_slices_that_do_not_overlap_and_arrows_between_them(recordin
         assert any(name.startswith(begun) for name in names)
 
 
-def test_a_picture_shows_a_moment_as_the_explorer_does(recording):
+def test_a_screenshot_shows_a_moment_as_the_explorer_does(recording):
     def text(*options):
         picture = export(recording, "svg", *options)
         return "".join(ElementTree.fromstring(picture).itertext()).replace("\xa0", " ")
@@ -129,13 +129,13 @@ def test_a_picture_shows_a_moment_as_the_explorer_does(recording):
         ([], "Missing option '--to'"),
     ],
 )
-def test_what_cannot_be_exported_is_refused_in_words(recording, options, reason):
+def test_an_impossible_export_gets_an_error_message(recording, options, reason):
     result = raftviz("export", str(recording), *options)
     assert result.exit_code == 2
     assert reason in result.stderr
 
 
-def test_what_is_no_recording_is_refused_in_words():
+def test_a_file_that_is_no_recording_gets_an_error_message():
     result = raftviz("export", __file__, "--to", "json")
     assert result.exit_code == 2
     assert result.stderr == f"{__file__}: it is not a recording of raftviz\n"
@@ -199,7 +199,7 @@ def test_the_first_difference_is_named_and_both_runs_are_summed_up(recording, tm
     assert re.search(r"promises violated +none +none\n", said)
 
 
-def test_a_run_is_the_same_as_its_json_and_whoever_goes_on_longer_is_named(recording, tmp_path):
+def test_a_run_matches_its_json_and_the_longer_run_is_named(recording, tmp_path):
     lines = export(recording, "json").splitlines(keepends=True)
     whole, half = tmp_path / "whole.json", tmp_path / "half.json"
     whole.write_text("".join(lines))
@@ -207,7 +207,7 @@ def test_a_run_is_the_same_as_its_json_and_whoever_goes_on_longer_is_named(recor
     assert compare(recording, whole)[1].startswith("both runs match: ")
     status, said = compare(half, whole)
     assert status == 0
-    assert "only one goes on:\n  whole.json: 00:0" in said
+    assert "only one continues:\n  whole.json: 00:0" in said
     whole.write_text("{}\n")
     reason = "it is not an event as JSON: sequence is missing"
     assert compare(whole, half) == (2, f"{whole}, line 1: {reason}\n")
@@ -248,7 +248,7 @@ def test_a_recorded_run_is_compared_with_what_it_would_have_been(recording, tmp_
         (["--if", ""], "expected a change"),
     ],
 )
-def test_what_cannot_be_otherwise_is_said(recording, options, reason):
+def test_an_invalid_change_is_reported(recording, options, reason):
     result = raftviz("compare", str(recording), *options)
     assert result.exit_code == 2
     assert reason in result.stderr
@@ -319,7 +319,7 @@ def test_a_command_that_fails_in_one_run_only_is_named(tmp_path):
     assert raftviz("compare", *map(str, files)).stdout.endswith("kept: `restart 2` failed\n")
 
 
-def test_a_moment_can_be_a_picture_in_pixels(recording, tmp_path, monkeypatch):
+def test_a_moment_can_be_exported_as_png(recording, tmp_path, monkeypatch):
     file = tmp_path / "run.png"
     export(recording, "png", "--output", str(file))
     assert file.read_bytes().startswith(b"\x89PNG\r\n")

@@ -26,7 +26,7 @@ def wrong_with(name: str, *, seed: int | None = None, **how: Any) -> list[str]:
 
 
 @pytest.mark.parametrize("name", lesson.names())
-def test_every_step_can_be_done_also_by_whoever_goes_back_to_it(name: str) -> None:
+def test_every_step_can_be_solved_in_either_order(name: str) -> None:
     assert wrong_with(name, rules=name in ("elections", "figure-8"), backwards=True) == []
 
 

@@ -41,7 +41,7 @@ leader = 2
 scene = ["kill 1", "wait leader != 0 within 2s"]
 goal = "alive == 3"
 task = "Bring S1 back."
-hints = ["Look at S1.", { when = "rate == 0.0", text = "Time stands still." }]
+hints = ["Look at S1.", { when = "rate == 0.0", text = "Time is frozen." }]
 lost = [{ when = "term > 5", text = "Too late." }]
 notes = "Ask who disagrees."
 settings = "delay 20ms"
@@ -76,7 +76,7 @@ def with_step(block: str) -> str:
     return FRONT + STEP.format(block)
 
 
-def test_everything_that_a_lesson_says_is_read() -> None:
+def test_every_key_of_a_lesson_is_parsed() -> None:
     read = parse("name", WHOLE, "name.md")
     assert (read.name, read.title, read.servers, read.rate) == ("name", "A title", 3, 0.05)
     first, second = read.steps
@@ -86,7 +86,7 @@ def test_everything_that_a_lesson_says_is_read() -> None:
     assert first.goal == "alive == 3"
     assert first.hints == (
         Advice("Look at S1."),
-        Advice("Time stands still.", "rate == 0.0"),
+        Advice("Time is frozen.", "rate == 0.0"),
     )
     assert first.lost == (Advice("Too late.", "term > 5"),)
     assert first.notes == "Ask who disagrees."
@@ -134,7 +134,7 @@ def test_a_mistake_in_a_command_has_its_column() -> None:
         parse("name", with_step('scene = [\n  "heal 1 x",\n]'), "name.md")
 
 
-def test_what_is_not_said_has_a_default() -> None:
+def test_omitted_keys_have_defaults() -> None:
     read = parse("name", FRONT + "## Step\nText.", "name.md")
     assert (read.servers, read.rate) == (5, 1.0)
 
@@ -336,12 +336,12 @@ def test_the_lessons_that_came_with_the_program_are_found() -> None:
     assert len(places) == len(set(places))
 
 
-def test_a_misspelt_lesson_is_told_the_right_name() -> None:
+def test_a_misspelt_lesson_name_gets_a_suggestion() -> None:
     with pytest.raises(LessonError, match="did you mean elections"):
         lesson.load("election")
 
 
-def test_a_file_without_its_ending_is_told_its_name(
+def test_a_file_name_without_its_suffix_gets_a_suggestion(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -368,7 +368,7 @@ def test_a_file_that_begins_with_a_byte_order_mark_is_read(tmp_path: Path) -> No
     assert lesson.load(str(file)).steps == parse("notepad", WHOLE, "notepad.md").steps
 
 
-def test_a_file_that_is_not_there_is_said_so(tmp_path: Path) -> None:
+def test_a_missing_file_is_reported(tmp_path: Path) -> None:
     with pytest.raises(LessonError, match=r"gone\.md, line 1: cannot be read: No such file"):
         lesson.load(str(tmp_path / "gone.md"))
 

@@ -10,7 +10,7 @@ from raftviz.lesson.progress import MAX_BYTES, LessonProgress, ProgressStore
 HALF = LessonProgress("Two", frozenset({"One", "Two"}), {"One": 1})
 
 
-def test_what_was_kept_is_found_again(tmp_path: Path) -> None:
+def test_saved_progress_is_loaded(tmp_path: Path) -> None:
     file = tmp_path / "new folder" / "lessons.json"
     ProgressStore(file).save("a", HALF)
     ProgressStore(file).save("b", LessonProgress("Three"))

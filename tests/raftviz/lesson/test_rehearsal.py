@@ -1,4 +1,4 @@
-"""What ``raftviz lesson check`` finds that the text of a lesson does not tell."""
+"""What ``raftviz lesson check`` finds that parsing a lesson does not."""
 
 import pytest
 
@@ -31,6 +31,7 @@ S1 leads.
             "`expect leader == 0` failed",
         ),
         ("goal", 'scene = ["put x 1"]\ngoal', "its goal holds before the reader has done anything"),
+        ("== 2", "== 2 && leader < 'S1'", "`s1.last_index == 2 && leader < 'S1'` cannot be eval"),
         ("put x 1", "freeze", "`s1.last_index == 2` does not come true by the solution"),
         (
             'x 1"',
@@ -45,7 +46,7 @@ S1 leads.
         ),
     ],
 )
-def test_what_is_wrong_with_a_step_is_said(right: str, wrong: str, problem: str) -> None:
+def test_the_problem_of_a_step_is_reported(right: str, wrong: str, problem: str) -> None:
     heard: list[str | None] = []
     lesson = parse("writing", WRITE, "writing.md")
     assert rehearse(lesson, lambda step, said: heard.append(said))

@@ -48,5 +48,5 @@ def test_one_refusal_is_enough_as_the_lesson_says(broken: str, is_enough: bool) 
         for reply in replies
         if isinstance(reply, AppendEntriesReply) and isinstance(reply.outcome, Mismatch)
     }
-    # The same refusal again would be the answer to a heartbeat that was already under way.
+    # The same refusal again would be the answer to a heartbeat that was already in flight.
     assert (len(refused) == 1) == is_enough, refused

@@ -1,4 +1,4 @@
-"""A lesson's steps on a laboratory without processes: order, judging, and going anywhere."""
+"""A lesson's steps on a lab without processes: order, goals and navigation."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
@@ -55,7 +55,7 @@ def states(*, leader: int, term: int) -> list[Emitted]:
 
 
 class Stage:
-    """A fake laboratory, its view, and a lesson running on it."""
+    """A fake lab, its view, and a lesson running on it."""
 
     def __init__(self, *steps: Step, without: str = "") -> None:
         self.lab = FakeLab(*cluster(3, leader=1, term=1, log=LOG))
@@ -120,7 +120,7 @@ async def test_a_lesson_can_be_played_without_a_rule(stages) -> None:
     assert stage.lab.commands == [begin, rate, "break vote-twice in 2", *more]
 
 
-async def test_a_step_says_who_shall_lead_and_how_its_cluster_begins(stages) -> None:
+async def test_a_step_chooses_its_leader_and_settings(stages) -> None:
     stage = stages(replace(PLAIN, leader=ServerId(2), settings="servers 3 delay 40ms"))
     await stage.run.go(0)
     assert stage.lab.commands == [
@@ -139,7 +139,7 @@ async def test_a_step_begins_as_if_no_other_had_been_there(stages) -> None:
     assert stage.lab.commands == WHOLE * 2
 
 
-async def test_time_goes_on_at_the_rate_of_the_lesson_after_a_scene_that_stops_it(stages) -> None:
+async def test_time_resumes_at_the_rate_of_the_lesson_after_a_frozen_scene(stages) -> None:
     stage = stages(replace(PLAIN, scene=("freeze",)))
     await stage.run.go(0)
     assert stage.lab.commands == [*WHOLE, "freeze"]
@@ -197,11 +197,11 @@ async def test_going_again_asks_for_the_goal_again(stages) -> None:
     assert stage.run.done == {0}
 
 
-async def test_a_goal_that_cannot_be_judged_says_so_once(stages) -> None:
+async def test_a_goal_that_cannot_be_evaluated_raises_once(stages) -> None:
     stage = stages(replace(KILL, goal='alive == 2 && leader < "S1"'))
     await stage.run.go(0)
     stage.view.apply(Stream().event(exited(2)))
-    with pytest.raises(SceneError, match="cannot be judged"):
+    with pytest.raises(SceneError, match="cannot be evaluated"):
         stage.run.view_changed()
     stage.run.view_changed()
     assert not stage.run.goal_met
@@ -223,7 +223,7 @@ async def test_a_solution_that_solves_nothing_says_so(stages) -> None:
         await stage.run.solve()
 
 
-async def test_whoever_moves_on_does_not_wait(stages) -> None:
+async def test_changing_the_step_does_not_wait_for_the_previous_scene(stages) -> None:
     stage = stages(PLAIN, PLAIN)
     await stage.until(lambda: stage.view.sequence)
     stage.fold.clear()  # so the first scene never gets any further

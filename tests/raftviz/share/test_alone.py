@@ -70,9 +70,9 @@ async def test_a_guest_looks_around_alone_in_the_same_cluster(
 ) -> None:
     monkeypatch.setattr(sharing, "CHAPTER", 1)
     lab = FakeLab(*cluster(5, leader=2, term=3))
-    lab.feed(StepTaught("A lesson", "step 1", "Let them guess."))  # for whoever teaches, only
+    lab.feed(StepTaught("A lesson", "step 1", "Let them guess."))  # only for the teacher
     async with explorer(lab) as pilot:
-        room = await pilot.app.sharing.begin("127.0.0.1", str(folder))
+        room = await pilot.app.sharing.start("127.0.0.1", str(folder))
         before = pilot.app.state.view.sequence
         lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
         lab.feed((4, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
@@ -86,14 +86,16 @@ async def test_a_guest_looks_around_alone_in_the_same_cluster(
         for term in (5, 6):
             lab.feed((1, RoleChanged(Role.LEADER, Term(term), RoleReason.WON_ELECTION)))
             await show(pilot)
-        async with line_to(room.endpoint, EXPLORER_PATH) as line:  # the network was lost for a moment
+        async with line_to(
+            room.endpoint, EXPLORER_PATH
+        ) as line:  # the network was lost for a moment
             again = await until_led(pilot, line, heard, 1)
             assert again.servers == pilot.app.state.view.servers
         assert not (await heard.command("kill 1")).ok
-        assert EXPLORER_PATH in await link_in(await pilot.app.sharing.begin("127.0.0.1"))
+        assert EXPLORER_PATH in await link_in(await pilot.app.sharing.start("127.0.0.1"))
 
 
-def test_time_stands_still_when_the_teacher_has_gone(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_time_freezes_when_the_teacher_disconnects(monkeypatch: pytest.MonkeyPatch) -> None:
     real = SimpleNamespace(monotonic=lambda: 0.0)
     monkeypatch.setattr(watched, "time", real)
     heard, told = WatchedLab(), Stream().events(*cluster(3))
@@ -152,7 +154,7 @@ async def test_a_file_that_was_away_for_a_moment_can_be_had_again(
     assert b" 200 " in (await fetch(room.endpoint, path))[0]
 
 
-async def test_who_does_not_take_a_file_keeps_nobody_from_it(
+async def test_a_stalled_download_blocks_no_other_guest(
     room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(files, "CHUNK_TIMEOUT", 0.05)
@@ -168,14 +170,14 @@ async def test_who_does_not_take_a_file_keeps_nobody_from_it(
     assert body == b""  # there is no head in what was sent
 
 
-def test_a_folder_without_the_page_is_told_with_what_makes_it(tmp_path: Path) -> None:
+def test_a_folder_without_the_page_is_refused_with_a_remedy(tmp_path: Path) -> None:
     with pytest.raises(ShareError, match=r"the explorer's page is not in .*; raftviz page"):
         PageFiles(tmp_path)
     with pytest.raises(ShareError, match=r"cannot read .*: No such file"):
         PageFiles(tmp_path / "x")
 
 
-async def test_without_the_page_nobody_is_led_to_it() -> None:
+async def test_without_the_page_there_is_no_link_to_it() -> None:
     room = await ShareServer.open(listen("127.0.0.1"))
     assert "hidden" in await link_in(room)
     with pytest.raises(InvalidStatus, match="404"):

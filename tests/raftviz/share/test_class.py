@@ -1,4 +1,4 @@
-"""A whole class before one laboratory: 200 telephones by script, and two browsers."""
+"""A whole class before one lab: 200 scripted guests, and two browsers."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from tests.raftviz.web.firefox import FIREFOX, firefox
 
 GUESTS = 200
 LOOKS = 4_000
-"""How often somebody looks whether it is time to go on, twenty times a second."""
+"""The number of polls before a timeout, at twenty per second."""
 NEXT = "\x1b[6~"  # Page Down
 VERDICT = "document.querySelector('#ask p').textContent"
 
 
 @asynccontextmanager
 async def teacher(*arguments: str) -> AsyncIterator[Explorer]:
-    """Run the explorer on a terminal that somebody looks at."""
+    """Run the explorer on a terminal whose output is read."""
     explorer = Explorer(*arguments)
     looks = True
 
@@ -85,7 +85,7 @@ async def listen(one: Guest) -> None:
 
 @pytest.mark.slow
 @pytest.mark.skipif(None in (CHROMIUM, FIREFOX), reason="needs Chromium and Firefox")
-async def test_a_class_predicts_and_five_processes_tell_the_truth(tmp_path: Path) -> None:
+async def test_a_class_votes_on_a_cluster_of_five_processes(tmp_path: Path) -> None:
     profiles = tmp_path / "chromium", tmp_path / "firefox"
     profiles[1].mkdir()
     async with (
@@ -132,7 +132,7 @@ async def test_a_class_predicts_and_five_processes_tell_the_truth(tmp_path: Path
 
 
 @pytest.mark.slow
-async def test_the_cluster_goes_on_under_a_flood_of_garbage() -> None:
+async def test_the_cluster_keeps_running_under_a_flood_of_garbage() -> None:
     async with teacher("share", "--rate", "1") as explorer:
         await until(lambda: "http://" in explorer.shown)
         link = re.search(r"http://(\S+)/(\w+)", explorer.shown)

@@ -39,10 +39,10 @@ async def test_the_teacher_hands_the_cluster_over_and_takes_it_back(monkeypatch)
     lab = FakeLab(*cluster(3, leader=1, term=1))
     async with explorer(lab) as pilot:
         app = pilot.app
-        await app.sharing.begin("127.0.0.1")
+        await app.sharing.start("127.0.0.1")
         app.actions.run_typed(Trusted("share commands"))
         assert "need an encrypted room" in app.state.last_command.answer.text
-        room = await app.sharing.begin("127.0.0.1", tls="")
+        room = await app.sharing.start("127.0.0.1", tls="")
         assert room.endpoint.link.startswith("https://")
         async with line_to(room.endpoint) as line:
             assert await give(line, "kill 1") == commands.NOT_HANDED_OVER
@@ -89,7 +89,7 @@ async def test_handshakes_that_never_end_make_room_for_guests(encrypted, monkeyp
         writer.close()
 
 
-def test_a_file_without_a_certificate_is_refused_in_words(tmp_path):
+def test_a_file_without_a_certificate_gets_an_error_message(tmp_path):
     with pytest.raises(ShareError, match="No such file"):
         tls.from_file(tmp_path / "room.pem")
     (tmp_path / "room.pem").write_text("hello")

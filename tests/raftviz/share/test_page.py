@@ -49,7 +49,7 @@ def visit(link: str, profile: Path) -> tuple[Any, list[str]]:
 
 
 @pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")
-async def test_a_browser_shows_the_picture_and_votes(room: ShareServer, tmp_path: Path) -> None:
+async def test_a_browser_shows_the_screen_and_votes(room: ShareServer, tmp_path: Path) -> None:
     room.ballot.ask(POLL)
     visiting = asyncio.create_task(asyncio.to_thread(visit, room.endpoint.link, tmp_path))
     while not visiting.done():

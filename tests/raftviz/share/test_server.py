@@ -85,7 +85,7 @@ async def test_a_class_of_two_hundred_votes(room: ShareServer) -> None:
         await until(lambda: room.ballot.votes == (67, 67, 66))
 
 
-async def test_who_votes_under_ever_new_names_keeps_nobody_from_voting(
+async def test_voting_under_many_ids_locks_no_guest_out(
     room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("raftviz.share.poll.MAX_GUESTS", 3)
@@ -98,10 +98,10 @@ async def test_who_votes_under_ever_new_names_keeps_nobody_from_voting(
     async with line_to(room.endpoint) as line:
         await line.send("1 0")
         await until(lambda: room.ballot.votes[0] == 1)
-    assert room.ballot.votes == (1, 1, 1), "the early vote of somebody who has left stays"
+    assert room.ballot.votes == (1, 1, 1), "the early vote of a guest who has left stays"
 
 
-async def test_strangers_are_refused(room: ShareServer) -> None:
+async def test_unauthenticated_requests_are_refused(room: ShareServer) -> None:
     async def ask(path: str, host: str) -> bytes:
         reader, writer = await asyncio.open_connection("127.0.0.1", port)
         writer.write(f"GET {path} HTTP/1.1\r\nHost: {host}\r\n\r\n".encode())
@@ -116,7 +116,7 @@ async def test_strangers_are_refused(room: ShareServer) -> None:
     for path in ("/", f"/{place.secret[:-1]}", f"/{place.secret}/x", "/%00"):
         assert b" 404 " in (answer := await ask(path, place.address))
         assert place.secret.encode() not in answer
-    # Somebody's name that leads to this machine: another page could read ours under it.
+    # A foreign name that resolves to this host: another page could read ours under it.
     assert b" 421 " in await ask(f"/{place.secret}", f"rebound.example:{port}")
     for origin in ("http://example.org", "null"):
         with pytest.raises(InvalidStatus, match="403"):
@@ -124,7 +124,7 @@ async def test_strangers_are_refused(room: ShareServer) -> None:
     assert room.guests == 0
 
 
-async def test_who_does_not_read_misses_pictures_and_nobody_waits_for_it(room: ShareServer) -> None:
+async def test_a_slow_guest_skips_frames_and_delays_no_other(room: ShareServer) -> None:
     chance = random.Random(1)
     pictures = [chance.randbytes(30_000).hex() for _ in range(30)]
     async with guest(room.endpoint, max_queue=1) as slow, guest(room.endpoint) as quick:
@@ -144,7 +144,7 @@ async def test_who_does_not_read_misses_pictures_and_nobody_waits_for_it(room: S
         assert slow.heard < quick.heard / 2
 
 
-async def test_who_says_nothing_makes_room_for_a_guest(
+async def test_an_idle_connection_is_evicted_for_a_guest(
     room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr("raftviz.share.server.MAX_CONNECTIONS", 10)
@@ -160,7 +160,7 @@ async def test_who_says_nothing_makes_room_for_a_guest(
             writer.close()
 
 
-def test_a_flood_from_one_address_keeps_nobody_else_out() -> None:
+def test_a_flood_from_one_address_locks_no_other_out() -> None:
     arrivals = ConnectionLimiter()
     allowed = [arrivals.allow("192.0.2.1") for _ in range(5 * BURST)]
     assert all(allowed[:BURST])
@@ -174,7 +174,7 @@ def test_a_flood_from_one_address_keeps_nobody_else_out() -> None:
 GARBAGE = (
     b"",
     b"\0" * 100,
-    b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03",  # somebody speaks TLS
+    b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03",  # a TLS handshake
     b"GET / HTTP/1.1\r\n\r\n",
     b"POST /{secret} HTTP/1.1\r\nHost: {host}\r\nContent-Length: 99999999\r\n\r\n",
     b"GET /{secret} HTTP/1.1\r\nHost: {host}\r\nHost: {host}\r\n\r\n",
@@ -249,7 +249,7 @@ def _spoiled(text: bytes, chance: random.Random) -> bytes:
         ("1.2.3.4:99999", "'1.2.3.4:99999' is not an address"),
     ],
 )
-def test_an_address_that_will_not_do_is_told_with_one_that_will(address: str, why: str) -> None:
+def test_an_unusable_address_is_refused_with_a_suggestion(address: str, why: str) -> None:
     with pytest.raises(ShareError) as told:
         listen(address)
     assert str(told.value).startswith(why)

@@ -46,7 +46,7 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
         ("?lesson=%1b]0;x", r"\x1b]0;x"),
     ],
 )
-def test_what_cannot_be_opened_is_said(address: str, why: str) -> None:
+def test_an_invalid_link_is_reported(address: str, why: str) -> None:
     with pytest.raises(AddressError) as caught:
         parse_link(address)
     assert why in str(caught.value)

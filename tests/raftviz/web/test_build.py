@@ -112,12 +112,12 @@ def overloaded_page(monkeypatch, leader):
     monkeypatch.setattr(pack, "time", SimpleNamespace(monotonic=monotonic))
 
 
-def test_the_still_picture_waits_for_a_slow_machine(monkeypatch):
+def test_the_loading_image_waits_for_a_slow_host(monkeypatch):
     overloaded_page(monkeypatch, leader=1)
     assert pack._try("") == "<svg/>"
 
 
-def test_a_build_without_a_still_picture_fails(monkeypatch):
+def test_a_build_without_a_loading_image_fails(monkeypatch):
     overloaded_page(monkeypatch, leader=None)
     with pytest.raises(TimeoutError, match="retry on a less busy machine"):
         pack._try("")

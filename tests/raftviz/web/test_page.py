@@ -168,7 +168,7 @@ def test_a_lesson_needs_no_keyboard_on_a_tablet(address: str, tmp_path: Path) ->
 
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
-def test_a_picture_is_downloaded_and_a_link_opens_the_same_moment(
+def test_a_screenshot_is_downloaded_and_a_link_opens_the_same_moment(
     address: str, tmp_path: Path
 ) -> None:
     def header() -> str:

@@ -16,7 +16,7 @@ from raftviz.web.build import gather
 PLAY = """
 import asyncio, os, socket, subprocess, sys, threading, time, traceback
 
-# The toolkit keeps to itself what is printed while it runs.
+# Textual captures what is printed while it runs.
 sys.excepthook = lambda *error: traceback.print_exception(*error, file=sys.__stderr__)
 
 def refuse(*_, **__):
@@ -53,7 +53,7 @@ until(lambda view: len(view.servers) == 5)
 while "Figure" not in "".join(drawn):
     time.sleep(page.turn() / 1000)
 lesson = page.explorer.panels.lesson
-until(lambda view: lesson.words and lesson.words[-1] in said)
+until(lambda view: lesson.spoken_lines and lesson.spoken_lines[-1] in said)
 assert page.address() == "?lesson=figure-8&step=2"
 page.typed(":kill 9\\r")
 # The second one while the lesson's scene begins.
