@@ -524,7 +524,8 @@ def test_a_forked_lab_starts_while_its_viewer_is_busy() -> None:
     viewer = """if True:
         import asyncio, os, psutil, time
         from raftviz.lab.__main__ import run_forked
-        from raftviz.lab.api import LabClient, LabOptions
+        from raftviz.api.client import LabClient
+        from raftviz.api.options import LabOptions
 
         async def main():
             start = asyncio.create_task(LabClient.spawn(LabOptions(), forked=run_forked))

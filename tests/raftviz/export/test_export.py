@@ -196,7 +196,7 @@ def test_the_first_difference_is_named_and_both_runs_are_summed_up(recording, tm
     assert re.search(r"without a leader +\d+ ms +\d+ ms\n", said)
     assert re.search(r"writes acknowledged +2 +2\n", said)
     assert re.search(r"committed writes lost +0 +0\n", said)
-    assert re.search(r"promises violated +none +none\n", said)
+    assert re.search(r"invariants violated +none +none\n", said)
 
 
 def test_a_run_matches_its_json_and_the_longer_run_is_named(recording, tmp_path):

@@ -161,7 +161,8 @@ async def test_a_stalled_download_blocks_no_other_guest(
     monkeypatch.setattr(files, "_pack", lambda path: b"x" * 10_000_000)
     host = parse_address(room.endpoint.address)
     lines = [await asyncio.open_connection(*host, limit=1) for _ in range(2 * files.MAX_TRANSFERS)]
-    ask = f"GET /{room.endpoint.secret}/{EXPLORER_PATH} HTTP/1.1\r\nHost: {room.endpoint.address}\r\n\r\n"
+    path, address = f"/{room.endpoint.secret}/{EXPLORER_PATH}", room.endpoint.address
+    ask = f"GET {path} HTTP/1.1\r\nHost: {address}\r\n\r\n"
     for _, writer in lines:
         writer.write(ask.encode())
     _, body = await fetch(room.endpoint, f"/{room.endpoint.secret}/{EXPLORER_PATH}")
