@@ -1,16 +1,15 @@
-"""Plays a script on a laboratory, without a screen: for tests, lectures and CI."""
+"""Runs a script on a lab without a screen and reports the result: ``raftviz run``."""
 
 from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from contextlib import suppress
+from collections.abc import Callable
 from dataclasses import dataclass
 from itertools import zip_longest
 from typing import TextIO
 
 from raft.cli.serve import FAILED as SERVER_FAILED
-from raft.clock import MIN_DELAY
 from raft.printable import printable
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import Lab
@@ -19,7 +18,6 @@ from raftviz.commands.syntax.reader import MAX_ECHO, format_duration
 from raftviz.model.checkers.checker import linearizability_verdict
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
 from raftviz.model.checkers.safety import SafetyProperty
-from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import (
     DiskDamaged,
     Event,
@@ -36,16 +34,16 @@ from raftviz.model.text.faults import broken_text
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import Line
+from raftviz.script.waiting import Waiter
 
-_NEWS = (Warned, RuleBroken, RuleMended, DiskDamaged)
-"""Events that are always reported, whatever the script does."""
+_ALWAYS_REPORTED = (Warned, RuleBroken, RuleMended, DiskDamaged)
 
 
 @dataclass(frozen=True, slots=True)
 class Transcript:
-    """Where a play is written: ``words`` for a person, ``events`` (if wanted) as JSON lines.
+    """The output of a run: ``text`` for a person and, optionally, ``events`` as JSON lines.
 
-    ``comparable`` events are the same in every run of a seed.
+    With ``comparable``, events omit the fields that differ between runs of one seed.
     """
 
     text: TextIO
@@ -53,52 +51,33 @@ class Transcript:
     comparable: bool = False
 
     def event(self, event: Event, view: ClusterView) -> None:
-        """Write an event after which the cluster looks like this, if that is wanted."""
+        """Write an event, if events are wanted. ``view`` already includes it."""
         if self.events is not None:
             line = event_json(event, view.broken, comparable=self.comparable)
             print(line, file=self.events, flush=True)
 
     def write_line(self, text: str) -> None:
-        """Write a line for a person."""
+        """Write one sanitised line of text."""
         print(printable(text), file=self.text, flush=True)
-
-
-@dataclass(slots=True)
-class _Watch:
-    """A condition that is judged after every event until it holds."""
-
-    condition: Condition
-    held: bool = False
-    error: ConditionError | None = None
-
-    def look(self, view: ClusterView) -> None:
-        try:
-            self.held = self.held or self.condition.holds(view)
-        except ConditionError as error:
-            self.error = error
-
-    @property
-    def over(self) -> bool:
-        return self.held or self.error is not None
 
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """Why a play failed."""
+    """Why a run failed."""
 
     what: str
-    """A promise of Raft, or the line of the script that asked for something else."""
+    """The violated invariant, or the line of the script that failed."""
     text: str
-    """In plain words, safe to show."""
+    """A description that is safe to print."""
     time: float
-    """Seconds of the cluster's time."""
+    """The cluster's time, in seconds."""
 
 
 class ScriptRunner:
-    """One play of one script. ``view`` is the cluster as far as its events have arrived.
+    """One run of one script. ``view`` is the fold of the events received so far.
 
-    One that is ``searching`` for failures goes on after a command that was refused, and ends
-    at the first failure of another kind.
+    A runner that is ``searching`` for failures continues after a refused command, and stops at
+    the first failure of any other kind.
     """
 
     def __init__(
@@ -106,46 +85,46 @@ class ScriptRunner:
     ) -> None:
         self.view = ClusterView()
         self.histories = Histories(keeps_long=True)
-        """Counts the operations, and judges in the end what is too long to be judged live."""
+        """Counts the operations, and checks at the end what is too long to check live."""
         self.failure: Failure | None = None
-        """The first one."""
+        """The first failure."""
         self.refused: list[Line] = []
+        self.at: Line | None = None
+        """The line that is running, or that ran last."""
         self._outcomes: Counter[Outcome] = Counter()
         self._searching = searching
         self._lab = lab
         self._lines = lines
         self._transcript = transcript
-        self._heard = asyncio.Event()
-        self._watch: _Watch | None = None
-        self._going: set[asyncio.Task[bool]] = set()
-        """Commands that are carried out."""
-        self.at: Line | None = None
-        """What is carried out now, or was last."""
+        self._received = asyncio.Event()
+        self._after_event: set[Callable[[], None]] = set()
+        self._waiter = Waiter(self.view, self._now, self._after_event)
+        self._in_flight: set[asyncio.Task[bool]] = set()
 
     async def play(self) -> int:
-        """Carry the script out and return the exit status."""
+        """Run the script and return the exit status."""
         listening = asyncio.create_task(self._listen())
-        playing = asyncio.create_task(self._play())
+        playing = asyncio.create_task(self._play_lines())
         try:
             await asyncio.wait((listening, playing), return_when=asyncio.FIRST_COMPLETED)
             if not playing.done():
                 listening.result()
-                self._say("the laboratory ended by itself")
+                self._print("the lab ended unexpectedly")
                 return FAILED
             passed = playing.result()
         except asyncio.CancelledError:
             where = f"at line {self.at.number}" if self.at else "before its first line"
-            self._say(f"interrupted {where}")
+            self._print(f"interrupted {where}")
             raise
         finally:
-            tasks = (listening, playing, *self._going)
+            tasks = (listening, playing, *self._in_flight)
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
         return self._verdict(passed)
 
     def _verdict(self, passed: bool) -> int:
-        self._judge_answers()
+        self._check_linearizability()
         properties = " ".join(
             f"{'✗' if p.value in self.view.verdicts else '✓'} {p.word}" for p in SafetyProperty
         )
@@ -155,48 +134,47 @@ class ScriptRunner:
         if self._outcomes and not self._outcomes[Outcome.OK]:
             verdict += f", {'but' if passed and safe else 'and'} {_none_succeeded(self._outcomes)}"
         broken = f" · BROKEN ON PURPOSE: {broken_text(self.view.broken)}" * bool(self.view.broken)
-        self._say(f"{verdict} · safety {properties}{broken}")
+        self._print(f"{verdict} · safety {properties}{broken}")
         return PASSED if passed and safe else FAILED
 
     def _report(self, verdict: Verdict) -> None:
-        """Say what the judge has found."""
         if verdict.violated:
-            self._note(verdict.promise, verdict_text(verdict))
+            self._fail(verdict.promise, verdict_text(verdict))
         for line in (verdict_text(verdict), *proof_lines(verdict)):
-            self._say(line)
+            self._print(line)
 
-    def _note(self, what: str, text: str) -> None:
+    def _fail(self, what: str, text: str) -> None:
         if self.failure is None:
             self.failure = Failure(what, printable(text), self._now())
 
-    def _say(self, text: str) -> None:
+    def _print(self, text: str) -> None:
         broken = "!broken! " if self.view.broken else ""
         self._transcript.write_line(f"{clock_text(self._now())}  {broken}{text}")
 
     def _now(self) -> float:
         return self.view.clock.now(self._lab.now())
 
-    # --- Hearing -----------------------------------------------------------------------------
+    # --- Events ------------------------------------------------------------------------------
 
     async def _listen(self) -> None:
         while events := await self._lab.next_events():
             for event in events:
-                self._hear(event)
-            self._heard.set()
+                self._on_event(event)
+            self._received.set()
 
-    def _judge_answers(self) -> None:
-        """Report answers to clients that cannot be explained, unless the laboratory has."""
+    def _check_linearizability(self) -> None:
+        """Report a history that is not linearizable, unless the lab has reported it already."""
         _, known = self.view.verdicts.get(LINEARIZABILITY, (0.0, None))
         if (text := self.histories.violation()) is not None and not (known and known.violated):
             self._report(linearizability_verdict(text, self.histories))
 
-    def _hear(self, event: Event) -> None:
-        if isinstance(event.what, _NEWS) or (
+    def _on_event(self, event: Event) -> None:
+        if isinstance(event.what, _ALWAYS_REPORTED) or (
             isinstance(event.what, ServerExited) and not event.what.expected
         ):
-            self._say(describe(event, self.view))
+            self._print(describe(event, self.view))
         if isinstance(event.what, ServerExited) and _is_bug(event.what):
-            self._note("a server that cannot go on", describe(event, self.view))
+            self._fail("a server that cannot go on", describe(event, self.view))
         if isinstance(event.what, Verdict):
             self._report(event.what)
         if isinstance(event.what, OperationReturned):
@@ -204,107 +182,85 @@ class ScriptRunner:
         self.histories.apply(event)
         self.view.apply(event)
         self._transcript.event(event, self.view)
-        if self._watch is not None:
-            # After every single event: what a condition waits for may last no longer.
-            self._watch.look(self.view)
+        for callback in self._after_event:
+            callback()
 
-    # --- Playing -----------------------------------------------------------------------------
+    async def _next_events(self) -> None:
+        self._received.clear()
+        await self._received.wait()
 
-    async def _play(self) -> bool:
-        """Carry out one line after the other, up to the first that fails."""
+    # --- Lines -------------------------------------------------------------------------------
+
+    async def _play_lines(self) -> bool:
+        """Run the lines in order. Return False at the first that fails."""
         while not self.view.servers:
-            await self._hear_more()
+            await self._next_events()
         for line, following in zip_longest(self._lines, self._lines[1:]):
             if self._searching and self.failure is not None:
                 return False
             self.at = line
             match line.command:
-                case Wait(seconds):
-                    await self._pass_time(seconds)
-                    self._done(line, "")
-                case Until(moment):
-                    await self._pass_time(moment - self._now())
-                    self._done(line, "")
+                case Wait() | Until():
+                    await self._waiter.wait(line.command)
+                    self._print_result(line, "")
                 case Expect(within=within):
                     if not await self._expect(line, within):
                         return False
                 case _:
-                    if not await self._command_until(line, following):
+                    if not await self._play_command(line, following):
                         return False
         return True
 
-    async def _command_until(self, line: Line, following: Line | None) -> bool:
-        """Carry out a command, up to the moment for which the next line may wait."""
-        going = asyncio.create_task(self._command(line))
-        self._going.add(going)
-        going.add_done_callback(self._going.discard)
+    async def _play_command(self, line: Line, following: Line | None) -> bool:
+        """Send a command and wait for it, unless a following ``wait until`` ends first."""
+        command = asyncio.create_task(self._send(line))
+        self._in_flight.add(command)
+        command.add_done_callback(self._in_flight.discard)
         if following is not None and isinstance(following.command, Until):
-            late = asyncio.create_task(self._pass_time(following.command.moment - self._now()))
-            await asyncio.wait({going, late}, return_when=asyncio.FIRST_COMPLETED)
-            late.cancel()
-            if not going.done():
-                return True
-        return await going
+            finished = await self._waiter.finishes_before(command, following.command)
+            return command.result() if finished else True
+        return await command
 
-    async def _command(self, line: Line) -> bool:
+    async def _send(self, line: Line) -> bool:
         answer = await self._lab.command(line.text)
         while self.view.sequence < answer.sequence:
-            await self._hear_more()
-        self._done(line, answer.text if answer.ok else f"REFUSED: {answer.text}")
+            await self._next_events()
+        self._print_result(line, answer.text if answer.ok else f"REFUSED: {answer.text}")
         if answer.ok:
             return True
         self.refused.append(line)
         if not self._searching:
-            self._note(line.text, answer.text)
+            self._fail(line.text, answer.text)
         return self._searching
 
     async def _expect(self, line: Line, within: float) -> bool:
         assert line.condition is not None
-        begun = self._now()
-        watch = self._watch = _Watch(line.condition)
-        watch.look(self.view)
-        await self._pass_time(within, watch)
-        self._watch = None
-        if watch.held:
-            waited = self._now() - begun
-            self._done(line, f"holds after {duration_text(waited)}" if within else "holds")
-        elif watch.error is not None:
-            self._done(line, f"FAILED: {watch.error}")
+        start = self._now()
+        expectation = await self._waiter.expect(line.condition, within)
+        if expectation.held:
+            waited = self._now() - start
+            self._print_result(line, f"holds after {duration_text(waited)}" if within else "holds")
+            return True
+        seen = expectation.error or line.condition.explain(self.view)
+        if expectation.error is not None:
+            self._print_result(line, f"FAILED: {seen}")
         else:
             limit = f" within {format_duration(within)}" if within else ""
-            self._done(line, "FAILED")
-            self._say(f"  expected{limit}: {line.condition}")
-            self._say(f"  seen: {line.condition.explain(self.view)}")
-        if not watch.held:
-            seen = watch.error or line.condition.explain(self.view)
-            self._note(line.text, f"{line.text}: {seen}")
-        return watch.held
+            self._print_result(line, "FAILED")
+            self._print(f"  expected{limit}: {line.condition}")
+            self._print(f"  seen: {seen}")
+        self._fail(line.text, f"{line.text}: {seen}")
+        return False
 
-    async def _pass_time(self, seconds: float, watch: _Watch | None = None) -> None:
-        """Let ``seconds`` of the cluster's time pass; stop earlier if ``watch`` is over.
-
-        While time is frozen, real seconds count, so that no script hangs for ever.
-        """
-        while seconds > MIN_DELAY and not (watch and watch.over):
-            begun = self._lab.now()
-            with suppress(TimeoutError):
-                async with asyncio.timeout(seconds):
-                    await self._hear_more()
-            seconds -= self._lab.now() - begun
-
-    async def _hear_more(self) -> None:
-        self._heard.clear()
-        await self._heard.wait()
-
-    def _done(self, line: Line, result: str) -> None:
+    def _print_result(self, line: Line, result: str) -> None:
         text = f"line {line.number}  {printable(line.text, MAX_ECHO)}"
         first, *others = result.split("\n")
         if others:
-            self._say(text)
+            self._print(text)
             for row in (first, *others):
-                self._say(f"  {row}")
+                self._print(f"  {row}")
         else:
-            self._say(text + (f"  →  {first}" if first else ""))
+            self._print(text + (f"  →  {first}" if first else ""))
 
 
 def _none_succeeded(outcomes: Counter[Outcome]) -> str:
@@ -314,5 +270,8 @@ def _none_succeeded(outcomes: Counter[Outcome]) -> str:
 
 
 def _is_bug(exited: ServerExited) -> bool:
-    """Tell whether a server ended because it found itself in an impossible state."""
-    return not exited.expected and exited.how.startswith(f"exit status {SERVER_FAILED}")
+    """Return whether a running server exited because it reached an impossible state.
+
+    A server that never started has no pid.
+    """
+    return not exited.expected and exited.pid != 0 and exited.status == SERVER_FAILED

@@ -1,4 +1,4 @@
-"""A script as a story: one line after the other on a live cluster, its comments as captions."""
+"""A script played line by line on a live cluster, with its comments as captions."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from raftviz.api.lab import Answer, Lab
-from raftviz.commands.language import Expect, is_blank
+from raftviz.commands.language import Begin, BeginCommand, Expect, is_blank
 from raftviz.model.text.typography import visible
 from raftviz.script.parser import Line
 
@@ -17,7 +17,7 @@ SHEBANG = "#!"
 
 @dataclass(frozen=True, slots=True)
 class Scene:
-    """Lines that belong together, and what is said about them."""
+    """A caption and the lines that follow it."""
 
     caption: str
     lines: tuple[Line, ...]
@@ -25,7 +25,7 @@ class Scene:
 
 @dataclass(frozen=True, slots=True)
 class Walkthrough:
-    """What a script tells. ``title`` is its first comment."""
+    """A script divided into scenes. ``title`` is its first caption."""
 
     title: str
     scenes: tuple[Scene, ...]
@@ -35,56 +35,55 @@ class Walkthrough:
         """All lines, in order."""
         return tuple(line for scene in self.scenes for line in scene.lines)
 
-    def scene_of(self, place: int) -> tuple[Scene, int]:
-        """Return the scene in which the line at ``place`` (from 0) stands, and the first one's."""
+    def scene_of(self, position: int) -> tuple[Scene, int]:
+        """Return the scene of the line at ``position`` (from 0), and the scene's first position."""
         first = 0
         for scene in self.scenes:
-            if place < first + len(scene.lines):
+            if position < first + len(scene.lines):
                 return scene, first
             first += len(scene.lines)
         return self.scenes[-1], first - len(self.scenes[-1].lines)
 
 
 def parse_walkthrough(text: str, lines: Sequence[Line]) -> Walkthrough:
-    """Return the story of a script, of which ``lines`` are those with commands.
+    """Divide a script into scenes. ``lines`` are the parsed commands of ``text``.
 
-    A caption is a paragraph of comments. It holds up to the next one.
+    Each paragraph of comments is a caption, and applies up to the next one.
     """
     rows = [visible(row).replace("\u00a0", " ").strip() for row in text.split("\n")]
     of_row = {line.number: line for line in lines}
-    said: list[str] = []
+    paragraph: list[str] = []
     scenes: list[tuple[str, list[Line]]] = [("", [])]
     captions: list[str] = []
     for number, row in enumerate(rows, 1):
         if (line := of_row.get(number)) is not None:
             scenes[-1][1].append(line)
         elif row.startswith(COMMENT) and not row.startswith(SHEBANG):
-            said.append(row.lstrip(COMMENT).strip())
-            if number == len(rows) or not _goes_on(rows[number]):
-                captions.append(" ".join(said))
+            paragraph.append(row.lstrip(COMMENT).strip())
+            if number == len(rows) or not _is_comment(rows[number]):
+                captions.append(" ".join(paragraph))
                 scenes.append((captions[-1], []))
-                said = []
+                paragraph = []
     title = captions[0] if captions else ""
     return Walkthrough(
-        title, tuple(Scene(caption, tuple(told)) for caption, told in scenes if told)
+        title, tuple(Scene(caption, tuple(body)) for caption, body in scenes if body)
     )
 
 
-def _goes_on(row: str) -> bool:
-    """Tell whether a paragraph of comments goes on with this row."""
+def _is_comment(row: str) -> bool:
     return is_blank(row) and bool(row)
 
 
 class WalkthroughRun:
-    """A story on a laboratory. ``place`` is how many of its lines have been played."""
+    """Plays a walkthrough on a lab. ``position`` is the number of lines played."""
 
-    def __init__(self, story: Walkthrough, lab: Lab) -> None:
-        self.walkthrough = story
+    def __init__(self, walkthrough: Walkthrough, lab: Lab) -> None:
+        self.walkthrough = walkthrough
         self.position = 0
         self.answer: Answer | None = None
-        """How the last line went."""
+        """The answer to the last line."""
         self.failed = False
-        """The last line was refused, or what it expects does not hold."""
+        """The last line was refused, or its expectation did not hold."""
         self._lab = lab
         self._playing: asyncio.Task[Answer] | None = None
 
@@ -99,32 +98,52 @@ class WalkthroughRun:
         return self.position == len(self.walkthrough.lines) and not self.is_playing
 
     async def next(self) -> None:
-        """Play the next line. If one is being played, end it at once instead."""
+        """Play the next line. If a line is still playing, skip to its end instead."""
         if self.is_playing:
             await self.seek(self.position)
         elif self.position < len(self.walkthrough.lines):
             line = self.walkthrough.lines[self.position]
             self.position += 1
-            await self._play(line.text)
+            await self._play([line.text])
 
     async def back(self) -> None:
-        """Be where the line before the last one had been played."""
+        """Undo the last line, by replaying those before it."""
         await self.seek(max(self.position - 1, 0))
 
-    async def seek(self, place: int) -> None:
-        """Begin again, and play this many lines as fast as the laboratory can."""
-        self.position = place
-        await self._play(
-            "\n".join(["begin", *(line.text for line in self.walkthrough.lines[:place])])
-        )
+    async def seek(self, position: int) -> None:
+        """Start a new cluster, and play the first ``position`` lines at full speed."""
+        self.position = position
+        await self._play(_scripts(self.walkthrough.lines[:position]))
 
-    async def _play(self, script: str) -> None:
+    async def _play(self, scripts: Sequence[str]) -> None:
+        """Send the scripts in order, up to the first that fails."""
         self.answer = None
-        self._playing = playing = asyncio.create_task(self._lab.command(script))
-        answer = await playing
-        if self._playing is playing:  # else something else is played already
-            self._playing, self.answer, self.failed = None, answer, not answer.ok
+        for script in scripts:
+            self._playing = playing = asyncio.create_task(self._lab.command(script))
+            answer = await playing
+            if self._playing is not playing:
+                return  # a later call has taken over
+            if not answer.ok:
+                break
+        self._playing, self.answer, self.failed = None, answer, not answer.ok
 
     def expects(self, line: Line) -> bool:
-        """Tell whether a line only looks at the cluster, and changes nothing."""
+        """Return whether a line only checks the cluster and changes nothing."""
         return isinstance(line.command, Expect)
+
+
+def _scripts(lines: Sequence[Line]) -> list[str]:
+    """Return the scripts that lead from a new cluster to the state after ``lines``.
+
+    The lab accepts ``begin`` and ``fork`` only as the first line of a script, so each starts a new
+    one. ``begin`` discards the cluster, so the lines before it need not be played.
+    """
+    scripts = [["begin"]]
+    for line in lines:
+        if isinstance(line.command, Begin):
+            scripts.clear()
+        if isinstance(line.command, BeginCommand):
+            scripts.append([])
+        scripts[-1].append(line.text)
+    # The final line break makes even one line after `begin` a script, which runs at full speed.
+    return ["\n".join([*script, ""]) for script in scripts]

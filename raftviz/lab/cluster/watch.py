@@ -1,4 +1,4 @@
-"""Judges conditions where everything happens: no event is missed, and no time is lost."""
+"""Evaluates a condition inside the lab, so that it misses no event and no time passes."""
 
 from __future__ import annotations
 
@@ -10,29 +10,41 @@ from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.commands.targets import CommandRefused
 from raftviz.lab.cluster.context import Context
 from raftviz.model.conditions.condition import Condition, ConditionError
+from raftviz.model.view import ClusterView
+
+
+def compile_condition(text: str, view: ClusterView) -> Condition:
+    """Compile a condition. Raises CommandRefused if it cannot be evaluated on this cluster."""
+    try:
+        condition = Condition(text)
+        condition.holds(view)
+    except ConditionError as error:
+        raise condition_refused(text, error) from None
+    return condition
+
+
+def condition_refused(text: str, error: ConditionError) -> CommandRefused:
+    """Return the refusal of a command whose condition ``text`` raised ``error``."""
+    return CommandRefused(f"{printable(text, MAX_ECHO)}: {error}")
 
 
 class Watch:
-    """A condition on the cluster, which is judged after every event once this has begun.
+    """The condition of ``run until`` or ``step until``.
 
-    Raises CommandRefused for a text that cannot be judged on this cluster.
+    Raises CommandRefused if ``text`` cannot be evaluated on this cluster.
     """
 
     def __init__(self, text: str, context: Context) -> None:
         self._view = context.view
-        self._watchers = context.stream.after_event
+        self._after_event = context.stream.after_event
         self._time = context.time
         self._held = asyncio.Event()
         self._then: Callable[[], None] = lambda: None
-        try:
-            self._condition = Condition(text)
-            self._condition.holds(self._view)
-        except ConditionError as error:
-            raise CommandRefused(f"{printable(text, MAX_ECHO)}: {error}") from None
+        self._condition = compile_condition(text, self._view)
 
     @property
     def holds(self) -> bool:
-        """Whether it holds now. What cannot be judged at this moment does not hold."""
+        """Whether the condition holds now. An evaluation error counts as False."""
         try:
             return self._condition.holds(self._view)
         except ConditionError:
@@ -40,31 +52,31 @@ class Watch:
 
     @property
     def seen(self) -> str:
-        """What it looks at, and what that is now."""
+        """The variables of the condition with their current values, as text."""
         return self._condition.explain(self._view)
 
-    def begin(self, then: Callable[[], None] = lambda: None) -> None:
-        """Judge it after every event; call ``then`` at the first one that makes it hold."""
+    def begin(self, then: Callable[[], None]) -> None:
+        """Evaluate the condition after every event, and call ``then`` when it first holds."""
         self._then = then
-        self._watchers.add(self._look)
+        self._after_event.add(self._evaluate)
 
-    def _look(self) -> None:
+    def _evaluate(self) -> None:
         if self.holds:
-            self._watchers.discard(self._look)
+            self._after_event.discard(self._evaluate)
             self._held.set()
             self._then()
 
     async def end(self, limit: float) -> bool:
-        """Wait until it has held; tell whether it has.
+        """Wait until the condition has held.
 
-        It has not if time stands still, or shows ``limit``, before that.
+        Return False if time is frozen, or reaches ``limit``, before that.
         """
         ends = (self._held.wait(), self._time.until(limit), self._time.until_frozen())
         waiting = [asyncio.ensure_future(end) for end in ends]
         try:
             await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
         finally:
-            self._watchers.discard(self._look)
+            self._after_event.discard(self._evaluate)
             for end in waiting:
                 end.cancel()
         return self._held.is_set()

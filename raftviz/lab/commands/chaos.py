@@ -146,7 +146,7 @@ class ChaosHandler:
         self._task: asyncio.Task[None] | None = None
         self._acting: asyncio.Task[None] | None = None
 
-    def execute(self, command: cmd.ChaosCommand) -> str | Awaitable[str]:
+    async def execute(self, command: cmd.ChaosCommand) -> str | Awaitable[str]:
         """Do it; what is awaited must not hold up other commands. Raises CommandRefused."""
         match command:
             case cmd.ChaosOn():

@@ -18,7 +18,7 @@ class ClientHandler:
     def __init__(self, context: Context) -> None:
         self._context = context
 
-    def execute(self, command: cmd.ClientCommand) -> Awaitable[str]:
+    async def execute(self, command: cmd.ClientCommand) -> Awaitable[str]:
         """Send an operation off; what is returned waits for its end. Raises CommandRefused."""
         operations = self._context.operations
         return operations.outcome(operations.begin(self._operation(command)))

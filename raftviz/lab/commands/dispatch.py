@@ -1,11 +1,11 @@
-"""The laboratory itself: commands in, events out.
+"""Parses commands and passes each to the handler of its family.
 
-Commands that change the lab are carried out one after the other. What takes longer (an operation of
-a client) begins in its turn, and then goes on beside other commands. Whatever a command causes is
-in the stream before its answer.
+Handlers run one at a time. A handler whose command takes longer (a client operation, a membership
+change) returns an awaitable, which completes concurrently with later commands. The events that a
+command causes precede its answer in the stream.
 
-A text with line breaks is a script: one command a line. It is played here, and not by whoever gave
-it, so that no time passes between its lines.
+A text with line breaks is a script, one command per line. The lab plays it, rather than the
+viewer, so that no time passes between its lines.
 """
 
 from __future__ import annotations
@@ -13,6 +13,8 @@ from __future__ import annotations
 import asyncio
 import itertools
 from collections.abc import Awaitable, Callable, Coroutine
+from functools import partial
+from typing import Any, get_args
 
 from raft.deterministic.loop import until_idle
 from raftviz.api.lab import Answer
@@ -34,100 +36,98 @@ from raftviz.lab.commands.time import TimeHandler
 from raftviz.model.events import CommandBegun, CommandGiven, StepTaught
 
 MAX_SHOWN_TEXT = 2000
-"""The stream repeats at most this many characters of a command."""
+"""The maximum number of characters of a command that events repeat."""
+
+_Handler = Callable[[Any], Awaitable[str | Awaitable[str]]]
+"""Returns the text of the answer, or an awaitable of it. Either may raise CommandRefused."""
 
 
 class Dispatcher:
-    """Hands each command to the family that it belongs to, and tells how it went."""
+    """Executes commands on one cluster.
 
-    def __init__(self, context: Context, note: Callable[[int, str], object]) -> None:
-        self._note = note
+    ``log_command`` receives the number and the text of each command that a fork must replay.
+    """
+
+    def __init__(self, context: Context, log_command: Callable[[int, str], object]) -> None:
+        self._log_command = log_command
         self._command_in_flight = context.time.command_in_flight
         self._stream = context.stream
-        self._servers = ServerHandler(context)
-        self._machines = HostHandler(context)
-        self._rules = RuleHandler(context)
-        self._members = MembershipHandler(context)
-        self._network = NetworkHandler(context)
-        self._messages = MessageHandler(context)
-        self._clients = ClientHandler(context)
-        self._load = LoadHandler(context)
-        self._chaos = ChaosHandler(context, self._carry_out)
-        self._time = TimeHandler(context)
-        self._scripts = ScriptHandler(context, self._give)
         self._numbers = itertools.count(1)
-        self._turn = asyncio.Lock()
+        self._handler_lock = asyncio.Lock()
+        self._scripts = ScriptHandler(context, self._run_command)
+        chaos = ChaosHandler(context, partial(self._run_command, from_chaos=True))
+        families: dict[object, _Handler] = {
+            cmd.ServerCommand: ServerHandler(context).execute,
+            cmd.HostCommand: HostHandler(context).execute,
+            cmd.RuleCommand: RuleHandler(context).execute,
+            cmd.MemberCommand: MembershipHandler(context).execute,
+            cmd.NetworkCommand: NetworkHandler(context).execute,
+            cmd.MessageCommand: MessageHandler(context).execute,
+            cmd.ClientCommand: ClientHandler(context).execute,
+            cmd.LoadCommand: LoadHandler(context).execute,
+            cmd.ChaosCommand: chaos.execute,
+            cmd.TimeCommand: TimeHandler(context, self._scripts.interrupt_waits).execute,
+            cmd.ScriptCommand: self._scripts.execute,
+            cmd.Teach: self._announce_step,
+        }
+        self._handlers: dict[object, _Handler] = {
+            kind: handler
+            for family, handler in families.items()
+            for kind in get_args(family) or (family,)
+        }
 
     async def execute(self, text: str) -> Answer:
-        """Carry out a command in the command language, or a script of them; say how it went."""
+        """Execute a command or a script."""
         with self._command_in_flight():
-            return await (self._scripts.play(text) if "\n" in text else self._give(text))
+            return await (self._scripts.play(text) if "\n" in text else self._run_command(text))
 
-    async def _give(self, text: str) -> Answer:
-        """Carry out a command that is not of the laboratory's own making."""
-        await until_idle()  # all else that is due at this moment comes first, also the next time
-        return await self._carry_out(text, next(self._numbers))
+    async def _run_command(self, text: str, *, from_chaos: bool = False) -> Answer:
+        """Parse, log and dispatch one command, and emit the events that report it.
 
-    async def _carry_out(self, text: str, number: int = 0) -> Answer:
-        is_private = False
+        Commands ``from_chaos`` are neither numbered nor logged: a replay derives them from the
+        seed of ``chaos on``.
+        """
+        number, is_private = 0, False
+        if not from_chaos:
+            await until_idle()  # everything else that is due now comes first, in a replay too
+            number = next(self._numbers)
         try:
             command = cmd.parse(text)
             # The class may see the list of commands, and ``teach`` carries the teacher's notes.
             is_private = isinstance(command, cmd.Teach)
             if number and not isinstance(command, cmd.ScriptCommand):
-                self._note(number, text)
+                self._log_command(number, text)
             if number and not is_private:
                 self._stream.emit(CommandBegun(number, text[:MAX_SHOWN_TEXT]))
-            answer = Answer(True, await self._obey(command))
+            answer = Answer(True, await self._dispatch(command))
         except (cmd.CommandError, CommandRefused, ServerStartError) as error:
             answer = Answer(False, str(error))
-        except OSError as error:  # of the machine that this runs on: a disk that is full, say
+        except OSError as error:  # from the real host, such as a full disk
             answer = Answer(False, error.strerror or str(error))
         if not is_private:
             self._stream.emit(CommandGiven(text[:MAX_SHOWN_TEXT], answer.ok, answer.text, number))
         return answer
 
-    async def _obey(self, command: cmd.Command) -> str:
-        async with self._turn:
-            done = await self._begin(command)
+    async def _dispatch(self, command: cmd.Command) -> str:
+        """Call the command's handler under the lock, then await the rest of it without the lock."""
+        async with self._handler_lock:
+            result = await self._handlers.get(type(command), _refuse)(command)
             try:
-                await (
-                    until_idle()
-                )  # what it caused at this moment is in the stream before its answer
-            except asyncio.CancelledError:  # then nobody waits for what is left of it
-                if isinstance(done, Coroutine):
-                    done.close()
+                await until_idle()  # the command's immediate events precede its answer
+            except asyncio.CancelledError:
+                if isinstance(result, Coroutine):
+                    result.close()  # it will never be awaited
                 raise
-        return done if isinstance(done, str) else await done
+        return result if isinstance(result, str) else await result
 
-    async def _begin(self, command: cmd.Command) -> str | Awaitable[str]:
-        """Carry out a command, or that part of it during which no other may begin."""
-        if isinstance(command, cmd.ServerCommand):
-            return await self._servers.execute(command)
-        if isinstance(command, cmd.HostCommand):
-            return await self._machines.execute(command)
-        if isinstance(command, cmd.RuleCommand):
-            return await self._rules.execute(command)
-        if isinstance(command, cmd.MemberCommand):
-            return await self._members.execute(command)
-        if isinstance(command, cmd.NetworkCommand):
-            return await self._network.execute(command)
-        if isinstance(command, cmd.MessageCommand):
-            return await self._messages.execute(command)
-        if isinstance(command, cmd.ClientCommand):
-            return self._clients.execute(command)
-        if isinstance(command, cmd.LoadCommand):
-            return await self._load.execute(command)
-        if isinstance(command, cmd.ChaosCommand):
-            return self._chaos.execute(command)
-        if isinstance(command, cmd.TimeCommand):
-            return await self._time.execute(command)
-        if isinstance(command, cmd.ScriptCommand):
-            return self._scripts.execute(command)
-        if isinstance(command, cmd.Teach):
-            self._stream.emit(StepTaught(command.lesson, command.step, command.notes))
-            return "announced to all viewers"
-        if isinstance(command, cmd.BeginCommand):
-            name = str(command).split()[0]
-            raise CommandRefused(f"in a script, {name} has to be the first command")
-        raise CommandRefused(f"{str(command).split()[0]} is for viewers, not for the laboratory")
+    async def _announce_step(self, command: cmd.Teach) -> str:
+        self._stream.emit(StepTaught(command.lesson, command.step, command.notes))
+        return "announced to all viewers"
+
+
+async def _refuse(command: cmd.Command) -> str:
+    """Handle a command that does not act on a running cluster."""
+    name = str(command).split()[0]
+    if isinstance(command, cmd.BeginCommand):
+        raise CommandRefused(f"in a script, {name} has to be the first command")
+    raise CommandRefused(f"{name} is for viewers, not for the lab")

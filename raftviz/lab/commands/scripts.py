@@ -1,11 +1,11 @@
-"""Carries out scripts, and what only they have: ``wait`` and ``expect``."""
+"""Plays scripts inside the lab, and handles ``wait`` and ``expect``."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Coroutine
 from itertools import zip_longest
+from typing import Any
 
 from raft.printable import printable
 from raftviz.api.lab import Answer
@@ -13,111 +13,128 @@ from raftviz.commands import language as cmd
 from raftviz.commands.syntax.reader import MAX_ECHO, MAX_SCRIPT, format_duration
 from raftviz.commands.targets import CommandRefused
 from raftviz.lab.cluster.context import Context
-from raftviz.lab.cluster.watch import Watch
+from raftviz.lab.cluster.watch import compile_condition, condition_refused
 from raftviz.model.text.events import clock_text, duration_text
+from raftviz.script.waiting import Waiter
 
-ANOTHER = "another script has begun"
+SUPERSEDED = "another script has begun"
 
 
 class ScriptHandler:
-    """Plays scripts, one at a time; ``obey`` carries out a line."""
+    """Plays one script at a time. ``run_command`` executes one line."""
 
-    def __init__(self, context: Context, obey: Callable[[str], Awaitable[Answer]]) -> None:
+    def __init__(
+        self, context: Context, run_command: Callable[[str], Coroutine[Any, Any, Answer]]
+    ) -> None:
         self._context = context
         self._time = context.time
-        self._obey = obey
+        self._run_command = run_command
+        self._waiter = Waiter(context.view, context.time.clock.now, context.stream.after_event)
         self._playing = asyncio.Lock()
         self._newest: object = None
-        self._stopped = False
-        """Time stands still only so that the script under way ends."""
+        """Identifies the script that was submitted last."""
+        self._superseded = False
+        """A newer script waits for ``_playing``."""
+        self._must_thaw = False
+        """Time was frozen only to end the superseded script."""
+        self._waits: list[asyncio.Timeout] = []
+        """The cancellation scopes of the ``wait`` and ``expect`` commands in flight, in order."""
 
-    # --- A script ----------------------------------------------------------------------------
+    # --- Scripts -----------------------------------------------------------------------------
 
     async def play(self, script: str) -> Answer:
-        """Carry out its lines up to the first that fails, and say how the last one went.
+        """Run the lines up to the first that fails, and return the answer to the last one run.
 
-        No time passes between them, and while one waits time runs as fast as it can. If another
-        script is under way, that one ends first.
+        No time passes between lines, and time runs at full speed while a line waits. A script
+        that is still playing is ended first.
         """
         if len(script) > MAX_SCRIPT:
             return Answer(False, f"a script has at most {MAX_SCRIPT} characters")
         self._newest = this = object()
-        if self._playing.locked() and not self._time.frozen:
-            self._stopped = True
-            self._time.run(0.0)  # whatever waits for the cluster gives up then
+        if self._playing.locked():
+            self._supersede()
         async with self._playing:
-            if self._stopped and self._newest is this:
-                self._stopped = False
-                self._time.thaw()
+            if self._newest is this:
+                self._superseded = False
+                if self._must_thaw:
+                    self._must_thaw = False
+                    self._time.thaw()
             with self._time.full_speed():
-                return await self._play(script, this)
+                return await self._play_lines(script)
 
-    async def _play(self, script: str, this: object) -> Answer:
+    def _supersede(self) -> None:
+        self._superseded = True
+        self.interrupt_waits()
+        if not self._time.frozen:
+            self._must_thaw = True
+            self._time.run(0.0)  # commands that wait for the cluster return when time freezes
+
+    async def _play_lines(self, script: str) -> Answer:
         answer = Answer(True, "")
         lines = [line for line in script.split("\n") if not cmd.is_blank(line)]
         for line, following in zip_longest(lines, lines[1:], fillvalue=""):
-            if self._newest is this:
-                answer = await self._obey_until(line, _moment_of(following))
+            if self._superseded:
+                answer = Answer(False, SUPERSEDED)
             else:
-                answer = Answer(False, ANOTHER)
+                answer = await self._play_line(line, _parsed(following))
             if not answer.ok:
                 return Answer(False, f"`{printable(line.strip(), MAX_ECHO)}` failed: {answer.text}")
         return answer
 
-    async def _obey_until(self, line: str, moment: float) -> Answer:
-        """Carry out a line; if that takes longer than to a moment, it goes on by itself."""
-        if moment <= self._time.clock.now():
-            return await self._obey(line)
-        doing = self._context.tasks.create_task(self._answer(line))
-        late = asyncio.ensure_future(self._time.until(moment))
+    async def _play_line(self, line: str, following: cmd.Command | None) -> Answer:
+        if not isinstance(following, cmd.Until) or isinstance(_parsed(line), cmd.ScriptCommand):
+            return await self._run_command(line)
+        command = self._context.tasks.create_task(self._run_command(line))
+        if await self._waiter.finishes_before(command, following):
+            return command.result()
+        return Answer(True, "it is in flight")
+
+    # --- wait and expect ---------------------------------------------------------------------
+
+    async def execute(self, command: cmd.ScriptCommand) -> Awaitable[str]:
+        """Return an awaitable that does the waiting, and raises CommandRefused if it fails."""
+        return self._wait(command)
+
+    def interrupt_waits(self) -> None:
+        """Fail every ``wait`` and ``expect`` that is in flight."""
+        while self._waits:
+            self._waits.pop(0).reschedule(asyncio.get_running_loop().time())
+
+    async def _wait(self, command: cmd.ScriptCommand) -> str:
+        if self._superseded:
+            raise CommandRefused(SUPERSEDED)
+        scope = asyncio.timeout(None)
         try:
-            await asyncio.wait({doing, late}, return_when=asyncio.FIRST_COMPLETED)
+            async with scope:
+                self._waits.append(scope)
+                if isinstance(command, cmd.Expect):
+                    return await self._expect(command)
+                await self._waiter.wait(command)
+                return f"it is {clock_text(self._time.clock.now())}"
+        except TimeoutError:
+            raise CommandRefused(SUPERSEDED if self._superseded else "time was frozen") from None
         finally:
-            late.cancel()
-        return doing.result() if doing.done() else Answer(True, "it is under way")
+            if scope in self._waits:
+                self._waits.remove(scope)
 
-    async def _answer(self, line: str) -> Answer:
-        return await self._obey(line)
-
-    # --- What only scripts have --------------------------------------------------------------
-
-    def execute(self, command: cmd.ScriptCommand) -> str | Awaitable[str]:
-        """Begin to wait; what is returned waits for the end. Raises CommandRefused."""
-        now = self._time.clock.now()
-        match command:
-            case cmd.Wait(seconds):
-                return self._pass(now + seconds)
-            case cmd.Until(moment):
-                return self._pass(moment) if moment > now else f"it is {clock_text(now)}"
-            case cmd.Expect(condition, within):
-                watch = Watch(condition, self._context)
-                if watch.holds:
-                    return "it holds"
-                if not within:
-                    raise CommandRefused(f"it does not hold: {watch.seen}")
-                watch.begin()
-                return self._come_true(watch, now, within)
-
-    async def _pass(self, moment: float) -> str:
-        passing = asyncio.ensure_future(self._time.until(moment))
-        try:
-            if not await self._time.wait_while_running(passing):
-                raise CommandRefused("time stands still")
-        finally:
-            passing.cancel()
-        return f"it is {clock_text(self._time.clock.now())}"
-
-    async def _come_true(self, watch: Watch, begun: float, within: float) -> str:
-        if await watch.end(begun + within):
-            return f"it holds after {duration_text(self._time.clock.now() - begun)}"
-        late = f"within {format_duration(within)}"
-        why = "and time stands still" if self._time.frozen else late
-        raise CommandRefused(f"it does not hold {why}: {watch.seen}")
+    async def _expect(self, command: cmd.Expect) -> str:
+        view, now = self._context.view, self._time.clock.now
+        condition, start = compile_condition(command.condition, view), now()
+        sequence = view.sequence
+        expectation = await self._waiter.expect(condition, command.within)
+        if expectation.error is not None:
+            raise condition_refused(command.condition, expectation.error)
+        if not expectation.held:
+            limit = f" within {format_duration(command.within)}" if command.within else ""
+            frozen = "; time is frozen" if command.within and self._time.frozen else ""
+            raise CommandRefused(f"it does not hold{limit}: {condition.explain(view)}{frozen}")
+        if view.sequence == sequence:
+            return "it holds"
+        return f"it holds after {duration_text(now() - start)}"
 
 
-def _moment_of(line: str) -> float:
-    """Return until when a line waits, 0 if it is another command."""
-    with suppress(cmd.CommandError):
-        if isinstance(command := cmd.parse(line), cmd.Until):
-            return command.moment
-    return 0.0
+def _parsed(line: str) -> cmd.Command | None:
+    try:
+        return cmd.parse(line)
+    except cmd.CommandError:
+        return None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Collection
+from collections.abc import Awaitable, Callable, Collection
 from functools import partial
 
 from raft.core.messages import ServerId
@@ -21,10 +21,11 @@ TIMEOUTS = 3
 
 
 class TimeHandler:
-    """The commands on the cluster's time."""
+    """Handles the time commands. ``on_freeze`` is called for ``freeze`` and ``rate 0``."""
 
-    def __init__(self, context: Context) -> None:
+    def __init__(self, context: Context, on_freeze: Callable[[], None]) -> None:
         self._context = context
+        self._on_freeze = on_freeze
         self._time = context.time
         self._stepper = context.stepper
 
@@ -40,6 +41,7 @@ class TimeHandler:
                 return f"time runs at {rate_text(rate)}"
             case cmd.Rate() | cmd.Freeze():
                 self._time.run(0.0)
+                self._on_freeze()
                 await until_idle()
                 return "time stands still"
             case cmd.FreezeAt(violation):

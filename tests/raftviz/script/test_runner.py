@@ -225,7 +225,7 @@ async def test_a_lab_that_ends_fails_the_script() -> None:
     await play.lab.all_read()
     play.lab.end()
     assert await playing == FAILED
-    assert play.rows == ["the laboratory ended by itself"]
+    assert play.rows == ["the lab ended unexpectedly"]
 
 
 async def test_every_event_is_one_line_of_json() -> None:

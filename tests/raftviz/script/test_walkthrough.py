@@ -1,14 +1,17 @@
 """Scripts as stories: a line a key, and back."""
 
 import asyncio
+import io
 
 import pytest
 
 from raftviz import scenarios
+from raftviz.api.exit_status import PASSED
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import read_script
+from raftviz.script.runner import ScriptRunner, Transcript
 from raftviz.script.walkthrough import WalkthroughRun, parse_walkthrough
 
 TEXT = """\
@@ -69,6 +72,35 @@ def test_back_is_where_one_was():
         assert not run.failed
 
     asyncio.run(run_batch(LabOptions(seed=3, rate=0.0, in_process=True), main))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "freeze\nwait 100ms\nexpect rate == 0.0",
+        "freeze\nkill 1\nwait until 2s\nexpect alive == 2",
+        "kill 1\nbegin\nkill 2\nexpect s1.alive && !s2.alive",
+        "wait 50ms\nkill 1\nfork 20ms\nexpect alive == 3\nkill 2",
+    ],
+)
+def test_a_script_that_passes_in_run_plays_forwards_and_backwards(text):
+    options = LabOptions(servers=3, seed=3, in_process=True)
+    walkthrough = story_of(text)
+
+    def run(lab):
+        return ScriptRunner(lab, list(walkthrough.lines), Transcript(io.StringIO())).play()
+
+    async def play(lab):
+        playback = WalkthroughRun(walkthrough, lab)
+        for move in (playback.next, playback.back):
+            for _ in walkthrough.lines:
+                await move()
+                assert not playback.failed, playback.answer.text
+        await playback.seek(len(walkthrough.lines))
+        assert not playback.failed, playback.answer.text
+
+    assert asyncio.run(run_batch(options, run)) == PASSED
+    asyncio.run(run_batch(options, play))
 
 
 @pytest.mark.parametrize("name", scenarios.names())

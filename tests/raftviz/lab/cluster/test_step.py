@@ -38,8 +38,8 @@ async def test_a_lab_that_starts_frozen_is_at_time_0_with_every_timer_armed(star
     lab = await start_lab(seed=1, servers=3, rate=0)
     await lab.until(lambda view: view.sequence > 0)
     assert lab.view.clock.rate == lab.view.time == 0
-    links = {(what.src, what.dst) for what in lab.told(LinkChanged)}
-    assert len(links) == len(lab.told(LinkChanged)) == 3 * 2, "every link is told of"
+    links = {(what.src, what.dst) for what in lab.events_of(LinkChanged)}
+    assert len(links) == len(lab.events_of(LinkChanged)) == 3 * 2, "every link is told of"
     for server in lab.view.servers.values():
         assert server.role is Role.FOLLOWER
         assert 0.150 <= server.timer_deadline <= 0.300
@@ -64,7 +64,7 @@ async def test_each_step_is_the_next_due_thing_and_its_consequences_come_with_th
         said = await lab.do("step")
         assert said == f"S{first.id}'s request for a vote reached S{voter}"
         assert lab.view.servers[voter].voted_for == first.id
-        assert len(lab.told(MessageDelivered)) == count
+        assert len(lab.events_of(MessageDelivered)) == count
     assert first.role is Role.CANDIDATE, "no vote has arrived yet"
     assert (await lab.do("step 2")).count("vote reached") == 2
     assert first.role is Role.LEADER
@@ -106,7 +106,7 @@ async def test_time_goes_only_forward_to_what_is_due_next(start_lab):
         before = lab.view.clock.virtual
         await lab.do("step")
         assert lab.view.clock.virtual == max(due, before)
-    assert lab.told(Warned) == []
+    assert lab.events_of(Warned) == []
 
 
 async def test_while_frozen_nothing_happens_between_two_steps(start_lab):
@@ -121,9 +121,9 @@ async def test_while_frozen_nothing_happens_between_two_steps(start_lab):
         if event.sequence > quiet and isinstance(event.what, MessageDelivered | RoleChanged)
     ]
     assert happened == []
-    delivered = len(lab.told(MessageDelivered))
-    await step_until(lab, lambda view: len(lab.told(MessageDelivered)) > delivered)
-    assert len(lab.told(MessageDelivered)) == delivered + 1
+    delivered = len(lab.events_of(MessageDelivered))
+    await step_until(lab, lambda view: len(lab.events_of(MessageDelivered)) > delivered)
+    assert len(lab.events_of(MessageDelivered)) == delivered + 1
 
 
 async def test_a_frozen_write_is_pending_until_steps_have_carried_it_to_a_majority(start_lab):
@@ -158,8 +158,8 @@ async def test_a_step_to_a_cut_link_a_dead_and_a_paused_server(start_lab):
     await lab.do(f"cut {candidate} -> {cut}")
     await lab.do(f"kill {dead}")
     await lab.do(f"pause {paused}")
-    ids = {sent.message.dst: sent.message_id for sent in lab.told(MessageSent)}
-    assert lab.told(MessageDropped) == [
+    ids = {sent.message.dst: sent.message_id for sent in lab.events_of(MessageSent)}
+    assert lab.events_of(MessageDropped) == [
         MessageDropped(ids[cut], DropReason.LINK_CUT),
         MessageDropped(ids[dead], DropReason.SERVER_DOWN),
     ]
@@ -211,7 +211,7 @@ async def test_frozen_at_any_moment_everything_that_was_under_way_is_told(start_
         assert [type(what) for what in after] == [CommandGiven]
         await lab.do("step 10")
         await lab.do("thaw")
-    assert lab.told(Warned) == []
+    assert lab.events_of(Warned) == []
 
 
 @pytest.mark.parametrize(

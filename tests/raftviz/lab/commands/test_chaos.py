@@ -79,7 +79,7 @@ async def test_chaos_in_a_lab_is_told_command_by_command_and_healed(start_lab):
     expected = list(itertools.islice((c for _ in range(20) for c in chaos.next()), 6))
 
     def given():
-        mine = [what for what in lab.told(CommandGiven) if not what.text.startswith("chaos")]
+        mine = [what for what in lab.events_of(CommandGiven) if not what.text.startswith("chaos")]
         return [what.text for what in mine]
 
     await lab.until(lambda view: len(given()) >= 6)
@@ -88,7 +88,7 @@ async def test_chaos_in_a_lab_is_told_command_by_command_and_healed(start_lab):
     assert lab.view.chaos == ""
     assert all(server.alive and not server.paused for server in lab.view.servers.values())
     assert not any(link.cut for link in lab.view.links.values())
-    assert [what.text != "" for what in lab.told(ChaosChanged)] == [True, False]
+    assert [what.text != "" for what in lab.events_of(ChaosChanged)] == [True, False]
     assert await lab.refused("chaos off") == "there is no chaos"
     await lab.leader()
 

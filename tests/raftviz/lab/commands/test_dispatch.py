@@ -106,7 +106,7 @@ async def test_restart_brings_another_process_with_the_old_data(lab):
     assert server.alive
     assert server.pid != pid
     assert server.log[: len(log)] == log
-    assert lab.told(ServerSpawned)[-1] == ServerSpawned(leader, server.pid, server.address)
+    assert lab.events_of(ServerSpawned)[-1] == ServerSpawned(leader, server.pid, server.address)
 
 
 @shared
@@ -144,7 +144,7 @@ async def test_a_server_that_dies_by_itself_is_news_and_the_lab_goes_on(start_la
     victim = next(server for server in lab.view.servers if server != lab.view.leader)
     psutil.Process(lab.view.servers[victim].pid).terminate()
     await lab.until(lambda view: not view.servers[victim].alive)
-    [exited] = lab.told(ServerExited)
+    [exited] = lab.events_of(ServerExited)
     assert (exited.server, exited.expected) == (victim, False)
     assert exited.how.startswith("exit status 0")
     await lab.do(f"restart {victim}")
@@ -246,12 +246,14 @@ async def test_put_get_and_delete(lab):
     assert await lab.do("get x") == "x is 1"
     assert await lab.do("delete x") == "x is deleted"
     assert await lab.do("get x") == "there is no x"
-    assert [type(what) for what in lab.told(OperationInvoked | OperationReturned)] == [
+    assert [type(what) for what in lab.events_of(OperationInvoked | OperationReturned)] == [
         OperationInvoked,
         OperationReturned,
     ] * 4
-    read = lab.told(OperationInvoked)[1].operation_id
-    assert lab.told(OperationReturned)[1] == OperationReturned(read, Outcome.OK, True, b"1", "")
+    read = lab.events_of(OperationInvoked)[1].operation_id
+    assert lab.events_of(OperationReturned)[1] == OperationReturned(
+        read, Outcome.OK, True, b"1", ""
+    )
 
 
 @shared
@@ -311,7 +313,7 @@ async def test_operations_find_servers_that_have_moved_while_they_wait(lab):
     await lab.do("kill all")
     await lab.do("rate 1/20")  # however long the restart takes, the client does not give up
     waiting = asyncio.ensure_future(lab.do("put x 1"))
-    await lab.until(lambda view: lab.told(OperationInvoked))
+    await lab.until(lambda view: lab.events_of(OperationInvoked))
     await lab.do("restart all")
     await lab.do("rate 1")
     assert await waiting == "x = 1 is stored"
@@ -320,7 +322,7 @@ async def test_operations_find_servers_that_have_moved_while_they_wait(lab):
 @shared
 async def test_a_key_that_is_too_long_is_refused(lab):
     assert "at most 1024" in await lab.refused(f"put {'k' * 1025} 1")
-    assert lab.told(OperationInvoked) == []
+    assert lab.events_of(OperationInvoked) == []
 
 
 # --- The language ----------------------------------------------------------------------------
@@ -422,7 +424,7 @@ async def test_timeout_makes_a_candidate_while_time_runs(lab):
     await lab.do(f"timeout {follower}")
     assert lab.view.servers[follower].term > term
     await lab.until(lambda view: view.servers[follower].role is Role.LEADER)
-    assert lab.told(Warned) == []
+    assert lab.events_of(Warned) == []
 
 
 async def test_a_command_is_reported_whatever_its_answer_says(start_lab):
@@ -431,5 +433,5 @@ async def test_a_command_is_reported_whatever_its_answer_says(start_lab):
     await lab.do("put everybody told")
     await lab.do("get everybody")
     await lab.do('teach Elections "step 1" "private notes"')
-    given = [event.text for event in lab.told(CommandGiven)]
+    given = [event.text for event in lab.events_of(CommandGiven)]
     assert given == ["put everybody told", "get everybody"]

@@ -80,7 +80,7 @@ def test_a_change_that_time_stops_goes_on_later_and_is_told_of():
             True,
             "S6 is a voter now; S3 has left the cluster, and its process has ended",
         )
-        await lab.until(lambda view: done in lab.told(CommandGiven))
+        await lab.until(lambda view: done in lab.events_of(CommandGiven))
 
     with_lab(play)
 

@@ -33,8 +33,8 @@ async def test_a_power_cut_ends_a_server_and_loses_nothing_that_was_acknowledged
     await lab.do("put x 1")
     pid = lab.view.servers[2].pid
     assert await lab.do("power 1,2,3") == "the power of S1, S2 and S3 was cut"
-    assert {what.server for what in lab.told(PowerCut)} == {1, 2, 3}
-    assert ServerExited(2, pid, "killed (SIGKILL)", expected=True) in lab.told(ServerExited)
+    assert {what.server for what in lab.events_of(PowerCut)} == {1, 2, 3}
+    assert ServerExited(2, pid, "killed (SIGKILL)", expected=True) in lab.events_of(ServerExited)
     assert await lab.refused("power 2") == "S2 is dead"
     await lab.do("restart all")
     assert await lab.do("get x") == "x is 1"
@@ -74,7 +74,7 @@ async def test_a_leader_that_is_stopped_hands_over_first(reset_lab):
     leader = await lab.leader()
     term = lab.view.servers[leader].term
     assert await lab.do(f"stop {leader}") == f"S{leader} stopped"
-    (exited,) = lab.told(ServerExited)
+    (exited,) = lab.events_of(ServerExited)
     assert (exited.server, exited.how, exited.expected) == (leader, "exit status 0", True)
     await lab.leader()
     assert lab.view.term == term + 1, "one election, and that of the one it was handed to"
@@ -114,7 +114,7 @@ async def test_a_failed_fsync_ends_the_server_and_the_fault_with_it(reset_lab):
     await lab.do("put x 1")
     await lab.until(lambda view: not view.servers[victim].alive)
     await lab.until(lambda view: view.servers[victim].disk is None)
-    (exited,) = lab.told(ServerExited)
+    (exited,) = lab.events_of(ServerExited)
     assert exited.how.startswith("exit status 3: ")
     assert "Input/output error" in exited.how
     await lab.do(f"restart {victim}")
@@ -128,8 +128,8 @@ async def test_a_torn_write_is_dropped_by_the_next_process(reset_lab):
     await lab.do(f"disk {victim} tear")
     await lab.do("put x 1")
     await lab.until(lambda view: not view.servers[victim].alive)
-    assert lab.told(PowerCut) == [PowerCut(victim)]
-    (exited,) = lab.told(ServerExited)
+    assert lab.events_of(PowerCut) == [PowerCut(victim)]
+    (exited,) = lab.events_of(ServerExited)
     assert exited == ServerExited(victim, exited.pid, "killed (SIGKILL)", expected=True)
     await lab.do(f"restart {victim}")
     await lab.until(lambda view: view.servers[victim].kv.get(b"x") == b"1")
@@ -157,7 +157,7 @@ async def test_a_flipped_bit_and_a_wiped_disk_are_for_dead_servers(reset_lab):
     assert "bytes, numbered from 0" in await lab.refused("disk 2 flip log #99999999")
     answer = await lab.do("disk 2 flip log #20")
     assert answer.startswith("S2: a bit of byte 20 of ")
-    assert [what.server for what in lab.told(DiskDamaged)] == [2]
+    assert [what.server for what in lab.events_of(DiskDamaged)] == [2]
     answer = await lab.do("disk 2 wipe")
     assert answer.startswith("S2: everything is wiped; it has forgotten its votes")
     assert lab.view.servers[2].log == []

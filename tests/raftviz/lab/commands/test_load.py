@@ -45,13 +45,13 @@ async def test_a_load_at_a_rate_is_measured_and_every_operation_is_told(lab):
     assert await lab.do("load off") == "the clients stop"
     assert (lab.view.load, lab.view.measured) == ("", None)
     assert await lab.refused("load off") == "no clients are at work"
-    invoked = lab.told(OperationInvoked)
+    invoked = lab.events_of(OperationInvoked)
     assert {what.kind for what in invoked} == {OperationKind.PUT, OperationKind.GET}
     assert {what.key for what in invoked} == {b"k1", b"k2", b"k3"}
     values = [what.value for what in invoked if what.kind is OperationKind.PUT]
     assert len(set(values)) == len(values)
-    await lab.until(lambda view: len(lab.told(OperationReturned)) == len(invoked))
-    outcomes = [what.outcome for what in lab.told(OperationReturned)]
+    await lab.until(lambda view: len(lab.events_of(OperationReturned)) == len(invoked))
+    outcomes = [what.outcome for what in lab.events_of(OperationReturned)]
     assert outcomes.count(Outcome.OK) >= measured.ok
 
 
@@ -74,7 +74,7 @@ async def test_clients_in_turn_have_one_operation_each_under_way(lab):
 async def test_a_new_load_takes_the_place_of_the_old_one(lab):
     await lab.do("load 50/s")
     await lab.do("load 2 clients")
-    first, over, second = [what.text for what in lab.told(LoadChanged)]
+    first, over, second = [what.text for what in lab.events_of(LoadChanged)]
     assert first == "load 50/s put 50% get 50% keys 10"
     assert over == ""
     assert second == lab.view.load == "load 2 clients put 50% get 50% keys 10"
@@ -85,9 +85,9 @@ async def test_nothing_begins_and_nothing_is_measured_while_time_stands_still(la
     await lab.do("load 200/s")
     await lab.until(lambda view: view.measured is not None)
     await lab.do("freeze")
-    before = len(lab.told(OperationInvoked)), len(lab.told(LoadMeasured))
+    before = len(lab.events_of(OperationInvoked)), len(lab.events_of(LoadMeasured))
     for _ in range(5):
         await lab.do("rate 0")
-    assert (len(lab.told(OperationInvoked)), len(lab.told(LoadMeasured))) == before
+    assert (len(lab.events_of(OperationInvoked)), len(lab.events_of(LoadMeasured))) == before
     await lab.do("thaw")
-    await lab.until(lambda view: len(lab.told(LoadMeasured)) > before[1])
+    await lab.until(lambda view: len(lab.events_of(LoadMeasured)) > before[1])

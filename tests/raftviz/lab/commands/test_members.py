@@ -23,7 +23,7 @@ def voters(view):
 async def test_a_server_is_spawned_joins_and_gets_a_vote_once_it_has_the_log(lab):
     await lab.do("put x 1")
     assert await lab.do("add 4") == "S4 is a voter now"
-    assert lab.told(ServerAdded) == [ServerAdded(4)]
+    assert lab.events_of(ServerAdded) == [ServerAdded(4)]
     assert voters(lab.view) == (1, 2, 3, 4)
     await lab.until(lambda view: view.servers[4].kv == {b"x": b"1"})
     assert {link for link in lab.view.links if 4 in link} == {
@@ -49,7 +49,7 @@ async def test_a_learner_is_promoted_demoted_and_removed(lab):
     assert "has left the cluster" in await lab.do("remove 4")
     assert 4 not in lab.view.servers
     assert not psutil.pid_exists(pid)
-    assert lab.told(ServerRemoved) == [ServerRemoved(4)]
+    assert lab.events_of(ServerRemoved) == [ServerRemoved(4)]
     assert {n for link in lab.view.links for n in link} == {1, 2, 3}
     assert await lab.refused("add 4") == "there was an S4; a new server needs a new number"
 
@@ -60,7 +60,7 @@ async def test_learners_get_their_votes_together_by_majorities_of_old_and_new(la
     assert await lab.refused("promote 4 3") == "S3 has a vote already"
     assert await lab.do("promote 4 5") == "S4 and S5 are voters now"
     assert voters(lab.view) == (1, 2, 3, 4, 5)
-    assert (1, 2, 3) in {change.outgoing for change in lab.told(ConfigurationChanged)}
+    assert (1, 2, 3) in {change.outgoing for change in lab.events_of(ConfigurationChanged)}
 
 
 async def test_the_leader_is_replaced(lab):

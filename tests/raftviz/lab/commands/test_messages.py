@@ -157,7 +157,7 @@ async def test_the_links_of_clients_are_ruled_as_those_of_servers(start_lab):
     await lab.do("step until s1.applied == 2")
     await lab.do("advance 6s")
     await lab.until(lambda view: operations[-1].outcome is Outcome.UNKNOWN)
-    assert [dropped.reason for dropped in lab.told(MessageDropped)] == [DropReason.LINK_CUT]
+    assert [dropped.reason for dropped in lab.events_of(MessageDropped)] == [DropReason.LINK_CUT]
 
     await lab.do("heal client")
     await lab.do("reset client 1")
@@ -186,7 +186,7 @@ async def test_the_same_seed_makes_the_same_of_lossy_and_shaky_links(start_lab):
             await lab.do(rule)
         said = await lab.do("step until leader != 0")
         said += await lab.do("advance 200ms")
-        times = [what.virtual for what in lab.told(ClockChanged)]
+        times = [what.virtual for what in lab.events_of(ClockChanged)]
         courses.append((said, times, lab.view.leader, lab.view.term))
     assert courses[0] == courses[1]
 

@@ -53,8 +53,14 @@ async def test_a_restart_does_not_mend_it_and_mend_does(reset_lab):
     assert lab.view.broken == {2: ("gaps-accepted",)}
     await lab.do("mend")
     assert lab.view.broken == {}
-    assert lab.told(RuleBroken) == [RuleBroken(2, "vote-twice"), RuleBroken(2, "gaps-accepted")]
-    assert lab.told(RuleMended) == [RuleMended(2, "vote-twice"), RuleMended(2, "gaps-accepted")]
+    assert lab.events_of(RuleBroken) == [
+        RuleBroken(2, "vote-twice"),
+        RuleBroken(2, "gaps-accepted"),
+    ]
+    assert lab.events_of(RuleMended) == [
+        RuleMended(2, "vote-twice"),
+        RuleMended(2, "gaps-accepted"),
+    ]
     assert "keeps all rules" in await lab.refused("mend")
     assert "S2 keeps vote-twice" in await lab.refused("mend vote-twice in 2")
 

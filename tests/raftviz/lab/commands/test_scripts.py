@@ -76,11 +76,24 @@ async def test_a_script_ends_at_the_first_line_that_fails_and_names_it(start_lab
     }.items():
         assert (await failed(lab, line, "kill 1")).startswith(f"`{line}` failed: {reason}")
     await lab.do("freeze")
-    assert await failed(lab, "wait 1s") == "`wait 1s` failed: time stands still"
     reason = await failed(lab, "wait alive == 4")
-    assert reason == "`wait alive == 4` failed: it does not hold and time stands still: alive = 3"
+    assert reason.endswith("failed: it does not hold within 30s: alive = 3; time is frozen")
     assert await lab.do(script("wait alive == 3 && rate == 0.0")) == "it holds"
     assert await failed(lab, "#" * MAX_SCRIPT) == f"a script has at most {MAX_SCRIPT} characters"
+
+
+async def test_a_freeze_interrupts_a_wait(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    answer, _ = await asyncio.gather(lab.ask("wait 3600s"), lab.do("freeze"))
+    assert (answer.ok, answer.text) == (False, "time was frozen")
+
+
+async def test_a_new_script_ends_one_that_waits_in_frozen_time(start_lab):
+    lab = await start_lab(seed=1, servers=3)
+    await lab.do("freeze")
+    reason, _ = await asyncio.gather(failed(lab, "wait 3600s", "kill 1"), lab.do(script("links")))
+    assert reason == "`wait 3600s` failed: another script has begun"
+    assert lab.view.clock.rate == 0
 
 
 async def test_waiting_is_a_command_like_any_other(start_lab):

@@ -105,7 +105,7 @@ async def test_changes_of_rate_do_not_disturb_an_election_in_progress(start_lab)
     await lab.do("rate 1")
     await lab.do("put x 1")
     assert lab.view.term == 1
-    assert lab.told(Warned) == []
+    assert lab.events_of(Warned) == []
 
 
 async def test_every_server_and_the_lab_read_the_same_time_off_the_machines_clock(start_lab):

@@ -1,0 +1,107 @@
+"""What ``wait``, ``wait until`` and ``expect`` mean, for ``raftviz run`` and for the lab alike.
+
+Durations are measured on the event loop. While the cluster's time runs, that is the cluster's
+time. While it is frozen the loop's time still advances, so no script hangs: a ``wait`` ends, and
+an ``expect`` times out.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any
+
+from raft.clock import MIN_DELAY
+from raftviz.commands.language import Until, Wait
+from raftviz.model.conditions.condition import Condition, ConditionError
+from raftviz.model.view import ClusterView
+
+
+@dataclass(slots=True)
+class Expectation:
+    """The state of one ``expect``. Once ``held`` or ``error`` is set, it is final."""
+
+    condition: Condition
+    held: bool = False
+    error: ConditionError | None = None
+
+    @property
+    def is_decided(self) -> bool:
+        return self.held or self.error is not None
+
+    def evaluate(self, view: ClusterView) -> None:
+        if not self.is_decided:
+            try:
+                self.held = self.condition.holds(view)
+            except ConditionError as error:
+                self.error = error
+
+
+class Waiter:
+    """Runs the waiting commands of scripts against a view of the cluster.
+
+    ``now`` returns the cluster's time. The owner of ``view`` must call every member of
+    ``after_event`` each time it has applied an event.
+    """
+
+    def __init__(
+        self, view: ClusterView, now: Callable[[], float], after_event: set[Callable[[], None]]
+    ) -> None:
+        self._view = view
+        self._now = now
+        self._after_event = after_event
+
+    async def wait(self, command: Wait | Until) -> None:
+        """Wait for a duration, or until a moment. Return at once if the moment has passed."""
+        match command:
+            case Wait(seconds):
+                await self._sleep(seconds)
+            case Until(moment):
+                await self._sleep(moment - self._now())
+
+    async def expect(self, condition: Condition, within: float) -> Expectation:
+        """Wait up to ``within`` seconds for a condition to hold, or to raise an error.
+
+        The condition is evaluated after every event, because it may hold for one event only.
+        """
+        expectation = Expectation(condition)
+        expectation.evaluate(self._view)
+        await self._sleep(within, expectation)
+        return expectation
+
+    async def finishes_before(self, command: asyncio.Task[Any], following: Until) -> bool:
+        """Wait for a command, but only until the moment that the next line waits for.
+
+        Return False if the command is still in flight then. It is not cancelled.
+        """
+        deadline = asyncio.create_task(self.wait(following))
+        try:
+            await asyncio.wait({command, deadline}, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            deadline.cancel()
+        return command.done()
+
+    async def _sleep(self, seconds: float, expectation: Expectation | None = None) -> None:
+        """Sleep for ``seconds``, or until ``expectation`` is decided."""
+        loop, changed = asyncio.get_running_loop(), asyncio.Event()
+
+        def on_event() -> None:
+            if expectation is not None:
+                expectation.evaluate(self._view)
+            changed.set()
+
+        self._after_event.add(on_event)
+        try:
+            # The timer is set anew after events. That fixes its order among the timers that are
+            # due at the same moment, and with it the order of events for a seed.
+            while seconds > MIN_DELAY and not (expectation and expectation.is_decided):
+                start = loop.time()
+                changed.clear()
+                with suppress(TimeoutError):
+                    async with asyncio.timeout(seconds):
+                        await changed.wait()
+                seconds -= loop.time() - start
+        finally:
+            self._after_event.discard(on_event)
