@@ -1,4 +1,4 @@
-"""A laboratory without processes: it records commands, answers by a script, tells what it is fed.
+"""A lab without servers: it records commands, gives scripted answers and emits the events fed in.
 
 ::
 
@@ -33,7 +33,7 @@ from raftviz.model.events import (
 from raftviz.model.explain.timeline import mark_of
 
 Emitted = Payload | tuple[int, Payload]
-"""What to feed: a happening of the lab's own, or with the number of the server that tells it."""
+"""An event to feed: the lab's own, or paired with the id of the server that reports it."""
 
 
 def started(servers: int = 5, seed: int = 7) -> LabStarted:
@@ -109,13 +109,13 @@ def cluster(
     Without a leader they are followers that wait for their first election.
     """
     ids = range(1, servers + 1)
-    told: list[Emitted] = [started(servers), ClockChanged(0.0, host_time(), rate)]
-    told += [
+    emitted: list[Emitted] = [started(servers), ClockChanged(0.0, host_time(), rate)]
+    emitted += [
         LinkChanged(ServerId(a), ServerId(b), False, 0.010) for a in ids for b in ids if a != b
     ]
     for server in ids:
         leads = server == leader
-        told.append(spawned(server))
+        emitted.append(spawned(server))
         state = server_state(
             server,
             role=Role.LEADER if leads else Role.FOLLOWER,
@@ -127,34 +127,34 @@ def cluster(
             votes=list(ids)[: servers // 2 + 1] if leads else (),
             peers=[peer for peer in ids if peer != server] if leads else (),
         )
-        told.append((server, state))
-    return told
+        emitted.append((server, state))
+    return emitted
 
 
 class Stream:
-    """Numbers and dates happenings as a laboratory does."""
+    """Numbers and timestamps events as a lab does."""
 
     def __init__(self) -> None:
         self.sequence = 0
         self.time = 0.0
 
-    def event(self, told: Emitted, at: float | None = None) -> Event:
+    def event(self, emitted: Emitted, at: float | None = None) -> Event:
         """The next event; ``at`` is its virtual time, or that of the event before it."""
-        source, what = told if isinstance(told, tuple) else (0, told)
+        source, what = emitted if isinstance(emitted, tuple) else (0, emitted)
         self.sequence += 1
         self.time = self.time if at is None else at
         return Event(self.sequence, self.time, host_time(), ServerId(source), what)
 
-    def events(self, *told: Emitted, at: float | None = None) -> list[Event]:
-        return [self.event(one, at) for one in told]
+    def events(self, *emitted: Emitted, at: float | None = None) -> list[Event]:
+        return [self.event(one, at) for one in emitted]
 
 
 class FakeLab:
     """The ``Lab`` protocol of ``raftviz.api.client``, played by a test."""
 
-    def __init__(self, *told: Emitted) -> None:
+    def __init__(self, *emitted: Emitted) -> None:
         self.commands: list[str] = []
-        """Every command that was given, in order; of a script, those that were carried out."""
+        """Every command received, in order; of a script, only the lines that ran."""
         self.closed = False
         self.name = ""
         self.watching = self.recorded = False
@@ -166,57 +166,57 @@ class FakeLab:
         self._arrived = asyncio.Event()
         self._wanted = asyncio.Event()
         self._ended = False
-        self.feed(*told)
+        self.feed(*emitted)
 
     @property
     def sequence(self) -> int:
         """The number of the newest event that happened."""
         return self._stream.sequence
 
-    def feed(self, *told: Emitted, at: float | None = None) -> None:
-        """Let these happen now, at virtual time ``at``."""
-        events = self._stream.events(*told, at=at)
+    def feed(self, *emitted: Emitted, at: float | None = None) -> None:
+        """Emit these events now, at virtual time ``at``."""
+        events = self._stream.events(*emitted, at=at)
         self._unread += events
         self.emitted += events
-        if told:
+        if emitted:
             self._arrived.set()
             self._wanted.clear()
 
     async def all_read(self) -> None:
-        """Wait until the viewer has taken in all that happened and waits for more."""
+        """Wait until the viewer has read all events and waits for more."""
         await self._wanted.wait()
 
-    def react(self, command: str, *told: Emitted, ok: bool = True, answer: str = "done") -> None:
-        """Let the next ``command`` that is given cause ``told`` and be answered with ``answer``.
+    def react(self, command: str, *emitted: Emitted, ok: bool = True, answer: str = "done") -> None:
+        """Let the next ``command`` that is given cause ``emitted`` and be answered with ``answer``.
 
         A command without a reaction is answered "done" and causes nothing.
         """
-        self._script[command].append((Answer(ok, answer), told))
+        self._script[command].append((Answer(ok, answer), emitted))
 
     def end(self) -> None:
-        """Let the laboratory end by itself."""
+        """End the lab as if it had crashed."""
         self._ended = True
         self._arrived.set()
 
     async def command(self, text: str) -> Answer:
         answer = Answer(True, "")
         for line in text.splitlines():
-            answer = self._carry_out(line)
+            answer = self._execute(line)
             if not answer.ok and "\n" in text:
                 return replace(answer, text=f"`{line}` failed: {answer.text}")
         return answer
 
-    def _carry_out(self, text: str) -> Answer:
+    def _execute(self, text: str) -> Answer:
         self.commands.append(text)
         if self._ended:
-            return Answer(False, "the laboratory ended")
+            return Answer(False, "the lab ended")
         script = self._script[text]
-        answer, told = script.popleft() if script else (Answer(True, "done"), ())
+        answer, emitted = script.popleft() if script else (Answer(True, "done"), ())
         command = parse(text) if text.startswith("teach ") else None
         if isinstance(command, Teach):  # its event says all
             self.feed(StepTaught(command.lesson, command.step, command.notes))
         else:
-            self.feed(*told, CommandGiven(text, answer.ok, answer.text))
+            self.feed(*emitted, CommandGiven(text, answer.ok, answer.text))
         return Answer(answer.ok, answer.text, self._stream.sequence)
 
     async def next_events(self) -> list[Event]:

@@ -1,4 +1,4 @@
-"""Processes that we started: how they ended, in words, and how they are sent a signal."""
+"""Helpers for child processes: describing how one exited, and signalling it."""
 
 from __future__ import annotations
 
@@ -11,54 +11,54 @@ from typing import Protocol
 
 from raft.printable import printable
 
-MAX_LAST_WORDS = 4096
-"""Bytes of what a process wrote last to its standard error that are kept."""
+MAX_TAIL_BYTES = 4096
+"""The number of trailing bytes of a process's standard error that are kept."""
 
 
 class Child(Protocol):
-    """A process whose end somebody waits for."""
+    """A child process that can be awaited."""
 
     @property
     def stderr(self) -> asyncio.StreamReader | None:
-        """What it writes to its standard error."""
+        """The process's standard error."""
 
     async def wait(self) -> int:
-        """Wait until it is gone; return its exit status, or the number of a signal, negated."""
+        """Wait for the exit. Return the exit status, or the negated number of the signal."""
 
 
 _WHEN = re.compile(rb"^\S+ \S+ (ERROR|CRITICAL) ")
-"""What a log puts before an error: when it came."""
+"""The timestamp and level that the logger puts before an error."""
 
 
 class StderrTail:
     """The end of what a process writes to its standard error.
 
-    It is kept in memory alone: what a process says last may be that the disk is full.
+    It is kept in memory only, because the process's last message may be that the disk is full.
     """
 
     def __init__(self, process: Child) -> None:
         self._process = process
-        self._said = b""
+        self._tail = b""
         self._listening = asyncio.create_task(self._listen())
 
     async def _listen(self) -> None:
         assert self._process.stderr is not None
-        while more := await self._process.stderr.read(MAX_LAST_WORDS):
-            self._said = (self._said + more)[-MAX_LAST_WORDS:]
+        while more := await self._process.stderr.read(MAX_TAIL_BYTES):
+            self._tail = (self._tail + more)[-MAX_TAIL_BYTES:]
 
     async def reason(self) -> str:
-        """Return the last line that can say why a process ended, safe to show; or nothing.
+        """Return the last line that may explain the exit, safe to print, or "" if there is none.
 
-        Lines of its log that are marked INFO or WARNING are not a reason.
+        Log lines of level INFO or WARNING are skipped.
         """
         await asyncio.wait({self._listening}, timeout=1.0)
-        for line in reversed(self._said.split(b"\n")):
+        for line in reversed(self._tail.split(b"\n")):
             if line.strip() and b" INFO " not in line and b" WARNING " not in line:
                 return printable(_WHEN.sub(b"", line.strip()), 500)
         return ""
 
     async def ended(self) -> str:
-        """Wait until the process is gone and reaped; return how it ended, in words."""
+        """Wait until the process is reaped, and describe how it exited."""
         status = await self._process.wait()
         if status < 0:
             names = (number.name for number in signal.Signals if number == -status)
@@ -68,9 +68,9 @@ class StderrTail:
 
 
 def send_signal(process: asyncio.subprocess.Process, number: signal.Signals) -> None:
-    """Send a signal to a process of ours that may have ended already.
+    """Send a signal to a child process that may have exited already.
 
-    The process's own method would also collect its exit status, which others wait for.
+    ``Process.send_signal`` would also reap it, and take the exit status from those waiting for it.
     """
     if process.returncode is None:
         with suppress(ProcessLookupError):

@@ -1,4 +1,4 @@
-"""Scripts: files of commands. They are read and checked whole before anything is started."""
+"""Parses scripts: files of commands. A script is checked in full before a lab starts."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ MAX_CHECKED = 100
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """A line of a script that has a command, and the condition of that, if it has one."""
+    """One command of a script, with its compiled condition if it has one."""
 
     number: int
     text: str
@@ -49,18 +49,18 @@ class Line:
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """What is wrong with a script, at a line and column (both from 1)."""
+    """An error in a script, at a line and column (both from 1)."""
 
     line: int
     column: int
     reason: str
     nearest: str = ""
-    """The nearest right command, if there is one."""
+    """The most similar valid command, if there is one."""
     text: str = ""
     """The line itself."""
 
     def format(self, name: str) -> str:
-        """Return it for a person, safe to print, with a mark under the place."""
+        """Return the error as printable text, with a caret under its column."""
         before = self._before()
         rows = [f"{printable(name)}:{self.line}:{self.column}: {printable(self.reason)}"]
         if self.text:
@@ -71,7 +71,7 @@ class Problem:
         return "\n".join(rows)
 
     def _before(self) -> str:
-        """Return what stands before the place, or the end of it."""
+        """Return the text before the error's column, shortened from the left if it is long."""
         before = self.text[: self.column - 1]
         if len(before) > MAX_ECHO:
             return f"…{printable(before[-MAX_ECHO // 2 :])}"
@@ -79,14 +79,14 @@ class Problem:
 
 
 class ScriptError(Exception):
-    """A script that cannot be used; nothing of it was carried out."""
+    """A script is invalid. None of it was run."""
 
     def __init__(self, problems: list[Problem]) -> None:
         super().__init__(problems)
         self.problems = problems
 
     def format(self, name: str) -> str:
-        """Return all that is wrong for a person, safe to print."""
+        """Return the first ``MAX_PROBLEMS`` errors as printable text."""
         rows = [problem.format(name) for problem in self.problems[:MAX_PROBLEMS]]
         if left := self.problems[MAX_PROBLEMS:]:
             at_least = "at least " if len(self.problems) >= MAX_CHECKED else ""
@@ -108,7 +108,7 @@ def _text(raw: bytes) -> str:
 
 
 def options(raw: bytes) -> list[str]:
-    """Return the options of the laboratory that a script's first line asks for.
+    """Return the lab options on a script's ``#!`` line.
 
     It is the line that makes the file executable: ``#!/usr/bin/env -S raftviz run --servers 7``.
     Blank lines may precede it. Raises ScriptError if the file or that line cannot be read.
@@ -173,7 +173,7 @@ def read_script(raw: bytes, servers: int) -> list[Line]:
 
 
 def _sample(servers: int) -> ClusterView:
-    """Return the view of a cluster that has just begun, to check conditions on it."""
+    """Return the view of a new cluster, against which conditions and server ids are checked."""
     view = ClusterView()
     ids = tuple(map(ServerId, range(1, servers + 1)))
     view.apply(Event(1, 0.0, 0.0, ServerId(0), LabStarted("", ids, 0.0, 0.0, 0.0, 0)))
@@ -191,14 +191,14 @@ def _read_line(number: int, text: str, sample: ClusterView) -> Line:
     plain = normalize(text)
     first = len(plain) - len(plain.lstrip()) + 1
     if isinstance(command, ViewerCommand):
-        raise unusable(first, f"{plain.split()[0]} is for a person before a screen")
+        raise unusable(first, f"{plain.split()[0]} is for viewers, not for scripts")
     if (new := added(command)) is not None:
         sample.apply(Event(1, 0.0, 0.0, ServerId(0), ServerAdded(new)))
     for server in servers_named(command):
         if server not in sample.servers:
-            place = re.search(rf"\b[sS]?0*{server}\b", plain)
+            found = re.search(rf"\b[sS]?0*{server}\b", plain)
             reason = f"there is no S{server} in a cluster of {len(sample.servers)}"
-            raise unusable(place.start() + 1 if place else first, reason)
+            raise unusable(found.start() + 1 if found else first, reason)
     if not isinstance(command, Expect | RunUntil | StepUntil):
         return Line(number, text.strip(), command)
     try:

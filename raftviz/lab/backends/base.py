@@ -1,9 +1,10 @@
-"""What a laboratory wants of its servers' processes, wherever they run (design §3)."""
+"""The interface between a lab and the backend that runs its servers."""
 
 from __future__ import annotations
 
 import random
 from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Protocol
 
@@ -11,16 +12,35 @@ from raft.core.messages import ServerId
 from raft.storage.disk import Disk
 from raftviz.api.options import LabOptions
 
-KILLED = "killed (SIGKILL)"
-"""How a process ended that was killed, or cut off from its power."""
+_SIGKILL_STATUS = -9
+
+
+@dataclass(frozen=True, slots=True)
+class ProcessExit:
+    """How a server process ended."""
+
+    status: int
+    """The exit status, or the negated number of the signal."""
+    text: str
+    """A description for the user."""
+    misbehaved: bool = False
+    """The lab killed the process because it violated the lockstep protocol."""
+
+    @property
+    def was_killed(self) -> bool:
+        """Whether SIGKILL or a power cut is the only known cause."""
+        return self.status == _SIGKILL_STATUS and not self.misbehaved
+
+
+KILLED = ProcessExit(_SIGKILL_STATUS, "killed (SIGKILL)")
 
 
 class ServerStartError(Exception):
-    """A server process did not come up; ``how`` it failed is for a person to read."""
+    """A server did not start. ``how`` describes the cause; ``status`` is 0 if no process ran."""
 
-    def __init__(self, server: ServerId, how: object) -> None:
+    def __init__(self, server: ServerId, how: object, status: int = 0) -> None:
         super().__init__(f"S{server} did not start: {how}")
-        self.server, self.how = server, str(how)
+        self.server, self.how, self.status = server, str(how), status
 
 
 def first_error(error: BaseException) -> BaseException:
@@ -31,67 +51,68 @@ def first_error(error: BaseException) -> BaseException:
 
 
 class Process(Protocol):
-    """One process of one server, from its birth to its end."""
+    """One process of one server. A restart creates a new one."""
 
     server: ServerId
     address: str
-    """Where it listens."""
+    """The address at which the process listens."""
     paused: bool
     killed: bool
-    """The lab ended it; otherwise its end is news."""
+    """The lab ended the process, so its exit is expected."""
 
     @property
     def pid(self) -> int:
-        """The id of the process."""
+        """The process id, real or simulated."""
 
     def kill(self) -> None:
-        """End it at once, stopped or not (SIGKILL)."""
+        """End the process at once, even if it is paused (SIGKILL)."""
 
     def stop(self) -> None:
-        """Ask it to end (SIGTERM)."""
+        """Ask the process to shut down (SIGTERM)."""
 
     def pause(self) -> None:
-        """Stop it (SIGSTOP)."""
+        """Suspend the process (SIGSTOP)."""
 
     def resume(self) -> None:
-        """Let it go on (SIGCONT)."""
+        """Continue the process (SIGCONT)."""
 
-    async def ended(self) -> str:
-        """Wait until it is gone; return how it ended, in words."""
+    async def ended(self) -> ProcessExit:
+        """Wait until the process has exited."""
 
 
 class Backend(Protocol):
-    """Where the servers of a lab run: in processes of the machine, or all in this one."""
+    """Runs the servers of a lab, as operating-system processes or inside this process."""
 
     warn: Callable[[str], None]
-    """Called with what people should hear of."""
+    """Called with each warning for the user."""
 
     @property
     def joining(self) -> set[ServerId]:
-        """Servers that did not found the cluster: they joined it, or will."""
+        """The servers that join an existing cluster instead of founding it."""
 
     async def start(
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str] = ()
     ) -> Process:
-        """Start a server's process, which breaks these rules, and wait until it listens.
+        """Start a server with the ``broken`` rules, and wait until it listens.
 
         Raises ServerStartError.
         """
 
     def renew(self, options: LabOptions) -> None:
-        """Forget all servers, which have ended, with their disks: others are to start."""
+        """Prepare for a new cluster by discarding all disks. All servers must have exited."""
 
     def disk_of(self, server: ServerId) -> Disk:
-        """Return the disk that a server's machine has."""
+        """Return the disk of a server's host."""
 
     def data_of(self, server: ServerId) -> Path:
-        """Return the directory in which a server keeps what it must not forget."""
+        """Return a server's data directory."""
 
 
 class Founders:
-    """The servers with which a cluster began. One that has lost its disk is told of all of them.
+    """The initial members of a cluster, which each of them is given at every start.
 
-    Also of those that were removed since: else it might take itself for a majority.
+    The list includes members that have since been removed. Otherwise a server that has lost its
+    disk could mistake itself for a majority.
     """
 
     def __init__(self, options: LabOptions) -> None:
@@ -99,13 +120,13 @@ class Founders:
         self._addresses: dict[ServerId, str] = {}
 
     def among(self, peers: Mapping[ServerId, str]) -> dict[ServerId, str]:
-        """Return where each of them is, or was last; ``peers`` are the servers that there are."""
+        """Return each founder's last known address. ``peers`` are the servers that exist now."""
         self._addresses |= {one: at for one, at in peers.items() if one <= self._servers}
         return dict(sorted(self._addresses.items()))
 
 
 class Seeds:
-    """What decides by chance in each process of each server: the same in every run of a seed."""
+    """Derives a seed for each start of each server from the lab's seed."""
 
     def __init__(self, options: LabOptions) -> None:
         self._seed = options.seed

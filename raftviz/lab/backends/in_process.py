@@ -1,10 +1,9 @@
-"""The servers of a laboratory without a process each: real ones, on simulated machines.
+"""The backend that runs real servers inside this process, on simulated hosts.
 
-Servers, network, clock, commands and events are those of every other laboratory. What differs
-lies below them: a server is a part of this process that can be stopped and cut off like a process
-of its own, connections are in memory, and each server has a simulated disk, on which its real log
-is. Nothing of the machine's own time or chance comes in, so the same seed and the same commands
-give the same events, however busy the machine is.
+Servers, network, clock, commands and events are the same as with the process backend. Only the
+layer below differs: each server has its own event loop, which can be paused and killed like a
+process; connections are in memory; and the real log is stored on a simulated disk. No real time or
+randomness enters, so a seed and its commands give the same events however busy the computer is.
 """
 
 from __future__ import annotations
@@ -34,19 +33,19 @@ from raft.storage.wal import Wal
 from raft.testing.disk import Fate, SimulatedDisk
 from raft.wire.frames import Turn
 from raftviz.api.options import CLUSTER, LabOptions
-from raftviz.lab.backends.base import KILLED, Founders, Seeds, ServerStartError
+from raftviz.lab.backends.base import KILLED, Founders, ProcessExit, Seeds, ServerStartError
 from raftviz.lab.backends.lockstep import LockstepServer
 from raftviz.lab.clock.scheduler import Scheduler
 
 FIRST_PID = 1001
-_NOWHERE = logging.NullHandler()
-"""Where the logs of servers go, as those of server processes do; else they would be printed."""
+_NULL_HANDLER = logging.NullHandler()
+"""Discards the servers' log records, which would otherwise be printed."""
 SEGMENT_BYTES = 16 * 1024
-"""Of a server's log: so small that a disk that is full shows soon."""
+"""The size of a log segment. It is small so that a full disk takes effect soon."""
 
 
 class HostDisk(SimulatedDisk):
-    """The disk of one server, which outlasts its processes."""
+    """The disk of one host. It survives restarts of the server."""
 
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
@@ -54,14 +53,14 @@ class HostDisk(SimulatedDisk):
         self._delay = 0.0
         self._full = self._tears = False
         self._before: dict[Path, bytes] | None = None
-        """What a power cut leaves while a slow disk is at work; None: all that was synced."""
+        """The files that a power cut would leave during a slow sync; None at other times."""
         self.user: SimulatedServer | None = None
-        """Whose life depends on it."""
+        """The running server, which a power cut kills."""
         self.loop: ServerLoop | None = None
-        """In which its user runs."""
+        """The event loop of ``user``."""
 
     def rig(self, delay: float, full: bool, fail_sync: bool, tear: bool) -> None:
-        """Fail like this from here on; all False and 0: the disk is in order."""
+        """Set the disk's faults. A delay of 0 and all flags False make it healthy."""
         self._delay, self._full, self._tears = delay, full, tear
         self._failures.pop("sync", None)
         if fail_sync:
@@ -72,13 +71,13 @@ class HostDisk(SimulatedDisk):
             self.loop.reschedule_background(over=not delay)
 
     def follow(self, clock: VirtualClock) -> None:
-        """Be slow by this clock."""
+        """Measure the delay of a sync on this clock."""
         self._clock = clock
         if self.loop is not None:
             self.loop.reschedule_background()
 
     def cut_power(self, fates: Sequence[Fate] | None = None) -> None:
-        """Lose everything that is not synced, unless ``fates`` says more; end the process."""
+        """Kill the server and lose all unsynced writes, or those that ``fates`` selects."""
         self.crash([Fate.LOST] * self.pieces if fates is None else fates)
         if self._before is not None:
             self.replace_all(self._before)
@@ -86,13 +85,13 @@ class HostDisk(SimulatedDisk):
             self.user.end(KILLED)
 
     def _begin(self, call: str) -> None:
-        machine = simulated_host()
-        if isinstance(machine, ServerLoop) and machine is not self.loop:
+        host = simulated_host()
+        if isinstance(host, ServerLoop) and host is not self.loop:
             raise OSError(errno.EIO, "the server that used this disk is dead")
         super()._begin(call)
 
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
-        """Write, if there is room; or let the power fail in the middle of it."""
+        """Write, unless the disk is full. A torn write stores half the data and cuts the power."""
         before = bytes(self._opened(file).cached[offset : offset + len(data)])
         if self._full and needs_room(before, len(data)):
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
@@ -104,14 +103,14 @@ class HostDisk(SimulatedDisk):
         return super().write_at(file, data, offset)
 
     def sync(self, file: int) -> None:
-        """Make a file durable, as slowly as the disk is."""
+        """Make a file durable, taking as long as the disk's delay."""
         if self._delay:
-            machine = simulated_host()
-            assert machine is not None
+            host = simulated_host()
+            assert host is not None
             if self._before is None:
                 self._before = self.survivors([Fate.LOST] * self.pieces)
-            machine.extend_background(self._clock, self._delay, self._done)
-        if self._failures.get("sync"):  # none of it reaches the disk, as with a server process
+            host.extend_background(self._clock, self._delay, self._done)
+        if self._failures.get("sync"):  # pending writes are lost, as with the process backend
             self._take_pending(self._opened(file))
         super().sync(file)
 
@@ -120,7 +119,7 @@ class HostDisk(SimulatedDisk):
 
 
 class SimulatedServer(LockstepServer):
-    """A server without a process of its own: its event loop takes its turns in this process."""
+    """A server whose event loop takes its turns inside this process."""
 
     def __init__(
         self, server: ServerId, port: int, scheduler: Scheduler, disk: HostDisk, pid: int, seed: int
@@ -129,85 +128,80 @@ class SimulatedServer(LockstepServer):
         self.pid = pid
         self.loop = ServerLoop(seed, self.pid)
         self._disk = disk
-        self._life: asyncio.Task[None] | None = None
+        self._task: asyncio.Task[None] | None = None
         self._running: Server | None = None
         disk.user, disk.loop = self, self.loop
 
     async def serve(self, running: Server) -> None:
-        """Serve until the end."""
         await running.start()
         await running.run()
 
     def open(self, running: Server) -> None:
-        """Serve, from the first turn on."""
+        """Schedule the server to run from the first turn on."""
         self._running = running
-        self._life = self.loop.create_task(self.serve(running))
+        self._task = self.loop.create_task(self.serve(running))
 
-    def _give(self, said: Sequence[WireItem]) -> None:
-        *arrived, turn = said
+    def _send(self, items: Sequence[WireItem]) -> None:
+        *arrived, turn = items
         assert isinstance(turn, Turn)
         self.loop.advance_to(turn.now)
         for what in arrived:
             self.loop.multiplexer.receive(what)
         self.loop.run_ready()
         while (due := self.loop.next_timer()) is not None and due <= turn.now:
-            self.loop.advance_to(due)  # a process would not rest before that, either
+            self.loop.advance_to(due)  # a real process would also run these before going idle
             self.loop.run_ready()
-        if self._how is not None:
+        if self._exit is not None:
             return
-        self._heard += (*self.loop.multiplexer.outbox, self.loop.idle_frame())
+        self._outbox += (*self.loop.multiplexer.outbox, self.loop.idle_frame())
         self.loop.multiplexer.outbox.clear()
-        if self._life is not None and self._life.done():
-            self.end(_in_words(self._life.exception()))
+        if self._task is not None and self._task.done():
+            self.end(_exit_for(self._task.exception()))
 
-    def end(self, how: str) -> None:
-        """End it. Whatever its code still does has no effect."""
-        if self._how is None:
-            self._heard += self.loop.multiplexer.outbox
-            self._how = how
+    def end(self, how: ProcessExit) -> None:
+        """Mark the server as exited. Any of its code that still runs has no effect."""
+        if self._exit is None:
+            self._outbox += self.loop.multiplexer.outbox
+            self._exit = how
             self._disk.user = self._disk.loop = None
-            # Its faults were those of the process. The next one is told how the disk is then.
+            # Disk faults belong to a process. The lab sends the next process its own.
             self._disk.rig(0.0, full=False, fail_sync=False, tear=False)
             self._disk.kill()
-            # What is left of it finds its disk and its connections gone, and nobody hears of that.
+            # The server's remaining tasks fail on the lost disk and connections; ignore that.
             self.loop.set_exception_handler(lambda loop, context: None)
             self._scheduler.inner_loop.call_soon(self.loop.shutdown)
 
     def kill(self) -> None:
-        """End it at once, stopped or not."""
         self.killed = True
         self.end(KILLED)
 
     def stop(self) -> None:
-        """Ask it to end."""
         self.killed = True
         assert self._running is not None
         self.loop.call_soon(self._running.leave)
         self._next = 0.0
 
     def pause(self) -> None:
-        """Stop it."""
         self.paused = True
 
     def resume(self) -> None:
-        """Let it go on."""
         self.paused = False
         self._next = 0.0
 
 
-def _in_words(error: BaseException | None) -> str:
-    """Say how a process would have ended (``raft.cli.serve``)."""
+def _exit_for(error: BaseException | None) -> ProcessExit:
+    """Return the exit that ``raft.cli.serve`` would produce for this error."""
     if error is None:
-        return "exit status 0"
+        return ProcessExit(0, "exit status 0")
     status = STORAGE_UNUSABLE if isinstance(error, StorageError) else FAILED
-    return f"exit status {status}: {error}".partition("\n")[0]
+    return ProcessExit(status, f"exit status {status}: {error}".partition("\n")[0])
 
 
 class InProcessBackend:
-    """Runs servers within this process."""
+    """The ``Backend`` whose servers run inside this process."""
 
     def __init__(self, options: LabOptions, secret: bytes, scheduler: Scheduler) -> None:
-        logging.getLogger("raft").addHandler(_NOWHERE)
+        logging.getLogger("raft").addHandler(_NULL_HANDLER)
         self._scheduler = scheduler
         self._options = options
         self._secret = secret
@@ -218,7 +212,6 @@ class InProcessBackend:
         self.joining: set[ServerId] = set()
 
     def renew(self, options: LabOptions) -> None:
-        """Forget all servers, which have ended, with their disks: others are to start."""
         self._options, self._seeds, self._founders = options, Seeds(options), Founders(options)
         self._pids = itertools.count(FIRST_PID)
         self._disks.clear()
@@ -226,36 +219,36 @@ class InProcessBackend:
         self._scheduler.reset(options.seed)
 
     def disk_of(self, server: ServerId) -> HostDisk:
-        """Return the disk of a server's machine."""
         if server not in self._disks:
             self._disks[server] = HostDisk(server)
         return self._disks[server]
 
     def data_of(self, server: ServerId) -> Path:
-        """Return the directory in which a server keeps what it must not forget."""
         return Path(f"/s{server}/data")
 
     async def start(
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str] = ()
     ) -> SimulatedServer:
-        """Start a server. Raises ServerStartError."""
         disk, port = self.disk_of(server), self._scheduler.inner_loop.new_port()
-        # A process of its own would be there only when all else is done at this moment.
+        # A real process would start only after everything else that is due at this moment.
         await self._scheduler.call_outer(asyncio.sleep(0))
         config = self._config(server, port, peers)
         assert config.seed is not None
-        life = SimulatedServer(server, port, self._scheduler, disk, next(self._pids), config.seed)
+        process = SimulatedServer(
+            server, port, self._scheduler, disk, next(self._pids), config.seed
+        )
         try:
-            life.open(self._open(config, tuple(broken), disk))
+            process.open(self._open(config, tuple(broken), disk))
         except (StorageError, OSError) as error:
-            life.end(_in_words(error))
-            raise ServerStartError(server, _in_words(error)) from error
+            ended = _exit_for(error)
+            process.end(ended)
+            raise ServerStartError(server, ended.text, ended.status) from error
         try:
-            await life.begin()
+            await process.begin()
         except asyncio.CancelledError:
-            life.kill()  # nobody else knows of it yet
+            process.kill()  # the caller has no reference with which to kill it
             raise
-        return life
+        return process
 
     def _open(self, config: ServerConfig, broken: tuple[str, ...], disk: HostDisk) -> Server:
         rules, store = Rules(), Wal
@@ -274,11 +267,11 @@ class InProcessBackend:
     def _config(self, server: ServerId, port: int, peers: Mapping[ServerId, str]) -> ServerConfig:
         options = self._options
         low, high = options.election_timeout
-        there = {} if server in self.joining else self._founders.among(peers)
+        founders = {} if server in self.joining else self._founders.among(peers)
         core = Config(
             server,
-            members=tuple(there),
-            addresses=tuple(there.items()),
+            members=tuple(founders),
+            addresses=tuple(founders.items()),
             election_timeout_min=low,
             election_timeout_max=high,
             heartbeat_interval=options.heartbeat,
@@ -291,7 +284,7 @@ class InProcessBackend:
             CLUSTER,
             self._secret,
             f"127.0.0.1:{port}",
-            {one: address for one, address in there.items() if one != server},
+            {one: address for one, address in founders.items() if one != server},
             self._seeds.draw(server),
             snapshots=SnapshotPolicy(options.snapshot_entries),
             held=True,

@@ -1,26 +1,26 @@
-"""A server that the laboratory holds: its time and its network are the laboratory's own.
+"""The lab's side of a server in lockstep: the lab supplies the server's time and network.
 
-See ``raft.deterministic.lockstep`` for what goes between the two. It works when it has a turn, and
-rests
-otherwise; so it can be paused, killed or watched at rest, and a run can be repeated.
+``raft.deterministic.lockstep`` defines the protocol. A server works only during its turn and is
+idle otherwise, so the lab can pause, kill or inspect it between turns, and can replay a run.
 """
 
 from __future__ import annotations
 
 import asyncio
 import math
+from abc import ABC, abstractmethod
 from collections.abc import Sequence
 
 from raft.core.messages import ServerId
 from raft.deterministic.lockstep import Multiplexer, WireItem
 from raft.deterministic.loop import ConnectionEnd, DeterministicLoop
 from raft.wire.frames import Resting, Turn
-from raftviz.lab.backends.base import ServerStartError
+from raftviz.lab.backends.base import ProcessExit, ServerStartError
 from raftviz.lab.clock.scheduler import Scheduler
 
 
-class LockstepServer:
-    """One server from its start to its end: what a ``Process`` is to a laboratory."""
+class LockstepServer(ABC):
+    """The base of both backends' ``Process``; the scheduler gives it its turns."""
 
     def __init__(self, server: ServerId, port: int, scheduler: Scheduler) -> None:
         self.server = server
@@ -29,78 +29,79 @@ class LockstepServer:
         self.paused = False
         self.killed = False
         self.up: asyncio.Future[bool] = scheduler.inner_loop.create_future()
-        """It has had its first turn; False: it ended in it."""
+        """Resolves to True after the first turn, or to False if the server exited during it."""
         self._port = port
         self._scheduler = scheduler
-        self._lines = Multiplexer(scheduler.inner_loop, first=2)
-        self._heard: list[WireItem] = []
+        self._multiplexer = Multiplexer(scheduler.inner_loop, first=2)
+        self._outbox: list[WireItem] = []
+        """What the server has sent, until ``settle`` passes it on."""
         self._next = 0.0
-        self._how: str | None = None
-        """How it ended."""
-        self._over: asyncio.Future[str] = scheduler.inner_loop.create_future()
+        self._exit: ProcessExit | None = None
+        self._exited: asyncio.Future[ProcessExit] = scheduler.inner_loop.create_future()
 
-    # --- What the pacer asks -----------------------------------------------------------------
+    # --- Called by the scheduler -------------------------------------------------------------
 
     @property
     def works(self) -> bool:
-        """It has a turn, or is about to end: time stands until that is over."""
+        """Whether the server is in a turn or about to exit. Time does not advance meanwhile."""
         return False
 
     @property
     def due(self) -> float:
-        """When it wants its next turn."""
-        if self.paused or self._how is not None:
+        """The simulated time of the server's next turn."""
+        if self.paused or self._exit is not None:
             return math.inf
-        return 0.0 if self._lines.outbox else self._next
+        return 0.0 if self._multiplexer.outbox else self._next
 
     @property
     def news(self) -> bool:
-        """There is something to settle: it said something, or it is gone."""
-        return bool(self._heard) or (self._how is not None and not self.works)
+        """Whether ``settle`` has output or an exit to pass on."""
+        return bool(self._outbox) or (self._exit is not None and not self.works)
 
     def turn(self, now: float) -> None:
-        """Let it work off what has reached it."""
+        """Send the server its pending input, and start its turn."""
         self._next = math.inf
-        said, self._lines.outbox = self._lines.outbox, []
-        self._give((*said, Turn(now)))
+        items, self._multiplexer.outbox = self._multiplexer.outbox, []
+        self._send((*items, Turn(now)))
 
-    def _give(self, said: Sequence[WireItem]) -> None:
-        """Hand it what the laboratory says. Its answers go to ``_heard``."""
-        raise LookupError("each kind of server has its own way")
+    @abstractmethod
+    def _send(self, items: Sequence[WireItem]) -> None:
+        """Pass items to the server. Its output must be appended to ``_outbox``."""
 
     def settle(self) -> None:
-        """Let the machine have what the server said, or that it is gone."""
-        heard, self._heard = self._heard, []
-        for what in heard:
+        """Pass the server's output, or its exit, on to the inner loop."""
+        items, self._outbox = self._outbox, []
+        for what in items:
             if isinstance(what, Resting):
                 self._next = what.next or math.inf
                 if not self.up.done():
                     self.up.set_result(True)
             else:
-                self._lines.receive(what)
-        if self._how is not None and not self.works and not self._over.done():
-            self._lines.disconnect_all()
+                self._multiplexer.receive(what)
+        if self._exit is not None and not self.works and not self._exited.done():
+            self._multiplexer.disconnect_all()
             if not self.up.done():
                 self.up.set_result(False)
-            self._over.set_result(self._how)
+            self._exited.set_result(self._exit)
             self._scheduler.participants.remove(self)
             self._scheduler.inner_loop.listeners.pop(self._port, None)
 
-    # --- What the laboratory asks ------------------------------------------------------------
+    # --- Called by the lab -------------------------------------------------------------------
 
     async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
-        """Return the server's end of a new connection to it. Raises OSError."""
-        return await self._lines.reach(self._port, caller)
+        """Return the server's end of a new connection. Raises OSError."""
+        return await self._multiplexer.reach(self._port, caller)
 
     async def begin(self) -> None:
-        """Take part from now on. Raises ServerStartError."""
-        machine, held = self._scheduler.inner_loop, self._scheduler.participants
-        machine.listeners[self._port] = self
-        held.append(self)
-        held.sort(key=lambda one: one.server)
+        """Register with the scheduler, and wait for the first turn. Raises ServerStartError."""
+        participants = self._scheduler.participants
+        self._scheduler.inner_loop.listeners[self._port] = self
+        participants.append(self)
+        participants.sort(key=lambda one: one.server)
         if not await self.up:
-            raise ServerStartError(self.server, await self.ended())
+            ended = await self.ended()
+            raise ServerStartError(self.server, ended.text, ended.status)
 
-    async def ended(self) -> str:
-        """Wait until it is gone; return how it ended, in words."""
-        return await asyncio.shield(self._over)
+    async def ended(self) -> ProcessExit:
+        """Wait until the server has exited."""
+        return await asyncio.shield(self._exited)

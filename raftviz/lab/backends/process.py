@@ -1,9 +1,9 @@
-"""Server processes that the laboratory holds.
+"""A server that runs in lockstep as an operating-system process.
 
-No process is left behind. When the laboratory goes, however it goes, a server reads the end of its
-standard input and exits. A stopped process reads nothing. Each server is a process group of its own
-in the laboratory's session: when the laboratory dies the group is orphaned, and the kernel sends a
-stopped member of it SIGHUP and SIGCONT. On Linux the server has asked for SIGKILL besides.
+No process outlives its lab. However the lab ends, a server reads EOF on its standard input and
+exits. A paused process reads nothing, so each server is also its own process group in the lab's
+session: when the lab dies the group is orphaned, and the kernel sends SIGHUP and SIGCONT to a
+stopped member. On Linux the server also requests SIGKILL on its parent's death.
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from raft.printable import printable
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
 from raftviz.api.subprocess import StderrTail
+from raftviz.lab.backends.base import KILLED, ProcessExit
 from raftviz.lab.backends.lockstep import LockstepServer
 from raftviz.lab.backends.zygote import ForkedProcess, Zygote
 from raftviz.lab.clock.scheduler import Scheduler
@@ -28,23 +29,23 @@ from raftviz.lab.clock.scheduler import Scheduler
 START_SECONDS = 60.0
 """Real seconds that a server may take to start."""
 PROGRAM_SECONDS = 10.0
-"""Those of somebody's own program: it may know nothing of laboratories."""
+"""The same limit for a user's ``--program``, which may not implement lockstep at all."""
 HANG_SECONDS = 10.0
-"""Real seconds that a turn may take; then time goes on without the server."""
+"""Real seconds that a turn may take. After that, time advances without the server."""
 MAX_TURNS = 2000
-"""Turns of somebody's own program, one leading to the next, during which no time can pass."""
+"""The most consecutive turns that a user's program may cause without time advancing."""
 MAX_QUOTED = 40
-"""Bytes that are repeated of what is no frame."""
-LAST_WORDS_SECONDS = 1.0
-"""Real seconds between the end of a process and that of its connection, at most."""
+"""The most bytes of malformed output that an error message quotes."""
+CLOSE_SECONDS = 1.0
+"""Real seconds after the exit of a process at which its connection is aborted."""
 
 
 class MisbehavedError(Exception):
-    """A held server did what ``schemas/README.md`` does not allow; the message says what."""
+    """A server violated the lockstep protocol in ``schemas/README.md``."""
 
 
 class ServerProcess(LockstepServer, asyncio.Protocol):
-    """A server with a process of its own."""
+    """A server process, and the lab's end of its lockstep connection."""
 
     def __init__(
         self,
@@ -56,168 +57,165 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
     ) -> None:
         super().__init__(server, port, scheduler)
         self._home = home
-        """The run's directory, which is called otherwise in every run."""
+        """The run directory. It differs between runs, so it is removed from exit messages."""
         self._warn = warn
-        self._hearing = ItemDecoder()
-        self._misdeed: str | None = None
-        """Why it had to be ended."""
+        self._decoder = ItemDecoder()
+        self._violation: str | None = None
+        """The protocol violation for which the lab killed the process."""
         self._now = 0.0
-        """When its last turn was."""
+        """The simulated time of the last turn."""
         self._round = self._turns = 0
-        """The pacer's round of its last turn, and how many turns it has had in that."""
+        """The scheduler round of the last turn, and the number of turns in that round."""
         self._signals = 0
-        """That are on their way to it: it must have them before its next turn."""
-        self._works = self._hangs = self._lost = self._ending = False
+        """The number of signals in flight. All must arrive before the next turn."""
+        self._in_turn = self._hangs = self._lost = self._ending = False
         self._transport: asyncio.Transport | None = None
         self._process: ForkedProcess | None = None
         self._is_foreign = False
-        """It runs somebody's own program."""
+        """The process runs a user's ``--program``."""
         self._reaping: asyncio.Task[None] | None = None
         self._alarm: asyncio.TimerHandle | None = None
 
     async def spawn(
-        self, arguments: Sequence[str], forks: Zygote, program: Sequence[str] = ()
+        self, arguments: Sequence[str], zygote: Zygote, program: Sequence[str] = ()
     ) -> None:
         """Start the process, with a TCP connection for its standard input. Raises OSError."""
         self._is_foreign = bool(program)
         ours, theirs = _connected()
         with theirs:
-            self._process = await forks.spawn(arguments, theirs.fileno(), program)
+            self._process = await zygote.spawn(arguments, theirs.fileno(), program)
         self.pid = self._process.pid
         await asyncio.get_running_loop().create_connection(lambda: self, sock=ours)
-        self._reaping = asyncio.create_task(self._reap(StderrTail(self._process)))
+        self._reaping = asyncio.create_task(self._reap(self._process, StderrTail(self._process)))
         if self._ending:
-            self.kill()  # it was given up meanwhile
+            self.kill()  # the start was cancelled meanwhile
 
-    async def _reap(self, last_words: StderrTail) -> None:
-        how = (await last_words.ended()).replace(str(self._home), "")
-        if self._is_foreign and not self.up.done():
-            how = f"it ended in its first turn: {how}"
-        self._how = self._misdeed or how
+    async def _reap(self, process: ForkedProcess, stderr_tail: StderrTail) -> None:
+        text = (await stderr_tail.ended()).replace(str(self._home), "")
+        status = await process.wait()
+        if self._violation is not None:
+            # The process may have exited before the signal arrived; that race must not show.
+            self._exit = ProcessExit(KILLED.status, self._violation, misbehaved=True)
+        elif self._is_foreign and not self.up.done():
+            self._exit = ProcessExit(status, f"it ended in its first turn: {text}")
+        else:
+            self._exit = ProcessExit(status, text)
         if self._alarm is not None:
             self._alarm.cancel()
         self._scheduler.wake()
-        if self._transport is not None:  # processes that it started may hold the other end
-            asyncio.get_running_loop().call_later(LAST_WORDS_SECONDS, self._transport.abort)
+        if self._transport is not None:  # the process's children may keep the other end open
+            asyncio.get_running_loop().call_later(CLOSE_SECONDS, self._transport.abort)
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Begin."""
         assert isinstance(transport, asyncio.Transport)
         self._transport = transport
 
     def data_received(self, data: bytes) -> None:
-        """Take in what the server says; its turn ends when it says that it rests."""
+        """Decode the server's output. A ``Resting`` frame ends its turn."""
         try:
-            for what in self._hearing.feed(data):
-                self._hear(what)
+            for item in self._decoder.feed(data):
+                self._on_item(item)
         except DecodeError as error:
-            said = printable(data[:MAX_QUOTED].decode(errors="replace"))
-            self._give_up(f"it said {said!r}, which is no frame: {error}")
+            quoted = printable(data[:MAX_QUOTED].decode(errors="replace"))
+            self._kill_for(f"it sent {quoted!r}, which is not a frame: {error}")
         except MisbehavedError as error:
-            self._give_up(str(error))
+            self._kill_for(str(error))
 
-    def _hear(self, what: WireItem) -> None:
-        """Take in what it says in its turn. Raises MisbehavedError."""
-        if not self._works:
-            raise MisbehavedError(f"it sent {_name(what)}, and had no turn")
-        if not isinstance(what, tuple | Resting | Opened | Closed):
-            raise MisbehavedError(f"it sent {_name(what)}, which a held server may not")
-        if isinstance(what, Resting) and what.next and what.next <= self._now:
-            moments = f"at {what.next:g} s, and it is {self._now:g} s already"
+    def _on_item(self, item: WireItem) -> None:
+        """Validate and store one item of output. Raises MisbehavedError."""
+        if not self._in_turn:
+            raise MisbehavedError(f"it sent {_name(item)} outside its turn")
+        if not isinstance(item, tuple | Resting | Opened | Closed):
+            raise MisbehavedError(f"it sent {_name(item)}, which a server in lockstep may not")
+        if isinstance(item, Resting) and item.next and item.next <= self._now:
+            moments = f"at {item.next:g} s, and it is {self._now:g} s already"
             raise MisbehavedError(f"it wants its next turn {moments}")
         if self._is_foreign and self._turns > MAX_TURNS:
             raise MisbehavedError(f"it lets no time pass: {MAX_TURNS} turns at {self._now:g} s")
-        self._heard.append(what)
-        if isinstance(what, Resting):
-            self._rests()
+        self._outbox.append(item)
+        if isinstance(item, Resting):
+            self._end_turn()
 
-    def _give_up(self, misdeed: str) -> None:
-        """End it, and let that be why it ended."""
-        if self._misdeed is None:
-            self._misdeed = misdeed
+    def _kill_for(self, violation: str) -> None:
+        """Kill the process, and report ``violation`` as the reason for its exit."""
+        if self._violation is None:
+            self._violation = violation
             self._ending = True
             self._signal(signal.SIGKILL)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """Take note that its end is near, and see to it that it comes."""
+        """Expect the process to exit, and kill it if it does not."""
         self._lost = True
-        self._rests()
-        if self._how is None:
-            late = "it let go of its connection to the laboratory, and went on"
-            self._alarm = asyncio.get_running_loop().call_later(HANG_SECONDS, self._give_up, late)
+        self._end_turn()
+        if self._exit is None:
+            late = "it closed its connection to the lab, but kept running"
+            self._alarm = asyncio.get_running_loop().call_later(HANG_SECONDS, self._kill_for, late)
 
-    def _rests(self) -> None:
+    def _end_turn(self) -> None:
         if self._alarm is not None:
             self._alarm.cancel()
-        self._works = self._hangs = False
+        self._in_turn = self._hangs = False
         self._scheduler.wake()
 
-    def _hang(self) -> None:
+    def _on_turn_timeout(self) -> None:
         if not self.up.done():
-            # Whoever starts it waits, and nothing else is done meanwhile.
-            self._give_up(f"no word from it in {self._patience:g} s")
+            # The lab is blocked until the server has started, so it cannot continue without it.
+            self._kill_for(f"no response in {self._turn_timeout:g} s")
             return
         self._hangs = True
-        self._complain(
-            f"S{self.server} has not worked off what reached it in {HANG_SECONDS:g} s; "
-            "time goes on without it"
+        # This runs on the outer loop, but the warning needs the inner loop's time.
+        self._scheduler.inner_loop.call_soon(
+            self._warn,
+            f"S{self.server} has not finished its turn in {HANG_SECONDS:g} s; "
+            "time advances without it",
         )
         self._scheduler.wake()
 
-    def _complain(self, text: str) -> None:
-        """Warn people by an event with the machine's time: this code runs outside of it."""
-        self._scheduler.inner_loop.call_soon(self._warn, text)
-
     @property
     def works(self) -> bool:
-        """It has a turn, or is about to end: time stands until that is over."""
-        if self._ending or self._lost or self._how is not None:
-            return self._how is None or not self._lost
-        return self._signals > 0 or (self._works and not self._hangs)
+        if self._ending or self._lost or self._exit is not None:
+            return self._exit is None or not self._lost
+        return self._signals > 0 or (self._in_turn and not self._hangs)
 
     @property
     def due(self) -> float:
-        """When it wants its next turn."""
-        return math.inf if self._works or self._signals or self._lost else super().due
+        return math.inf if self._in_turn or self._signals or self._lost else super().due
 
-    def _give(self, said: Sequence[WireItem]) -> None:
+    def _send(self, items: Sequence[WireItem]) -> None:
         assert self._transport is not None
-        assert isinstance(said[-1], Turn)
-        self._now = said[-1].now
+        assert isinstance(items[-1], Turn)
+        self._now = items[-1].now
         self._turns = 1 + (self._turns if self._round == self._scheduler.rounds else 0)
         self._round = self._scheduler.rounds
-        self._transport.write(encode_all(said))
+        self._transport.write(encode_all(items))
         self._begin_turn()
 
     def _begin_turn(self) -> None:
-        """Wait until it rests, but not for ever."""
-        self._works = True
-        self._alarm = asyncio.get_running_loop().call_later(self._patience, self._hang)
+        self._in_turn = True
+        loop = asyncio.get_running_loop()
+        self._alarm = loop.call_later(self._turn_timeout, self._on_turn_timeout)
 
     @property
-    def _patience(self) -> float:
+    def _turn_timeout(self) -> float:
         if self.up.done():
             return HANG_SECONDS
         return PROGRAM_SECONDS if self._is_foreign else START_SECONDS
 
     def kill(self) -> None:
-        """End it at once, stopped or not."""
         self.killed = self._ending = True
         self._signal(signal.SIGKILL)
 
     def stop(self) -> None:
-        """Ask it to end; it hears of it in its next turn, which is now."""
+        """Send SIGTERM, and schedule a turn now so that the server handles it."""
         self.killed = True
         self._signal(signal.SIGTERM)
         self._next = 0.0
 
     def pause(self) -> None:
-        """Stop it."""
         self.paused = True
         self._signal(signal.SIGSTOP)
 
     def resume(self) -> None:
-        """Let it go on."""
         self.paused = False
         self._signal(signal.SIGCONT)
         self._next = 0.0
@@ -232,21 +230,21 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         self._scheduler.wake()
 
 
-def _name(said: WireItem) -> str:
-    """Return how the schema calls a frame."""
-    name = "carried" if isinstance(said, tuple) else type(said).__name__
+def _name(items: WireItem) -> str:
+    """Return the name of a frame in the schema."""
+    name = "carried" if isinstance(items, tuple) else type(items).__name__
     return name[0].lower() + name[1:]
 
 
 def _connected() -> tuple[socket.socket, socket.socket]:
-    """Return the two ends of a TCP connection on this machine."""
+    """Return the two ends of a loopback TCP connection."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
         ours = socket.create_connection(listener.getsockname())
         while True:
             theirs, address = listener.accept()
             if address == ours.getsockname():
                 break
-            theirs.close()  # somebody else was faster
+            theirs.close()  # another process connected first
     for end in (ours, theirs):
         end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     ours.setblocking(False)

@@ -1,10 +1,10 @@
-"""Servers that a laboratory cannot hold: they have a clock and a network of their own.
+"""Support for server programs that cannot run in lockstep and use the real clock and network.
 
-Such a program is what ``raft serve`` is to everybody: it listens at a port, and calls others at
-theirs. So each port of the laboratory's machine, which is simulated, is a port of this computer,
-too, and connections lead from one to the other::
+Such a program behaves like a plain ``raft serve``: it listens on a TCP port and dials its peers.
+Every listening port of the lab's simulated loop is therefore also a real loopback port, and an
+``OuterEnd`` bridges each connection::
 
-    S1, S2: held ── the laboratory's machine ── Outside ── TCP ── S3: in real time
+    S1, S2 (lockstep) ── BridgedLoop ── OuterEnd ── TCP ── S3 (real time)
 """
 
 from __future__ import annotations
@@ -25,19 +25,19 @@ from raftviz.lab.backends.process import ServerProcess
 from raftviz.lab.clock.scheduler import Scheduler
 
 MAX_LINE = 4096
-"""Bytes in which a program must have said where it listens."""
+"""The maximum length in bytes of the line in which a program announces its address."""
 
 
 def scheduler_for(options: LabOptions, *, paced: bool = True) -> Scheduler:
-    """Return the machine of a laboratory, and what lets its time pass."""
-    assert options.seed is not None, "chance is decided before anything begins"
+    """Return the scheduler, with its inner loop, for a lab with these options."""
+    assert options.seed is not None, "the seed is chosen before the lab starts"
     if options.real_time:
         return RealTimeScheduler(BridgedLoop(options.seed))
     return Scheduler(DeterministicLoop(options.seed), paced=paced)
 
 
 class BridgedLoop(DeterministicLoop):
-    """A machine that can be called from outside, at the ports at which anybody listens in it."""
+    """A simulated loop whose listening ports also accept real TCP connections."""
 
     scheduler: RealTimeScheduler
 
@@ -48,44 +48,42 @@ class BridgedLoop(DeterministicLoop):
         port: int | None = None,
         **options: Any,
     ) -> Listener:
-        """Listen at a port that is free on both sides. Raises OSError."""
+        """Listen on a port that is free in the loop and on the real host. Raises OSError."""
         return await super().create_server(factory, host, await self.scheduler.open(), **options)
 
 
 class RealTimeScheduler(Scheduler):
-    """Lets a machine's time pass as it does on the wall, whatever others would like."""
+    """Advances simulated time with the wall clock, whatever speed is requested."""
 
-    def __init__(self, machine: BridgedLoop) -> None:
-        super().__init__(machine)
-        machine.scheduler = self
-        self._doors: list[asyncio.Server] = []
+    def __init__(self, loop: BridgedLoop) -> None:
+        super().__init__(loop)
+        loop.scheduler = self
+        self._listeners: list[asyncio.Server] = []
         super().run(1.0)
 
     def run(self, speed: float) -> None:
-        """Do nothing: servers that are not held would not follow."""
+        """Ignore the request: servers in real time could not follow another speed."""
 
     async def open(self) -> int:
-        """Let the machine be called at one more port of this computer; return which it is."""
-        door = await self.call_outer(
-            self.outer_loop.create_server(
-                lambda: Outside(self, port), HOST, 0
-            )  # known when one calls
+        """Open a real loopback port that leads into the inner loop, and return its number."""
+        # ``port`` is bound before the first connection calls the factory.
+        listener = await self.call_outer(
+            self.outer_loop.create_server(lambda: OuterEnd(self, port), HOST, 0)
         )
-        self._doors.append(door)
-        port: int = door.sockets[0].getsockname()[1]
+        self._listeners.append(listener)
+        port: int = listener.sockets[0].getsockname()[1]
         return port
 
     def close(self) -> None:
-        """Let the machine stand still for good."""
-        for door in self._doors:
-            door.close()
+        for listener in self._listeners:
+            listener.close()
         super().close()
 
 
-class Outside(asyncio.Protocol):
-    """The end of a connection that is outside of the machine; ``peer`` is the one within.
+class OuterEnd(asyncio.Protocol):
+    """Bridges a real TCP connection to ``peer``, its end in the inner loop.
 
-    Without one, somebody calls the machine at ``port``.
+    Without a ``peer`` the connection is inbound, and is connected to ``port`` of the inner loop.
     """
 
     def __init__(
@@ -97,7 +95,6 @@ class Outside(asyncio.Protocol):
         self._transport: asyncio.Transport | None = None
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Find the other end, if somebody calls."""
         assert isinstance(transport, asyncio.Transport)
         self._transport = transport
         if self._peer is None:
@@ -117,11 +114,9 @@ class Outside(asyncio.Protocol):
             self._transport.resume_reading()
 
     def data_received(self, data: bytes) -> None:
-        """Hand on what was said outside."""
         self._hand_on(data)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """Hand on that it is over."""
         self._hand_on(None)
 
     def _hand_on(self, data: bytes | None) -> None:
@@ -132,11 +127,11 @@ class Outside(asyncio.Protocol):
 
     @property
     def unread(self) -> int:
-        """How many bytes nobody outside has read yet."""
+        """The number of bytes waiting to be written to the real connection."""
         return 0 if self._transport is None else self._transport.get_write_buffer_size()
 
     def arrive(self, data: bytes | None) -> None:
-        """Say outside what was said in the machine; None: it is over."""
+        """Write data from the inner loop to the real connection. None closes it."""
         assert self._transport is not None
         if data is None:
             self._transport.close()
@@ -145,48 +140,48 @@ class Outside(asyncio.Protocol):
 
 
 class RealTimeServer(ServerProcess):
-    """A server with a process, a clock and a port of its own: it has one turn, its start."""
+    """A server process with its own clock and port. Its only turn is its start."""
 
-    _said = b""
-    _place: tuple[str, int] | None = None
-    """Where it listens."""
+    _output = b""
+    _endpoint: tuple[str, int] | None = None
+    """The real address at which the process listens."""
 
     def data_received(self, data: bytes) -> None:
-        """Learn from its first line where it listens; whatever else it prints is its own affair."""
-        if self._place is not None:
+        """Read the server's address from its first line of output, and ignore the rest."""
+        if self._endpoint is not None:
             return
-        self._said += data
-        line, end, _ = self._said.partition(b"\n")
+        self._output += data
+        line, end, _ = self._output.partition(b"\n")
         if not end and len(line) < MAX_LINE:
             return
         try:
             host, port = parse_address(json.loads(line)["address"])
-            self._place = require_loopback(host), port
+            self._endpoint = require_loopback(host), port
         except (ValueError, LookupError, TypeError, AttributeError):
-            said = printable(line[:MAX_LINE].decode(errors="replace"), 60)
-            expected = '{"address": "127.0.0.1:7001"}'
-            self._give_up(f"its first line must say where it listens, as {expected}, not {said!r}")
+            found = printable(line[:MAX_LINE].decode(errors="replace"), 60)
+            example = '{"address": "127.0.0.1:7001"}'
+            self._kill_for(f"its first line must say where it listens, as {example}, not {found!r}")
         else:
-            self._heard.append(Resting(0.0))
-            self._rests()
+            self._outbox.append(Resting(0.0))
+            self._end_turn()
 
     async def begin(self) -> None:
-        """Wait until it listens, and until simulated time, which stood meanwhile, has caught up.
+        """Wait until the server listens and simulated time has caught up with the wall clock.
 
-        Otherwise the time that its start took would count against the first handshake with it.
+        Simulated time does not advance during the start. Without the second wait, the time that
+        the start took would count against the first handshake.
         """
         await super().begin()
         await asyncio.sleep(self._scheduler.clock.now() - self._scheduler.inner_loop.time())
 
-    def _give(self, said: Sequence[WireItem]) -> None:
-        if self._place is None:
+    def _send(self, items: Sequence[WireItem]) -> None:
+        if self._endpoint is None:
             self._begin_turn()
         else:
-            self._heard.append(Resting(0.0))
+            self._outbox.append(Resting(0.0))
 
     async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
-        """Return the server's end of a new connection to it. Raises OSError."""
-        assert self._place is not None
-        outside, loop = Outside(self._scheduler, peer=caller), self._scheduler.outer_loop
-        await self._scheduler.call_outer(loop.create_connection(lambda: outside, *self._place))
-        return outside
+        assert self._endpoint is not None
+        end, loop = OuterEnd(self._scheduler, peer=caller), self._scheduler.outer_loop
+        await self._scheduler.call_outer(loop.create_connection(lambda: end, *self._endpoint))
+        return end

@@ -1,8 +1,8 @@
-"""The private directory of one run: the secret, the viewers' socket, the servers' data.
+"""The private directory of one run, with the secret, the viewers' socket and the servers' data.
 
-A run holds a lock on a file in it for as long as it lives. The kernel lets go of the lock
-however the run ends, so the next run can tell what was left behind, and removes it. The lock file
-names its directory, so a user's own directory or a copy of a run is never taken for a leftover.
+A run holds a lock on a file in the directory for its lifetime. The kernel releases the lock however
+the run ends, so the next run can recognise leftovers and remove them. The lock file names its
+directory, so a user's own directory or a copy of a run is never taken for a leftover.
 """
 
 from __future__ import annotations
@@ -21,25 +21,25 @@ from raft.security.secret import read_secret, write_secret
 from raftviz.api.trust import Trusted
 
 MAX_SOCKET_PATH = 103
-"""Bytes of the longest path that a socket can have on every system."""
-ROOM = 2_000_000
-"""A run begins only if this many bytes are free: the logs of 25 servers take them at once."""
+"""The longest socket path, in bytes, that every system supports."""
+MIN_FREE_BYTES = 2_000_000
+"""The free bytes needed to start a run: the logs of 25 servers allocate this much at once."""
 _PREFIX = "raftviz-"
 _LOCK = "lock"
 _SOCKET = "viewers.sock"
 
 
 class RunDirectory:
-    """A directory (mode 0700) that lasts exactly as long as a run, and its cluster's secret.
+    """A directory (mode 0700) that exists exactly as long as a run, and the cluster's secret.
 
-    ``data`` is where the servers' directories go; another place than the run's own is kept.
+    ``data`` holds the servers' directories. If the user chose it, it is kept after the run.
     """
 
     def __init__(self, data: Trusted[Path] | None = None) -> None:
-        """Make the directory, or nothing at all. Raises OSError, which says what to do."""
+        """Create the directory, or leave nothing behind. Raises OSError with advice to the user."""
         remove_stale()
         try:
-            if shutil.disk_usage(_home()).free < ROOM:
+            if shutil.disk_usage(_home()).free < MIN_FREE_BYTES:
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
             self.path = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=_home()))
             self.secret_file = self.path / "secret"
@@ -51,9 +51,9 @@ class RunDirectory:
                 shutil.rmtree(self.path, ignore_errors=True)
                 raise
         except OSError as error:
-            reason = f"{_home()}, where the files of a laboratory go: {error.strerror}"
+            reason = f"{_home()}, where a lab stores its files: {error.strerror}"
             if error.errno not in (errno.EMFILE, errno.ENFILE):
-                reason += ". Set TMPDIR to a folder with room in which you may write"
+                reason += ". Set TMPDIR to a writable folder with free space"
             raise OSError(reason) from error
         if len(os.fsencode(self.socket)) > MAX_SOCKET_PATH:
             self.remove()
@@ -73,11 +73,11 @@ class RunDirectory:
 
     @property
     def home(self) -> Path:
-        """The part of servers' paths that is another one in every run."""
+        """The prefix of the servers' paths that differs between runs."""
         return self.data if self.data.is_relative_to(self.path) else self.path
 
     def with_new_data(self) -> RunDirectory:
-        """Return the same run with other servers, whose data goes to a place of its own."""
+        """Return the same run with a new, empty ``data`` directory for another cluster."""
         other = copy.copy(self)
         other.data = Path(tempfile.mkdtemp(prefix="again-", dir=self.path))
         return other
@@ -88,7 +88,7 @@ class RunDirectory:
             shutil.rmtree(path)
 
     def remove(self) -> None:
-        """Remove everything of the run that was not asked to be kept."""
+        """Remove the run's directory. A ``data`` directory that the user chose is kept."""
         _remove(self.path)
         os.close(self._lock)
 
@@ -96,10 +96,10 @@ class RunDirectory:
 def _home() -> Path:
     """Return the folder for temporary files.
 
-    It is the same for all: ``tempfile`` would silently take another one while this is full, in
-    which nobody finds the laboratories that run.
+    ``tempfile`` would silently fall back to another folder when this one is full, and other
+    processes would not find the running labs there.
     """
-    return Path(os.environ.get("TMPDIR") or "/tmp")  # noqa: S108 - what is made in it is private
+    return Path(os.environ.get("TMPDIR") or "/tmp")  # noqa: S108 - run directories are private
 
 
 def remove_stale() -> None:
@@ -110,9 +110,9 @@ def remove_stale() -> None:
 
 
 def _remove(path: Path) -> None:
-    """Remove a run's directory, the lock last: if something stays, the next run finds it.
+    """Remove a run's directory. The lock goes last, so the next run finds whatever remains.
 
-    A server that was just killed may write to the last.
+    A server that was just killed may still be writing.
     """
     lock = path / _LOCK
     with suppress(OSError):
@@ -127,9 +127,9 @@ def _remove(path: Path) -> None:
 
 
 def running_labs() -> dict[str, Path]:
-    """Return the labs of this user that run, by name, and where viewers attach to each.
+    """Return the viewers' socket of each of this user's running labs, by name.
 
-    What is left of others is removed.
+    Leftovers of earlier runs are removed.
     """
     remove_stale()
     found = sorted(_home().glob(_PREFIX + "*"))
@@ -166,7 +166,7 @@ def _is_abandoned(path: Path) -> bool:
     try:
         descriptor = os.open(path / _LOCK, os.O_RDWR)
     except OSError:
-        return False  # it is just being made, or is no run's directory
+        return False  # it is still being created, or is not a run directory
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:

@@ -1,4 +1,4 @@
-"""Starts the server processes of a laboratory, with the options that schemas/README.md lists."""
+"""The backend that starts a process per server, with the flags listed in schemas/README.md."""
 
 from __future__ import annotations
 
@@ -19,18 +19,18 @@ from raftviz.lab.clock.scheduler import Scheduler
 
 
 class ProcessBackend:
-    """Starts the server processes of one lab: its ``Processes``."""
+    """The ``Backend`` whose servers are operating-system processes."""
 
     def __init__(
         self,
         options: LabOptions,
         run: RunDirectory,
         scheduler: Scheduler,
-        forks: Zygote | None = None,
+        zygote: Zygote | None = None,
     ) -> None:
         self.warn: Callable[[str], None] = lambda text: None
-        self.zygote = forks or Zygote.start()
-        """Another one if somebody killed it."""
+        self.zygote = zygote or Zygote.start()
+        """Replaced at the next start if it has been killed."""
         self.joining: set[ServerId] = set()
         self._options = options
         self._run = run
@@ -38,24 +38,21 @@ class ProcessBackend:
         self._scheduler = scheduler
 
     def renew(self, options: LabOptions) -> None:
-        """Forget all servers, which have ended, with their disks: others are to start."""
         self._options, self._seeds, self._founders = options, Seeds(options), Founders(options)
         self.joining.clear()
         self._run.remove_data()
         self._scheduler.reset(options.seed)
 
     def disk_of(self, server: ServerId) -> Disk:
-        """Return the disk that a server's machine has: they share this one's."""
+        """Return the real disk, which all server processes share."""
         return RealDisk()
 
     def data_of(self, server: ServerId) -> Path:
-        """Return the directory in which a server keeps what it must not forget."""
         return self._run.server_directory(server) / "data"
 
     async def start(
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str] = ()
     ) -> ServerProcess:
-        """Start a server's process, and wait until it listens. Raises ServerStartError."""
         scheduler, port = self._scheduler, self._scheduler.inner_loop.new_port()
         program = self._options.program_of(server)
         kind = RealTimeServer if program and self._options.real_time else ServerProcess
@@ -78,17 +75,17 @@ class ProcessBackend:
         return process
 
     def close(self) -> None:
-        """Leave no process behind."""
+        """Kill the zygote and every server process."""
         self.zygote.close()
 
     def _arguments(
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str]
     ) -> list[str]:
-        """Return the options of a server, however it runs. Raises OSError."""
+        """Return the flags of a server that do not depend on lockstep. Raises OSError."""
         options = self._options
         low, high = options.election_timeout
         words = ["--id", str(server), "--cluster", CLUSTER, "--advertise", peers[server]]
-        # Of those who joined later the cluster's configuration tells.
+        # A server learns the members that joined later from the cluster's configuration.
         for founder, address in self._founders.among(peers).items():
             if founder != server and server not in self.joining:
                 words += ["--peer", f"{founder}={address}"]
@@ -106,5 +103,5 @@ class ProcessBackend:
 
 
 def _exactly(seconds: float) -> str:
-    """Return a duration as an option, from which a server reads the very same number."""
+    """Format a duration so that the server parses exactly the same float."""
     return f"{Decimal(repr(seconds)):f}s"

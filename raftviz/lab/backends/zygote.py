@@ -1,13 +1,13 @@
-"""Starts the processes of servers from one that has loaded all that they need.
+"""Forks server processes from a zygote: a process that has already imported all they need.
 
-A server so is there after milliseconds, and shares the memory of the modules with the others. It is
-a process like any other: with a pid, signals, an exit status, last words and files of its own::
+A server therefore starts in milliseconds and shares the modules' memory with the others. It is an
+ordinary process, with its own pid, signals, exit status, standard error and files::
 
-    laboratory ── socket ── fork server ──┬── server 1
-                                          └── server 2 …
+    lab ── socket ── zygote ──┬── server 1
+                              └── server 2 …
 
-When the laboratory goes, however it goes, the fork server ends all servers and itself. When the
-fork server is killed, Linux kills the servers with it, and elsewhere the laboratory does.
+However the lab ends, the zygote kills all servers and exits. If the zygote is killed, Linux kills
+the servers with it; on other systems the lab does.
 """
 
 from __future__ import annotations
@@ -34,17 +34,17 @@ from raft.process import streams
 from raft.process.signals import die_with_parent
 
 KEPT_ENVIRONMENT = {"PATH", "PYTHONPATH", "PYTHONHOME", "LANG", "LC_ALL", "LC_CTYPE", "TMPDIR"}
-"""What a server sees of the variables of whoever started the laboratory."""
-ROOM = 1 << 16
+"""The environment variables that servers inherit."""
+READ_SIZE = 1 << 16
 GONE = "the process that starts servers is gone"
 CANNOT_RUN = 127
-"""The exit status of a process that could not become a program, as shells have it."""
+"""The exit status when a program cannot be executed, as in shells."""
 SET_NAME = 15
-"""The number of that request to Linux (prctl)."""
+"""PR_SET_NAME, for Linux's prctl."""
 
 
 class ForkedProcess:
-    """A process that a fork server started: a ``raftviz.api.subprocess.Child``."""
+    """A process that the zygote started. Implements ``raftviz.api.subprocess.Child``."""
 
     def __init__(self, pid: int, stderr: asyncio.StreamReader, parent: Zygote) -> None:
         self.pid = pid
@@ -53,45 +53,45 @@ class ForkedProcess:
         self._status: asyncio.Future[int] = asyncio.get_running_loop().create_future()
 
     def end(self, status: int) -> None:
-        """Take note that it is gone."""
+        """Record that the process has exited."""
         if not self._status.done():
             self._status.set_result(status)
 
     async def wait(self) -> int:
-        """Wait until it is gone; return its exit status, or the number of a signal, negated."""
+        """Wait for the exit. Return the exit status, or the negated number of the signal."""
         return await asyncio.shield(self._status)
 
     def send_signal(self, number: signal.Signals, sent: Callable[[], object]) -> None:
-        """Send it a signal, if it is still there, and call ``sent`` when that is done."""
+        """Send a signal if the process still exists, then call ``sent``."""
         self._parent.send_signal(self.pid, number, sent)
 
 
 class Zygote:
-    """The fork server as its owner knows it."""
+    """The lab's handle on the zygote process."""
 
     def __init__(self, control: socket.socket, pid: int) -> None:
         self.pid = pid
         self.gone = False
         self._control = control
-        self._said = b""
+        self._buffer = b""
         self._starting: deque[tuple[asyncio.Future[ForkedProcess], asyncio.StreamReader]] = deque()
         self._children: dict[int, ForkedProcess] = {}
         self._signals: deque[Callable[[], object]] = deque()
-        """What to call once each of the signals is sent that were asked for."""
+        """The callbacks of the signal requests that the zygote has not yet acknowledged."""
         self._loop: asyncio.AbstractEventLoop | None = None
 
     @classmethod
     def start(cls) -> Zygote:
-        """Fork it from this process. Raises OSError.
+        """Fork the zygote from this process. Raises OSError.
 
-        Beside threads or an event loop that is not safe: there it is a new program.
+        Forking is unsafe once threads or an event loop run; a new interpreter is spawned then.
         """
         ours, theirs = socket.socketpair()
         with theirs:
             if threading.active_count() > 1 or asyncio._get_running_loop() is not None:
                 return cls(ours, _start_program(theirs.fileno()))
             sys.stdout.flush()
-            command_line.load_server()  # the owner needs most of it, too
+            command_line.load_server()  # the lab needs most of these modules too
             if (pid := os.fork()) == 0:
                 _run(theirs.fileno())
             return cls(ours, pid)
@@ -99,13 +99,10 @@ class Zygote:
     async def spawn(
         self, arguments: Sequence[str], stdin: int, program: Sequence[str] = ()
     ) -> ForkedProcess:
-        """Start a process that does what ``raft serve`` does with these arguments.
-
-        Or what another ``program`` does, if one is given. Raises OSError.
-        """
+        """Start ``raft serve``, or ``program`` if given, with these arguments. Raises OSError."""
         if self._loop is None:
             self._loop = asyncio.get_running_loop()
-            self._loop.add_reader(self._control, self._hear)
+            self._loop.add_reader(self._control, self._read)
         reading, writing = os.pipe()
         try:
             stderr = asyncio.StreamReader()
@@ -116,34 +113,34 @@ class Zygote:
                 raise ConnectionResetError(GONE)
             started: asyncio.Future[ForkedProcess] = self._loop.create_future()
             self._starting.append((started, stderr))
-            self.tell({"start": list(arguments), "program": list(program)}, stdin, writing)
+            self._request({"start": list(arguments), "program": list(program)}, stdin, writing)
         finally:
             os.close(writing)
         return await started
 
     def send_signal(self, pid: int, number: signal.Signals, sent: Callable[[], object]) -> None:
-        """Have a signal sent to one of its processes; call ``sent`` when that is done."""
+        """Ask the zygote to signal one of its children. ``sent`` is called once it has."""
         if self.gone:
             sent()
         else:
             self._signals.append(sent)
-            self.tell({"signal": number, "to": pid})
+            self._request({"signal": number, "to": pid})
 
-    def tell(self, what: dict[str, Any], *files: int) -> None:
-        """Ask it for something; in vain if it is gone, which is heard where its answers are."""
+    def _request(self, what: dict[str, Any], *files: int) -> None:
+        """Send a request. Errors are ignored: the reader notices that the zygote is gone."""
         if not self.gone:
             with suppress(OSError):
                 socket.send_fds(self._control, [_line(what)], files)
 
-    def _hear(self) -> None:
+    def _read(self) -> None:
         try:
-            said = self._control.recv(ROOM)
+            data = self._control.recv(READ_SIZE)
         except OSError:
-            said = b""
-        if not said:
-            self._lose()
+            data = b""
+        if not data:
+            self._on_death()
             return
-        *lines, self._said = (self._said + said).split(b"\n")
+        *lines, self._buffer = (self._buffer + data).split(b"\n")
         for line in lines:
             match json.loads(line):
                 case {"started": pid}:
@@ -159,8 +156,8 @@ class Zygote:
                 case {"ended": pid, "status": status}:
                     self._children.pop(pid).end(status)
 
-    def _lose(self) -> None:
-        """Leave nothing behind of a fork server that somebody killed."""
+    def _on_death(self) -> None:
+        """Clean up after the zygote has died: fail pending requests and kill its children."""
         self.gone = True
         assert self._loop is not None
         self._loop.remove_reader(self._control)
@@ -175,18 +172,18 @@ class Zygote:
             self._signals.popleft()()
 
     def close(self) -> None:
-        """End it, with all that it started, and wait until it is gone."""
+        """End the zygote and all its children, and reap it."""
         if self._control.fileno() < 0:
             return  # it was closed before
         if self._loop is not None and not self._loop.is_closed():
             self._loop.remove_reader(self._control)
         self._control.close()
-        os.kill(self.pid, signal.SIGCONT)  # somebody may have stopped it
+        os.kill(self.pid, signal.SIGCONT)  # it may have been stopped
         os.waitpid(self.pid, 0)
 
 
 def _signal_group(pid: int, number: int) -> None:
-    """Send a signal to a server's process, and to those that it has started."""
+    """Send a signal to a server's process group, which includes its children."""
     with suppress(ProcessLookupError, PermissionError):  # macOS: they are gone, but not reaped
         os.killpg(pid, number)
 
@@ -205,21 +202,21 @@ def _start_program(control: int) -> int:
     )
 
 
-# --- In the process itself -------------------------------------------------------------------
+# --- Inside the zygote -----------------------------------------------------------------------
 
 
 def _run(control: int) -> NoReturn:
-    """Be the fork server whose owner is at the other end of this socket."""
+    """Run the zygote. ``control`` is its socket to the lab."""
     status = 1
     try:
-        os.setpgid(0, 0)  # the terminal's Ctrl-C is the viewer's affair
-        # Not SIGKILL: it must live to end what other people's programs have started.
+        os.setpgid(0, 0)  # only the viewer handles the terminal's Ctrl-C
+        # Not SIGKILL: the zygote must survive to kill the children of users' programs.
         die_with_parent(by=signal.SIGCONT)
         _keep_files(control, os.open(os.devnull, os.O_WRONLY), 2)
         for name in os.environ.keys() - KEPT_ENVIRONMENT:
             del os.environ[name]
         command_line.load_server()
-        gc.freeze()  # what is loaded is no garbage: never look at it, and it stays shared
+        gc.freeze()  # the collector skips the loaded objects, so their pages stay shared
         _Parent(socket.socket(fileno=0)).serve()
         status = 0
     except BaseException:
@@ -229,50 +226,50 @@ def _run(control: int) -> NoReturn:
 
 
 def _keep_files(stdin: int, stdout: int, stderr: int) -> None:
-    """Have these three open files as the standard ones, and no other."""
+    """Install these descriptors as the standard streams, and close all others."""
     for number, file in enumerate((stdin, stdout, stderr)):
         os.dup2(file, number)
     streams.close_others()
-    # The streams that we had remember what kind of file was there.
-    sys.stdin = open(0, encoding="utf-8", closefd=False)  # noqa: SIM115 - for good
+    # The old stream objects have cached properties of the files that they replaced.
+    sys.stdin = open(0, encoding="utf-8", closefd=False)  # noqa: SIM115 - stays open
     sys.stdout = open(1, "w", 1, encoding="utf-8", closefd=False)  # noqa: SIM115
     sys.stderr = open(2, "w", 1, encoding="utf-8", closefd=False)  # noqa: SIM115
 
 
 class _Parent:
-    """Starts processes for whoever is at the other end of a socket."""
+    """Serves the lab's requests to start and signal processes."""
 
     def __init__(self, control: socket.socket) -> None:
         self._control = control
-        self._heard = b""
+        self._buffer = b""
         self._files: list[int] = []
-        """That came with requests which are not yet read."""
+        """Descriptors received for requests that have not been parsed yet."""
         self._children: set[int] = set()
 
     def serve(self) -> None:
-        """Do what is asked for; return when nobody asks any more, and leave no process behind."""
-        told, tell = os.pipe()
-        os.set_blocking(tell, False)
-        signal.set_wakeup_fd(tell, warn_on_full_buffer=False)
+        """Serve requests until the lab is gone, then kill all children."""
+        wakeup_read, wakeup_write = os.pipe()
+        os.set_blocking(wakeup_write, False)
+        signal.set_wakeup_fd(wakeup_write, warn_on_full_buffer=False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         signal.signal(signal.SIGCONT, lambda *_: None)
-        asked, owner = self._control.fileno(), os.getppid()
+        control, owner = self._control.fileno(), os.getppid()
         with suppress(ConnectionError):
             while os.getppid() == owner:
-                ready, _, _ = select.select([asked, told], [], [])
-                if asked in ready and not self._hear():
+                ready, _, _ = select.select([control, wakeup_read], [], [])
+                if control in ready and not self._read():
                     break
-                if told in ready:
-                    os.read(told, ROOM)
+                if wakeup_read in ready:
+                    os.read(wakeup_read, READ_SIZE)
                     self._reap()
         for pid in self._children:
             _signal_group(pid, signal.SIGKILL)
 
-    def _hear(self) -> bool:
-        """Do what the owner asks for; False: it is gone."""
-        data, files, _, _ = socket.recv_fds(self._control, ROOM, 2)
+    def _read(self) -> bool:
+        """Read and handle requests. Return False at EOF."""
+        data, files, _, _ = socket.recv_fds(self._control, READ_SIZE, 2)
         self._files += files
-        *lines, self._heard = (self._heard + data).split(b"\n")
+        *lines, self._buffer = (self._buffer + data).split(b"\n")
         for line in lines:
             match json.loads(line):
                 case {"start": arguments, "program": program}:
@@ -281,21 +278,21 @@ class _Parent:
                 case {"signal": number, "to": pid}:
                     if pid in self._children:
                         _signal_group(pid, number)
-                    self._tell({"signalled": pid})
+                    self._reply({"signalled": pid})
         return bool(data)
 
     def _start(self, arguments: list[str], program: list[str], stdin: int, stderr: int) -> None:
         try:
             pid = os.fork()
         except OSError as error:
-            self._tell({"failed": error.errno})
+            self._reply({"failed": error.errno})
         else:
             if pid == 0:
                 _serve(arguments, program, stdin, stderr)
-            with suppress(OSError):  # it does the same itself; whoever is first
+            with suppress(OSError):  # the child does the same; either may be first
                 os.setpgid(pid, pid)
             self._children.add(pid)
-            self._tell({"started": pid})
+            self._reply({"started": pid})
         os.close(stdin)
         os.close(stderr)
 
@@ -306,14 +303,14 @@ class _Parent:
                 return
             self._children.remove(pid)
             _signal_group(pid, signal.SIGKILL)  # a program may have left others behind
-            self._tell({"ended": pid, "status": os.waitstatus_to_exitcode(status)})
+            self._reply({"ended": pid, "status": os.waitstatus_to_exitcode(status)})
 
-    def _tell(self, what: dict[str, Any]) -> None:
+    def _reply(self, what: dict[str, Any]) -> None:
         self._control.sendall(_line(what))
 
 
 def _serve(arguments: list[str], program: list[str], stdin: int, stderr: int) -> NoReturn:
-    """Be a server from here to the end: what ``raft serve`` is with these arguments, or another."""
+    """In the forked child: run ``raft serve`` or ``program``, and exit."""
     status: object = 1
     try:
         os.setpgid(0, 0)
@@ -324,7 +321,7 @@ def _serve(arguments: list[str], program: list[str], stdin: int, stderr: int) ->
         _keep_files(stdin, stdin if program else 1, stderr)
         if program:
             _run_program([*program, *arguments])
-        if sys.platform == "linux":  # or lists of processes would show them all alike
+        if sys.platform == "linux":  # so that ps can distinguish the servers
             name = f"raft serve {arguments[arguments.index('--id') + 1]}"
             ctypes.CDLL(None).prctl(SET_NAME, name.encode())
         status = command_line.main(["serve", *arguments])
@@ -338,12 +335,11 @@ def _serve(arguments: list[str], program: list[str], stdin: int, stderr: int) ->
 
 
 def _run_program(words: list[str]) -> NoReturn:
-    """Become another program."""
     die_with_parent()
     for number in (signal.SIGPIPE, signal.SIGXFSZ):  # Python ignores them; others expect them
         signal.signal(number, signal.SIG_DFL)
     try:
-        os.execvp(words[0], words)  # noqa: S606 - it is no shell's command
+        os.execvp(words[0], words)  # noqa: S606 - no shell is involved
     except OSError as error:
         print(f"cannot run {printable(words[0])}: {error.strerror}", file=sys.stderr)
         sys.exit(CANNOT_RUN)

@@ -1,4 +1,4 @@
-"""The parts of a running lab that commands are carried out on."""
+"""The parts of a running lab that commands act on."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from raftviz.model.view import ClusterView
 
 @dataclass(frozen=True, slots=True)
 class Context:
-    """What every family of commands may use; each lab has one of them."""
+    """What the command handlers share. Each cluster has one."""
 
     stream: Stream
     time: ClusterTime
@@ -29,11 +29,11 @@ class Context:
     operations: Operations
     stepper: Stepper
     tasks: asyncio.TaskGroup
-    """For what goes on after a command has been answered."""
+    """Owns the tasks that outlive the answer to a command."""
     connect: Callable[[], Raft]
-    """Makes another client of the cluster, with a session of its own."""
+    """Creates another client of the cluster, with its own session."""
 
     @property
     def view(self) -> ClusterView:
-        """What is known of the lab at this moment."""
+        """The current state of the cluster."""
         return self.stream.view

@@ -1,4 +1,4 @@
-"""What can happen to the files of a server while it is dead: a bit flips, or all is gone."""
+"""Damages the files of a dead server: flips a bit, or wipes the disk."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from raftviz.commands.targets import CommandRefused
 
 
 class File(enum.Enum):
-    """The parts of what a server keeps; its files are known by how their names begin."""
+    """The kinds of file that a server stores, each recognised by the prefix of its name."""
 
     LOG = "log"
     VOTE = "vote"
@@ -22,22 +22,22 @@ _NAMES = {File.LOG: LOG_NAME, File.VOTE: VOTE_NAME, File.SNAPSHOT: SNAPSHOT_NAME
 
 
 def flip(disk: Disk, directory: Path, file: File, offset: int | None) -> str:
-    """Flip the lowest bit of a byte: of the middle one that was written, unless one is named.
+    """Flip the lowest bit of the byte at ``offset``, by default the middle of the written data.
 
-    Returns in words what was done. Raises CommandRefused if there is no such file or byte.
+    Return a description. Raises CommandRefused if there is no such file or byte.
     """
     path = _newest(disk, directory, file)
     content = bytearray(read_file(disk, path))
     written = len(content.rstrip(b"\0"))
     if not written:
         raise CommandRefused(f"{path.name} is empty")
-    place = written // 2 if offset is None else offset
-    if place >= len(content):
+    position = written // 2 if offset is None else offset
+    if position >= len(content):
         raise CommandRefused(f"{path.name} has {len(content)} bytes, numbered from 0")
-    content[place] ^= 1
-    # A disk opens files that are there only to be read.
+    content[position] ^= 1
+    # A ``Disk`` opens existing files read-only, so the whole file is replaced.
     disk.close(put_file(disk, path, bytes(content)))
-    return f"a bit of byte {place} of {path.name} ({written} bytes) is flipped"
+    return f"a bit of byte {position} of {path.name} ({written} bytes) is flipped"
 
 
 def _newest(disk: Disk, directory: Path, file: File) -> Path:
@@ -50,7 +50,7 @@ def _newest(disk: Disk, directory: Path, file: File) -> Path:
 
 
 def wipe(disk: Disk, directory: Path) -> str:
-    """Remove all that a server has stored; return in words what was done."""
+    """Remove all of a server's files, and return a description."""
     for name in _names(disk, directory):
         disk.remove(directory / name)
         disk.sync_directory(directory)

@@ -1,4 +1,4 @@
-"""The machine that a server runs on. It outlasts the server's processes, and can have faults."""
+"""The host of a server: the clock, disk and broken rules that survive its restarts."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from raftviz.model.events import DiskChanged
 
 
 class ServerClock:
-    """How a server's clock goes beside the cluster's.
+    """Maps between a server's clock and the cluster's.
 
-    ``own = own0 + factor · (cluster − cluster0)``: it never jumps, so a clock that ran fast for
-    a while stays ahead. That is why nobody may compare two servers' clocks, only wait by one.
+    ``own = own0 + factor · (cluster − cluster0)``. The clock never jumps, so one that ran fast
+    stays ahead. Two servers' clocks are therefore not comparable; they only measure durations.
     """
 
     def __init__(self) -> None:
@@ -22,22 +22,22 @@ class ServerClock:
         self._cluster = self._own = 0.0
 
     def run(self, factor: float, now: float) -> None:
-        """Run ``factor`` times as fast as the cluster's clock from ``now`` on, by that one."""
+        """Run ``factor`` times as fast as the cluster's clock, from cluster time ``now`` on."""
         self._cluster, self._own = now, self._to_own(now)
         self.factor = factor
 
     def set(self, own: float, cluster: float) -> None:
-        """Note what it shows when the cluster's clock shows ``cluster``."""
+        """Record that this clock reads ``own`` when the cluster's reads ``cluster``."""
         self._cluster, self._own = cluster, own
 
     def setting(self, cluster: SetClock) -> SetClock:
-        """Return how to set the server's clock when the cluster's is set like this."""
+        """Convert a setting of the cluster's clock to one of the server's."""
         return SetClock(
             self._to_own(cluster.virtual), cluster.monotonic, cluster.rate * self.factor
         )
 
     def translated(self, what: ObservedEvent) -> ObservedEvent:
-        """Return what the server told with all its times by the cluster's clock."""
+        """Return an observed event with its times converted to the cluster's clock."""
         if isinstance(what, TimerArmed):
             deadline, interval = self.to_cluster(what.deadline), what.interval / self.factor
             return TimerArmed(what.kind, deadline, interval)
@@ -62,28 +62,28 @@ class ServerClock:
 
 @dataclass(slots=True)
 class Host:
-    """One server's machine."""
+    """The state of one server's host."""
 
     server: ServerId
     clock: ServerClock = field(default_factory=ServerClock)
     disk: DiskChanged = field(init=False)
     broken: tuple[str, ...] = ()
-    """The rules that its server breaks on purpose."""
+    """The rules that the server breaks on purpose."""
 
     def __post_init__(self) -> None:
-        """Begin with a disk that is in order."""
+        """Start with a healthy disk."""
         self.disk = DiskChanged(self.server)
 
     @property
     def disk_setting(self) -> SetDisk:
-        """How to tell its server what the disk does."""
+        """The control frame that gives the server its disk faults."""
         disk = self.disk
         return SetDisk(disk.delay, disk.full, disk.fails_sync, disk.tears)
 
     def restarted(self) -> bool:
-        """Take note that its server's process has ended; True if that changed the disk.
+        """Clear the one-shot disk faults after the server has exited.
 
-        What waits for the next write or sync of a process ends with it.
+        Return whether that changed ``disk``.
         """
         before = self.disk
         self.disk = replace(before, fails_sync=False, tears=False)

@@ -1,7 +1,7 @@
-"""What the servers tell, gathered into the one stream (design §7).
+"""Receives the servers' observations and adds them to the stream.
 
-Each live server has one observer connection from the lab: its observations come in by it, in
-the server's order and with the server's times, and the lab's controls go out by it.
+The lab has one observer connection to each live server. Observations arrive on it in the server's
+order and with the server's timestamps, and the lab's control frames leave on it.
 """
 
 from __future__ import annotations
@@ -25,39 +25,39 @@ from raftviz.lab.cluster.stream import Stream
 from raftviz.model.events import Warned
 
 STATE_SECONDS = 20.0
-"""Real seconds that a server has to tell its state."""
+"""Real seconds that a server has to send its state."""
 LATE_SECONDS = 2.0
-"""If events arrive later than this many real seconds after they happened, people are warned."""
+"""The lag of events, in real seconds, above which the lab emits a warning."""
 
 
 class Observer:
     """The lab's connection to one process of one server."""
 
     def __init__(
-        self, server: ServerId, stream: Stream, clock: ServerClock, *, is_held: bool = True
+        self, server: ServerId, stream: Stream, clock: ServerClock, *, in_lockstep: bool = True
     ) -> None:
         self.closed = asyncio.Event()
-        """The connection is over: the server has told all that it will ever tell."""
+        """Set when the connection has closed, so no more observations will arrive."""
         self._server = server
         self._stream = stream
         self._clock = clock
-        self._is_held = is_held
+        self._in_lockstep = in_lockstep
         self._connection: Connection | None = None
         self._attached = asyncio.Event()
         self.reason = ""
-        """Why the connection is over."""
+        """Why the connection closed."""
         self.last_received = host_time()
-        """When it told anything the last time, by the machine's clock."""
+        """The host time of the last observation."""
         self._is_late = False
 
     async def attach(self, address: str, identity: Identity, *settings: Control) -> None:
         """Connect, give the server its settings, and wait until its whole state is in the stream.
 
-        Raises OSError (TimeoutError: it does not tell its state) or HandshakeError.
+        Raises HandshakeError or OSError; TimeoutError if the server does not send its state.
         """
         try:
             self._connection = await connect(
-                address, identity, Caller.OBSERVER, self._server, self._take, self._lost
+                address, identity, Caller.OBSERVER, self._server, self._on_frame, self._lost
             )
         except BaseException:
             self.closed.set()
@@ -68,44 +68,46 @@ class Observer:
             async with asyncio.timeout(STATE_SECONDS):
                 await self._attached.wait()
         except TimeoutError:
-            raise TimeoutError(f"no word of its state in {STATE_SECONDS:g} s") from None
+            raise TimeoutError(f"it did not send its state in {STATE_SECONDS:g} s") from None
         if self.closed.is_set():
-            raise ConnectionError(f"its observer's connection is over: {self.reason}")
+            raise ConnectionError(f"its observer connection closed: {self.reason}")
 
     def send(self, control: Control) -> None:
-        """Ask the server for something; in vain if the connection is over.
+        """Send a control frame. It is dropped if the connection has closed.
 
-        One that is not held is asked for nothing: it would close the connection.
+        A server that is not in lockstep is sent none, because it would close the connection.
         """
-        if self._connection is not None and self._is_held:
+        if self._connection is not None and self._in_lockstep:
             self._connection.send(control)
 
-    def _take(self, frame: Frame) -> None:
+    def _on_frame(self, frame: Frame) -> None:
         assert isinstance(frame, Observation)
         what = frame.event
         if isinstance(what, ServerState) and what.server != self._server:
             self._refuse(f"its serverState is that of S{what.server}, not of S{self._server}")
             return
         self.last_received = self._stream.clock.host_time()
-        if self._is_held:
-            told = min(frame.monotonic_time, self.last_received)
-            self._note_lag(self.last_received - told)
-        else:  # its clocks are others: it happened just now
-            told = self.last_received
+        if self._in_lockstep:
+            sent_at = min(frame.monotonic_time, self.last_received)
+            self._check_lag(self.last_received - sent_at)
+        else:  # its clock is unrelated to the lab's: assume the event is current
+            sent_at = self.last_received
             self._clock.set(frame.virtual_time, self._stream.now)
-        # No later than now: it would be that late for everybody.
+        # Never later than now: the timestamp would advance every viewer's clock.
         at = min(self._clock.to_cluster(frame.virtual_time), self._stream.now)
-        if isinstance(what, ServerState):  # a new process tells it before its clock is set
+        if isinstance(what, ServerState):  # a new process sends this before its clock is set
             at = self._stream.now
         what = self._clock.translated(what)
-        if isinstance(what, ServerState) and not what.first_index:  # others may leave it out
+        if (
+            isinstance(what, ServerState) and not what.first_index
+        ):  # other implementations may omit it
             what = replace(what, first_index=Index(1))
-        self._stream.emit_at(self._server, at, told, what)
+        self._stream.emit_at(self._server, at, sent_at, what)
         if isinstance(what, ServerState):
             self._attached.set()
 
-    def _note_lag(self, seconds: float) -> None:
-        """Warn if events arrive late, and again only after that has ended."""
+    def _check_lag(self, seconds: float) -> None:
+        """Warn once when events start to lag, and again only after the lag has subsided."""
         if seconds > LATE_SECONDS and not self._is_late:
             self._is_late = True
             text = f"the events of S{self._server} arrive {seconds:.0f} s late: there are too many"

@@ -1,8 +1,8 @@
-"""Puts, gets and deletes that people give to the lab, as clients of the cluster (§8).
+"""Client operations (§8): the puts, gets and deletes that the lab sends to its cluster.
 
-They go through the fabric, like the messages between servers. The links between the clients and the
-servers take no time, unless they are given rules. An operation ends after 5 seconds of the
-cluster's time, however slowly that runs.
+They pass through the fabric, like messages between servers. The links between the client and the
+servers have no delay unless a command gives them one. An operation times out after 5 seconds of
+the cluster's time, however slowly that runs.
 """
 
 from __future__ import annotations
@@ -38,14 +38,14 @@ from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.stream import LAB, Stream
 from raftviz.model.events import OperationInvoked, OperationKind, OperationReturned, Outcome
 
-PENDING = "pending: time stands still"
+PENDING = "pending: time is frozen"
 OPERATION_SECONDS = 5.0
-"""Seconds of the cluster's time after which an operation is given up."""
+"""The timeout of an operation, in seconds of the cluster's time."""
 
 
 @dataclass(frozen=True, slots=True)
 class Operation:
-    """What a client asks: one ``server``, even if another leads, or (None) the leader."""
+    """A client's request. It goes to ``server`` even if another leads; with None, to the leader."""
 
     kind: OperationKind
     key: bytes
@@ -53,17 +53,17 @@ class Operation:
     server: ServerId | None = None
     consistency: Consistency = Consistency.LINEARIZABLE
     once: bool = False
-    """In a session: it is sent again until it is answered, and takes effect once (thesis §6.3)."""
+    """Use a session: retry until answered, and take effect only once (thesis §6.3)."""
 
     @property
     def is_write(self) -> bool:
-        """It becomes an entry of the log."""
+        """Whether the operation becomes a log entry."""
         return self.kind is not OperationKind.GET
 
 
 @dataclass(frozen=True, slots=True)
-class _Begun:
-    """An operation under way; ``was_leader`` if it was sent to one server, which led then."""
+class _Invocation:
+    """An operation in flight. ``was_leader``: it was addressed to the leader at the time."""
 
     number: int
     operation: Operation
@@ -74,7 +74,7 @@ class _Begun:
 
 
 class Operations:
-    """All operations of a lab; any number may be under way at once."""
+    """Runs the client operations of a cluster, any number at once."""
 
     def __init__(
         self,
@@ -84,7 +84,7 @@ class Operations:
         stream: Stream,
         tasks: asyncio.TaskGroup,
     ) -> None:
-        """``session`` is a client that has one, for what must take effect once."""
+        """``session`` is a client with a session, for operations that must take effect once."""
         self._raft = raft
         self._session = session
         self._time = time
@@ -98,9 +98,9 @@ class Operations:
         raft: Raft | None = None,
         then: Callable[[OperationReturned], None] = lambda returned: None,
     ) -> asyncio.Task[str]:
-        """Begin an operation, through ``raft`` if it is given; call ``then`` when it has ended.
+        """Start an operation, through ``raft`` if given, and call ``then`` with its outcome.
 
-        The task returns in words how it ended. Raises CommandRefused.
+        The task returns a description of the outcome. Raises CommandRefused.
         """
         try:
             request = _encode(operation)
@@ -112,8 +112,8 @@ class Operations:
         key, value, how = operation.key, operation.value, operation.consistency
         self._stream.emit(OperationInvoked(number, kind, key, value, server, how))
         raft = raft or (self._session if operation.once else self._raft)
-        begun = _Begun(number, operation, request, raft, was_leader, then)
-        return self._tasks.create_task(self._perform(begun))
+        invocation = _Invocation(number, operation, request, raft, was_leader, then)
+        return self._tasks.create_task(self._perform(invocation))
 
     def _leads(self, server: ServerId | None) -> bool:
         return server is not None and self._stream.view.servers[server].role is Role.LEADER
@@ -122,19 +122,19 @@ class Operations:
         return server is not None and not self._stream.view.servers[server].alive
 
     async def outcome(self, task: asyncio.Task[str]) -> str:
-        """Return how an operation ended; ``pending`` if time stands still before that."""
+        """Wait for an operation's description. Return ``PENDING`` if time is frozen first."""
         return task.result() if await self._time.wait_while_running(task) else PENDING
 
-    async def _perform(self, begun: _Begun) -> str:
-        number, operation = begun.number, begun.operation
+    async def _perform(self, invocation: _Invocation) -> str:
+        number, operation = invocation.number, invocation.operation
         try:
-            reply = await self._ask(begun)
+            reply = await self._request(invocation)
         except RaftError as error:
             unknown = isinstance(error, OutcomeUnknownError)
             outcome = Outcome.UNKNOWN if unknown else Outcome.FAILED
             detail = printable(str(error))
-            if isinstance(error, NotLeaderError) and begun.was_leader and operation.is_write:
-                # It took the command as the leader, and says only now that it leads no longer.
+            if isinstance(error, NotLeaderError) and invocation.was_leader and operation.is_write:
+                # The server accepted the write as leader, and has since been deposed.
                 detail = "another leader's entry was committed in its place"
             elif isinstance(error, UnreachableError) and self._is_dead(operation.server):
                 detail = f"S{operation.server} is dead"
@@ -142,22 +142,22 @@ class Operations:
         else:
             returned = _returned(number, decode_answer(reply))
         self._stream.emit(returned)
-        begun.then(returned)
-        return _in_words(operation, returned)
+        invocation.then(returned)
+        return _describe(operation, returned)
 
-    async def _ask(self, begun: _Begun) -> bytes:
-        raft, operation = begun.raft, begun.operation
+    async def _request(self, invocation: _Invocation) -> bytes:
+        raft, operation = invocation.raft, invocation.operation
         if operation.server is None and (leader := self._stream.view.leader) is not None:
-            # The lab sees all servers: a client alone might still ask one that was replaced.
+            # The lab sees all servers; the client on its own might still ask a deposed leader.
             raft.prefer(leader)
         limit = asyncio.timeout(None)
         late = asyncio.ensure_future(self._expire(limit))
         try:
             if operation.kind is OperationKind.GET:
                 return await raft.read(
-                    begun.request, limit, operation.server, operation.consistency
+                    invocation.request, limit, operation.server, operation.consistency
                 )
-            return await raft.propose(begun.request, limit, operation.server)
+            return await raft.propose(invocation.request, limit, operation.server)
         finally:
             late.cancel()
 
@@ -185,11 +185,11 @@ def _returned(number: int, answer: Answer) -> OperationReturned:
         case Malformed(detail) | Failed(detail):
             return OperationReturned(number, Outcome.FAILED, False, b"", printable(detail))
         case Number() | Pairs():
-            detail = f"the answer is to something else: {type(answer).__name__}"
+            detail = f"unexpected kind of answer: {type(answer).__name__}"
             return OperationReturned(number, Outcome.FAILED, False, b"", detail)
 
 
-def _in_words(operation: Operation, returned: OperationReturned) -> str:
+def _describe(operation: Operation, returned: OperationReturned) -> str:
     key, value = printable(operation.key, 80), printable(operation.value, 80)
     if returned.outcome is Outcome.FAILED:
         return f"nothing was done: {returned.detail}"

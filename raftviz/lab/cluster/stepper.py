@@ -1,8 +1,8 @@
-"""Frozen time, one due thing at a time (design §6).
+"""Advances frozen time by one message, timer or disk sync at a time.
 
-A step moves the frozen clock on to the next moment at which anything is due, lets that one
-thing happen, and waits until the servers have worked off what it caused. All of that is in
-the stream before the step is over, and nothing else happens in between.
+A step moves the frozen clock to the next moment at which something is due, triggers that one
+thing, and waits until the servers are idle. All resulting events are in the stream when the step
+returns, and nothing else happens in between.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from raftviz.model.view import ServerView
 
 
 class Stepper:
-    """Lets due things happen one by one."""
+    """Triggers due messages, timers and disk syncs one by one."""
 
     def __init__(self, time: ClusterTime, fabric: Fabric, cluster: Cluster, stream: Stream) -> None:
         self._time = time
@@ -36,24 +36,24 @@ class Stepper:
         self._stream = stream
 
     async def step(self, due: Due = Due.ANY, at: Collection[ServerId] | None = None) -> str:
-        """Let the next thing happen that is due: a message, a timer or any, at these servers.
+        """Trigger the next thing of kind ``due`` at the servers ``at``, and describe it.
 
-        Returns in words what it was. Raises CommandRefused if nothing of this kind is due.
+        Raises CommandRefused if nothing of that kind is due.
         """
-        _, let_happen = self._next(due, at)
-        what = let_happen()
+        _, trigger = self._next(due, at)
+        what = trigger()
         await until_idle()
         return what
 
     def next_moment(self) -> float | None:
-        """Return when the next thing is due (virtual seconds), None if nothing is."""
+        """Return the cluster's time at which the next thing is due, or None if nothing is."""
         try:
             return self._next(Due.ANY, None)[0]
         except CommandRefused:
             return None
 
     def _next(self, due: Due, at: Collection[ServerId] | None) -> tuple[float, Callable[[], str]]:
-        """Return when the next thing is due, and how to let it happen."""
+        """Return when the next thing is due, and a function that triggers it."""
         found: list[tuple[float, Callable[[], str]]] = []
         if due is not Due.TIMER and (message := self._next_message(at)) is not None:
             found.append((message.due, partial(self._deliver, message)))
@@ -64,10 +64,10 @@ class Stepper:
         if found:
             return min(found, key=lambda one: one[0])
         if due is Due.MESSAGE:
-            raise CommandRefused("no message is under way" + ("" if at is None else " there"))
+            raise CommandRefused("no message is in flight" + ("" if at is None else " there"))
         if due is Due.TIMER:
             raise CommandRefused("no server there has a timer" if at else "no server has a timer")
-        raise CommandRefused("nothing is due: no message is under way, and no server has a timer")
+        raise CommandRefused("nothing is due: no message is in flight, and no server has a timer")
 
     def _next_message(self, at: Collection[ServerId] | None) -> Delivery | None:
         traffic = self._fabric.traffic
@@ -91,9 +91,11 @@ class Stepper:
         arrived = self._fabric.traffic.deliver(flight)
         name = name_flight(flight)
         if flight.dst == CLIENT:
-            return f"{name} reached the client" if arrived else f"{name} was lost: nobody waits"
+            return (
+                f"{name} reached the client" if arrived else f"{name} was lost: the client is gone"
+            )
         if not arrived:
-            return f"{name} was lost: S{flight.dst} does not take it"
+            return f"{name} was lost: S{flight.dst} cannot receive it"
         if self._cluster.is_paused(flight.dst):
             return f"{name} reached S{flight.dst}, which will read it when it is resumed"
         return f"{name} reached S{flight.dst}"
@@ -101,21 +103,21 @@ class Stepper:
     def _end_sync(self, server: ServerView) -> str:
         self._time.advance(server.disk_busy_until)
         self._cluster.control(server.id, EndSync())
-        return f"S{server.id}'s slow disk has stored what it was given"
+        return f"S{server.id}'s slow disk finished its sync"
 
     def _fire(self, server: ServerView) -> str:
         self._time.advance(server.timer_deadline)
         return self.fire(server)
 
     def fire(self, server: ServerView) -> str:
-        """Let a server's timer run out, due or not; return in words which it was."""
+        """Fire a server's timer, due or not, and return a description."""
         self._cluster.control(server.id, FireTimer())
         kind = "heartbeat" if server.timer_kind is TimerKind.HEARTBEAT else "election"
         return f"S{server.id}'s {kind} timer fired"
 
 
 def name_flight(flight: Delivery) -> str:
-    """Return what is in flight, by its sender: ``S2's heartbeat``."""
+    """Name a message in flight by its sender: ``S2's heartbeat``."""
     if flight.message is not None:
         return message_name(flight.message)
     owner = "the client's" if flight.src == CLIENT else f"S{flight.src}'s"

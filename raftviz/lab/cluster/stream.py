@@ -1,4 +1,4 @@
-"""The one ordered stream (design §7): everything that happens goes through here, once."""
+"""The lab's single ordered stream: every event passes through it exactly once."""
 
 from __future__ import annotations
 
@@ -16,26 +16,25 @@ if TYPE_CHECKING:
     from raftviz.recording.chapters import Recorder
 
 LAB = ServerId(0)
-"""The source of what the lab itself tells."""
+"""The source of events that the lab itself emits."""
 
 
 class Stream:
-    """Numbers what happens, folds and judges it, and hands each event to whoever listens."""
+    """Numbers events, checks them, folds them into the view, records and publishes them."""
 
     def __init__(self, clock: VirtualClock) -> None:
         self.view = ClusterView()
         self.listener: Callable[[Event], None] = lambda event: None
-        """Called with each event right after the view has taken it in."""
+        """Called with each event after the view has applied it."""
         self.recorder: Recorder | None = None
-        """Keeps all of it."""
         self.after_event: set[Callable[[], None]] = set()
-        """Called after each event that is in the view and with the listener."""
+        """Called after each event has reached the view and the listener."""
         self.before_event: set[Callable[[Event], None]] = set()
-        """Called with each event just before the view takes it in."""
+        """Called with each event before the view applies it."""
         self.clock = clock
-        """The cluster's."""
-        self._judge = Checker()
-        self._silent = False
+        """The cluster's clock."""
+        self._checker = Checker()
+        self._discarding = False
         self.sequence = 0
         """The number of the newest event."""
 
@@ -46,16 +45,16 @@ class Stream:
 
     @contextmanager
     def discarding(self) -> Iterator[None]:
-        """Take nothing in for a while: a cluster ends whose place another one takes."""
-        self._silent = True
+        """Discard all events, such as those of a cluster that is being replaced."""
+        self._discarding = True
         try:
             yield
         finally:
-            self._silent = False
+            self._discarding = False
 
     @contextmanager
     def listener_muted(self) -> Iterator[None]:
-        """Let nobody listen for a while, and then tell only how things stand."""
+        """Withhold events from the listener, then send it a snapshot of the view."""
         listener, self.listener = self.listener, lambda event: None
         try:
             yield
@@ -65,29 +64,29 @@ class Stream:
                 listener(event)
 
     def renumber(self, by: int) -> None:
-        """Raise the numbers of all events so far, also in the recording."""
+        """Add ``by`` to the numbers of all events so far, in the recording too."""
         self.sequence = self.view.sequence = self.sequence + by
         if self.recorder is not None:
             self.recorder.renumber(by, self.view)
 
     def emit(self, what: Payload, source: ServerId = LAB) -> None:
-        """Add something that the lab saw or did, or knows of a server, at this moment."""
+        """Emit an event with the current time."""
         self.emit_at(source, self.clock.now(), self.clock.host_time(), what)
 
     def emit_at(self, source: ServerId, virtual: float, monotonic: float, what: Payload) -> None:
-        """Add what ``source`` told, with the times that it gave; its place is where it arrived."""
-        if self._silent:
+        """Emit an event with the given timestamps. Events are ordered by arrival, not by time."""
+        if self._discarding:
             return
         self.sequence += 1
         event = Event(self.sequence, virtual, monotonic, source, what)
-        for see in tuple(self.before_event):
-            see(event)
-        verdicts = self._judge.apply(event, self.view)
+        for callback in tuple(self.before_event):
+            callback(event)
+        verdicts = self._checker.apply(event, self.view)
         self.view.apply(event)
         if self.recorder is not None:
             self.recorder.add(event, self.view)
         self.listener(event)
         for verdict in verdicts:
             self.emit_at(LAB, virtual, monotonic, verdict)
-        for look in tuple(self.after_event):
-            look()
+        for callback in tuple(self.after_event):
+            callback()

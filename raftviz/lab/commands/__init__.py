@@ -1,1 +1,1 @@
-"""Carries out the commands, a module a family; ``raftviz.commands`` says how they are written."""
+"""What does a command do? One module per family; ``raftviz.commands`` defines the syntax."""

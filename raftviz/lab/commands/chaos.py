@@ -1,7 +1,7 @@
-"""Faults at random, by the same commands that a person gives; a seed decides all of them.
+"""Injects random faults (a nemesis), using the same commands that a user would type.
 
-What comes next depends on the seed, the kinds and the servers alone, never on what the cluster
-makes of it: the same seed gives the same commands in every run.
+The sequence depends only on the seed, the kinds of fault and the servers, never on how the cluster
+reacts. The same seed therefore gives the same commands in every run.
 """
 
 from __future__ import annotations
@@ -23,16 +23,16 @@ from raftviz.lab.cluster.context import Context
 from raftviz.model.events import ChaosChanged
 
 MAX_FAULTS = 3
-"""When this many faults are in force, the next thing that happens is that one is healed."""
+"""With this many faults in force, the next turn heals one."""
 HEALED = 0.4
-"""The share of turns in which a fault is healed although there could be more."""
+"""The probability that a turn heals a fault while fewer than ``MAX_FAULTS`` are in force."""
 
 
 @dataclass(frozen=True, slots=True)
 class Fault:
     """A command that causes a fault, and those that undo it.
 
-    ``server`` is the one that takes no part while the fault is in force, if there is one.
+    ``server`` is the server, if any, that is unavailable while the fault is in force.
     """
 
     command: str
@@ -44,20 +44,20 @@ class Chaos:
     """The sequence of faults and heals that follows from a seed."""
 
     def __init__(self, seed: int, kinds: Sequence[str], servers: Sequence[ServerId]) -> None:
-        self._random = random.Random(seed)  # noqa: S311 - no secrecy
+        self._rng = random.Random(seed)  # noqa: S311 - no secrecy
         self._kinds = tuple(kinds)
         self._servers = tuple(servers)
         self._faults: list[Fault] = []
 
     def next(self) -> tuple[str, ...]:
-        """Return the commands whose turn it is: a fault, or those that heal one."""
+        """Return the commands of the next turn, which cause a fault or heal one."""
         begun, healed = self.turn()
         return (begun.command,) if begun else healed.heals if healed else ()
 
     def turn(self) -> tuple[Fault | None, Fault | None]:
-        """Return the fault that begins now, or the one that is healed; or nothing happens."""
-        if self._faults and (len(self._faults) >= MAX_FAULTS or self._random.random() < HEALED):
-            return None, self._faults.pop(self._random.randrange(len(self._faults)))
+        """Return ``(new fault, healed fault)`` for the next turn. At most one is not None."""
+        if self._faults and (len(self._faults) >= MAX_FAULTS or self._rng.random() < HEALED):
+            return None, self._faults.pop(self._rng.randrange(len(self._faults)))
         fault = self._draw()
         if fault is None:
             return None, self._faults.pop(0) if self._faults else None
@@ -66,21 +66,21 @@ class Chaos:
         return fault, None
 
     def heal_all(self) -> tuple[str, ...]:
-        """Return the commands that undo whatever is in force."""
+        """Return the commands that undo all faults in force."""
         faults, self._faults = self._faults, []
         return tuple(command for fault in faults for command in fault.heals)
 
     def _draw(self) -> Fault | None:
-        """Draw a fault; None if it would leave less than a majority of the servers alive.
+        """Draw a fault. Return None if it needs a second server, or would cost the majority.
 
-        Without a majority nothing happens that is worth watching.
+        A cluster without a majority does nothing worth watching.
         """
-        kind = self._random.choice(self._kinds)
+        kind = self._rng.choice(self._kinds)
         away = {fault.server for fault in self._faults if fault.server is not None}
         here = [server for server in self._servers if server not in away]
-        server = self._random.choice(here)
-        other = self._random.choice([one for one in self._servers if one != server] or [server])
-        if kind in _TAKES_AWAY and 2 * (len(away) + 1) >= len(self._servers):
+        server = self._rng.choice(here)
+        other = self._rng.choice([one for one in self._servers if one != server] or [server])
+        if kind in _DISABLES_SERVER and 2 * (len(away) + 1) >= len(self._servers):
             return None
         if kind in _NEEDS_TWO and other == server:
             return None
@@ -99,61 +99,61 @@ class Chaos:
             case "partition":
                 return Fault(f"partition {self._group()}", ("heal",))
             case "clock":
-                factor = self._random.choice(("1/2", "0.8", "1.25", "2"))
+                factor = self._rng.choice(("1/2", "0.8", "1.25", "2"))
                 return Fault(f"clock {server} x{factor}", (f"clock {server} ok",))
             case "disk":
                 return self._of_disk(server)
         return Fault(f"timeout {server}", ())
 
     def _group(self) -> str:
-        size = self._random.randint(1, max(1, len(self._servers) // 2))
-        return " ".join(map(str, sorted(self._random.sample(self._servers, size))))
+        size = self._rng.randint(1, max(1, len(self._servers) // 2))
+        return " ".join(map(str, sorted(self._rng.sample(self._servers, size))))
 
     def _of_link(self, kind: str, link: str) -> Fault:
         match kind:
             case "loss" | "duplicate" | "reorder":
-                how_much = f" {self._random.choice((10, 30, 60))}%"
+                how_much = f" {self._rng.choice((10, 30, 60))}%"
             case "delay":
-                how_much = f" {self._random.choice((50, 100, 300))}ms"
+                how_much = f" {self._rng.choice((50, 100, 300))}ms"
             case _:
                 how_much = ""
         return Fault(f"{kind} {link}{how_much}", (f"heal {link}",))
 
     def _of_disk(self, server: ServerId) -> Fault:
         ok = f"disk {server} ok"
-        match self._random.choice(("slow", "full", "failsync", "tear")):
+        match self._rng.choice(("slow", "full", "failsync", "tear")):
             case "slow":
-                delay = self._random.choice((20, 50, 100, 300))
+                delay = self._rng.choice((20, 50, 100, 300))
                 return Fault(f"disk {server} slow {delay}ms", (ok,))
             case "full":
                 return Fault(f"disk {server} full", (ok, f"restart {server}"), server)
             case what:
-                # Perhaps it had nothing to write: then there is nobody to restart.
+                # If the server writes nothing it survives, and the restart is refused.
                 return Fault(f"disk {server} {what}", (ok, f"restart {server}"), server)
 
 
-_TAKES_AWAY = frozenset({"kill", "power", "pause", "disk"})
-_NEEDS_TWO = frozenset(CHAOS_KINDS) - _TAKES_AWAY - {"clock", "timeout"}
+_DISABLES_SERVER = frozenset({"kill", "power", "pause", "disk"})
+_NEEDS_TWO = frozenset(CHAOS_KINDS) - _DISABLES_SERVER - {"clock", "timeout"}
 
 
 class ChaosHandler:
-    """The commands on chaos. ``obey`` carries out a command as if a person had given it."""
+    """Handles ``chaos``. ``run_command`` executes each generated command."""
 
-    def __init__(self, context: Context, obey: Callable[[str], Awaitable[Answer]]) -> None:
+    def __init__(self, context: Context, run_command: Callable[[str], Awaitable[Answer]]) -> None:
         self._context = context
-        self._obey = obey
+        self._run_command = run_command
         self._chaos: Chaos | None = None
         self._task: asyncio.Task[None] | None = None
         self._acting: asyncio.Task[None] | None = None
 
     async def execute(self, command: cmd.ChaosCommand) -> str | Awaitable[str]:
-        """Do it; what is awaited must not hold up other commands. Raises CommandRefused."""
+        """Start or stop chaos. Stopping returns an awaitable that heals the faults."""
         match command:
             case cmd.ChaosOn():
                 return self._begin(command)
             case cmd.ChaosOff():
                 if self._chaos is None or self._task is None:
-                    raise CommandRefused("there is no chaos")
+                    raise CommandRefused("chaos is not on")
                 chaos, task, self._chaos, self._task = self._chaos, self._task, None, None
                 task.cancel()
                 self._context.stream.emit(ChaosChanged(""))
@@ -161,10 +161,10 @@ class ChaosHandler:
 
     def _begin(self, command: cmd.ChaosOn) -> str:
         if self._chaos is not None:
-            raise CommandRefused("there is chaos already")
+            raise CommandRefused("chaos is already on")
         kinds, seed = command.kinds or CHAOS_KINDS, command.seed
         if seed is None:
-            seed = host_rng().randint(1, MAX_SEED)  # the same when all is done again
+            seed = host_rng().randint(1, MAX_SEED)  # a replay draws the same seed
         chosen = cmd.ChaosOn(seed, command.kinds, command.every)
         self._chaos = Chaos(seed, kinds, list(self._context.view.servers))
         self._context.stream.emit(ChaosChanged(str(chosen)))
@@ -177,13 +177,13 @@ class ChaosHandler:
         while True:
             due = max(due + every, self._context.time.clock.now())
             await self._context.time.until(due)
-            # Not cut short by the end of chaos, which heals what is begun here.
-            self._acting = self._context.tasks.create_task(self._obey_all(chaos.next()))
+            # Shielded from ``chaos off``, which heals a fault only after it is fully applied.
+            self._acting = self._context.tasks.create_task(self._run_all(chaos.next()))
             await asyncio.shield(self._acting)
 
-    async def _obey_all(self, commands: Iterable[str]) -> None:
+    async def _run_all(self, commands: Iterable[str]) -> None:
         for command in commands:
-            await self._obey(command)
+            await self._run_command(command)
 
     async def _end(
         self, chaos: Chaos, task: asyncio.Task[None], acting: asyncio.Task[None] | None
@@ -192,5 +192,5 @@ class ChaosHandler:
             await task
         if acting is not None:
             await acting
-        await self._obey_all(chaos.heal_all())
-        return "no more faults come, and those that came are healed"
+        await self._run_all(chaos.heal_all())
+        return "chaos is off, and its faults are healed"

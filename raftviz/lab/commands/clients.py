@@ -1,4 +1,4 @@
-"""Carries out what a person does as a client: put, get, delete."""
+"""Handles the client commands: put, get, delete."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from raftviz.model.events import OperationKind
 
 
 class ClientHandler:
-    """The commands that are operations on the cluster's keys."""
+    """Turns client commands into operations on the cluster."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
 
     async def execute(self, command: cmd.ClientCommand) -> Awaitable[str]:
-        """Send an operation off; what is returned waits for its end. Raises CommandRefused."""
+        """Start an operation, and return an awaitable of its outcome. Raises CommandRefused."""
         operations = self._context.operations
         return operations.outcome(operations.begin(self._operation(command)))
 

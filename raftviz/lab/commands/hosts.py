@@ -1,4 +1,4 @@
-"""Carries out what a person does to the machines below the servers: power, disks, clocks."""
+"""Handles faults of the servers' hosts: power, disks, clocks."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ from raftviz.model.events import DiskChanged, DiskDamaged
 from raftviz.model.text.faults import disk_text
 
 AMNESIA = (
-    "it has forgotten its votes, and the entries that it acknowledged. The others will tell it: it "
-    "does not vote or count before they have committed an entry without it"
+    "it has lost its votes and the entries that it acknowledged. Once its peers report that, it "
+    "neither votes nor counts in a majority until they commit an entry without it"
 )
 
 
@@ -27,14 +27,13 @@ _Harm = Callable[[Disk, Path], str]
 
 
 class HostHandler:
-    """The commands on machines."""
+    """Handles ``power``, ``disk`` and ``clock``."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
         self._cluster = context.cluster
 
     async def execute(self, command: cmd.HostCommand) -> str:
-        """Do it; return in words what was done. Raises CommandRefused."""
         match command:
             case cmd.Power(servers):
                 chosen = eligible(servers, self._context.view, self._cannot_lose_power)
@@ -52,7 +51,7 @@ class HostHandler:
     def _cannot_lose_power(self, server: ServerId) -> str | None:
         return self._cluster.not_running(server) or self._cluster.not_in_lockstep(server)
 
-    def _cannot_be_rigged(self, server: ServerId) -> str | None:
+    def _cannot_set_faults(self, server: ServerId) -> str | None:
         return self._cluster.paused_objection(server) or self._cluster.not_in_lockstep(server)
 
     async def _disk(self, servers: cmd.Servers, fault: DiskFault | cmd.Slow | cmd.Flip) -> str:
@@ -65,11 +64,11 @@ class HostHandler:
                     servers, lambda disk, path: corruption.flip(disk, path, file, offset)
                 )
             case cmd.Slow(delay):
-                return await self._rig(servers, lambda disk: replace(disk, delay=delay))
-        return await self._rig(servers, lambda disk: _with(disk, fault))
+                return await self._set_faults(servers, lambda disk: replace(disk, delay=delay))
+        return await self._set_faults(servers, lambda disk: _with(disk, fault))
 
-    async def _rig(self, servers: cmd.Servers, change: _Change) -> str:
-        chosen = eligible(servers, self._context.view, self._cannot_be_rigged)
+    async def _set_faults(self, servers: cmd.Servers, change: _Change) -> str:
+        chosen = eligible(servers, self._context.view, self._cannot_set_faults)
         for server in chosen:
             self._cluster.set_disk(change(self._cluster.host(server).disk))
         return f"the disk of {names(chosen)} {disk_text(self._cluster.host(chosen[0]).disk)}"

@@ -1,4 +1,4 @@
-"""Runs the clients that ``load`` asks for, and measures how their operations go."""
+"""Runs the clients that ``load`` asks for, and measures their throughput and latency."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ from raftviz.model.events import (
 MEASURE_SECONDS = 1.0
 """Seconds of the cluster's time between two measurements."""
 MAX_WAITING = 1000
-"""Operations under way at once; while there are more, no new one begins."""
+"""With this many operations in flight, a fixed-rate load starts no more."""
 PAUSE = 0.001
-"""Seconds of the cluster's time between two operations of a client, if those take none at all."""
+"""Seconds of the cluster's time that a client pauses after an operation that took no time."""
 BACK_OFF = 0.05
 """Seconds of the cluster's time that a client waits after an operation that was not ok."""
 
 
 class LoadRunner:
-    """Runs the one load of a lab."""
+    """Runs at most one load at a time."""
 
     def __init__(self, context: Context) -> None:
         self._operations = context.operations
@@ -47,17 +47,17 @@ class LoadRunner:
 
     @property
     def runs(self) -> bool:
-        """Clients are at work."""
+        """Whether a load is running."""
         return self._work is not None
 
     async def start(self, load: Load) -> None:
-        """Let clients work as ``load`` says, in place of those that do."""
+        """Start a load, replacing the current one."""
         await self.stop()
         self._stream.emit(LoadChanged(str(load)))
         self._work = self._tasks.create_task(self._run(load))
 
     async def stop(self) -> None:
-        """Begin no more operations; what is under way may end."""
+        """Start no more operations. Those in flight may still complete."""
         if (work := self._work) is None:
             return
         self._work = None
@@ -68,8 +68,8 @@ class LoadRunner:
 
     async def _run(self, load: Load) -> None:
         meter = _Meter(self._time, self._stream)
-        chance = random.Random(f"{self._stream.view.settings.seed} {load}")  # noqa: S311 - no secrecy
-        operations = _operations(load, chance)
+        rng = random.Random(f"{self._stream.view.settings.seed} {load}")  # noqa: S311 - no secrecy
+        operations = _operations(load, rng)
         async with AsyncExitStack() as stack, asyncio.TaskGroup() as workers:
             rafts: list[Raft | None] = [None]
             if load.sessions:
@@ -77,19 +77,19 @@ class LoadRunner:
                 rafts = [await stack.enter_async_context(client) for client in clients]
             workers.create_task(meter.run())
             if load.rate:
-                workers.create_task(self._at_rate(load.rate, operations, rafts, meter))
+                workers.create_task(self._open_loop(load.rate, operations, rafts, meter))
             for number in range(load.clients):
                 raft = rafts[number % len(rafts)]
-                workers.create_task(self._in_turn(operations, raft, meter))
+                workers.create_task(self._closed_loop(operations, raft, meter))
 
-    async def _at_rate(
+    async def _open_loop(
         self,
         rate: float,
         operations: Iterator[Operation],
         rafts: Sequence[Raft | None],
         meter: _Meter,
     ) -> None:
-        """Begin operations at fixed times, whether or not earlier ones have ended."""
+        """Start operations at fixed times, whether or not earlier ones have ended."""
         due = self._time.clock.now()
         number = 0
         while True:
@@ -99,17 +99,17 @@ class LoadRunner:
                 self._begin(next(operations), rafts[number % len(rafts)], meter)
                 number += 1
 
-    async def _in_turn(
+    async def _closed_loop(
         self, operations: Iterator[Operation], raft: Raft | None, meter: _Meter
     ) -> None:
-        """Begin an operation when the one before has ended, as a client does that waits."""
+        """Start each operation when the previous one has ended."""
         while True:
             failed, begun = meter.not_ok, self._time.clock.now()
             await self._begin(next(operations), raft, meter)
             if meter.not_ok > failed:
                 await self._time.until(self._time.clock.now() + BACK_OFF)
             elif self._time.clock.now() == begun:
-                # In simulated time an answer can come at once: nothing else would ever happen.
+                # An answer can take no simulated time; without a pause time would never advance.
                 await self._time.until(begun + PAUSE)
 
     def _begin(self, operation: Operation, raft: Raft | None, meter: _Meter) -> asyncio.Task[str]:
@@ -120,7 +120,7 @@ class LoadRunner:
 
 
 class _Meter:
-    """Counts what ends, and tells it every second."""
+    """Counts completed operations, and emits ``LoadMeasured`` every second."""
 
     def __init__(self, time: ClusterTime, stream: Stream) -> None:
         self.waiting = self.not_ok = 0
@@ -131,12 +131,12 @@ class _Meter:
         self._failed = self._unknown = 0
 
     def begun(self) -> float:
-        """Note that an operation begins; return when."""
+        """Count a new operation, and return its start time."""
         self.waiting += 1
         return self._time.clock.now()
 
     def ended(self, begun: float, returned: OperationReturned) -> None:
-        """Note how an operation ended that began then."""
+        """Record the outcome of the operation that started at ``begun``."""
         self.waiting -= 1
         match returned.outcome:
             case Outcome.OK:
@@ -149,7 +149,7 @@ class _Meter:
                 self.not_ok += 1
 
     async def run(self) -> None:
-        """Measure again and again, but not while time stands still."""
+        """Measure periodically, except while time is frozen."""
         while True:
             await self._time.until(self._since + MEASURE_SECONDS)
             await self._time.until_running()
@@ -169,33 +169,32 @@ def percentile(ordered: Sequence[float], share: int) -> float:
     return ordered[max(0, math.ceil(len(ordered) * share / 100) - 1)] if ordered else 0.0
 
 
-def _operations(load: Load, chance: random.Random) -> Iterator[Operation]:
-    """Yield operations for ever; every put has a value of its own."""
+def _operations(load: Load, rng: random.Random) -> Iterator[Operation]:
+    """Yield operations for ever. Every put has a unique value."""
     kinds = (OperationKind.PUT, OperationKind.GET, OperationKind.DELETE)
     shares = (load.mix.put, load.mix.get, load.mix.delete)
     number = 0
     while True:
         number += 1
-        (kind,) = chance.choices(kinds, shares)
-        key = b"k%d" % chance.randint(1, load.keys)
+        (kind,) = rng.choices(kinds, shares)
+        key = b"k%d" % rng.randint(1, load.keys)
         value = (b"%d" % number).ljust(load.size, b".") if kind is OperationKind.PUT else b""
         yield Operation(kind, key, value)
 
 
 class LoadHandler:
-    """The commands on the load."""
+    """Handles ``load`` and ``load off``."""
 
     def __init__(self, context: Context) -> None:
         self._runner = LoadRunner(context)
 
     async def execute(self, command: cmd.LoadCommand) -> str:
-        """Do it; return in words what was done. Raises CommandRefused."""
         match command:
             case cmd.Load():
                 await self._runner.start(command)
-                return f"clients begin to work: {str(command).removeprefix('load ')}"
+                return f"load started: {str(command).removeprefix('load ')}"
             case cmd.LoadOff():
                 if not self._runner.runs:
-                    raise CommandRefused("no clients are at work")
+                    raise CommandRefused("no load is running")
                 await self._runner.stop()
-                return "the clients stop"
+                return "load stopped"

@@ -1,8 +1,8 @@
-"""Carries out what a person does to the cluster's membership, and to who leads it.
+"""Handles membership changes and leadership transfer.
 
-A new server is a process before it is a member, and a member that leaves is a process until
-that is committed. Only the beginning of such a command has its turn among others; the change
-itself goes on beside them, so that one can cut a link in the middle of it.
+A new server's process starts before it becomes a member, and a removed server's process runs
+until its removal is committed. Only the start of such a command excludes other commands. The
+change itself runs concurrently with them, so the user can cut a link in the middle of it.
 """
 
 from __future__ import annotations
@@ -26,25 +26,27 @@ from raftviz.lab.cluster.operations import PENDING
 from raftviz.model.events import CommandGiven, ServerAdded, ServerRemoved
 
 CHANGE_SECONDS = 5.0
-"""A command has this many seconds of the cluster's time for its changes. If that runs faster than
-real time, real seconds count, for the client that asks for the changes does not run faster."""
+"""The time limit for all changes of one command, in seconds of the cluster's time."""
 
 
 class MembershipHandler:
-    """The commands on members."""
+    """Handles ``add``, ``remove``, ``replace``, ``promote``, ``demote`` and ``transfer``."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
         self._raft = context.raft
         self._cluster = context.cluster
         self._gone: set[ServerId] = set()
-        """The numbers of servers that have left. No new server gets one of them: others remember
-        what the old one promised."""
+        """The ids of removed servers. They are never reused, because the other servers remember
+        the old server's votes and acknowledgements."""
 
     async def execute(self, command: cmd.MemberCommand) -> Awaitable[str]:
-        """Begin it; what is returned waits for its end. Raises CommandRefused, ServerStartError."""
+        """Start the change, and return an awaitable of its outcome.
+
+        Raises CommandRefused and ServerStartError.
+        """
         if self._context.time.frozen:
-            text = "time stands still, and a change of members needs messages; thaw time first"
+            text = "time is frozen, and a membership change needs messages; thaw time first"
             raise CommandRefused(text)
         return self._end_of(command, await self._begin(command))
 
@@ -69,25 +71,25 @@ class MembershipHandler:
                 return self._transfer(self._member(servers))
 
     async def _end_of(self, command: cmd.MemberCommand, change: Coroutine[Any, Any, str]) -> str:
-        """Return how a change ended. Raises CommandRefused.
+        """Wait for a change and describe its outcome. Raises CommandRefused.
 
-        If time stands still before that, the change goes on when it runs again, and how it ended
-        is told in the stream.
+        If time is frozen first, return ``PENDING``. The change continues when time resumes, and
+        its outcome is then emitted as an event.
         """
         task = self._context.tasks.create_task(_outcome(change))
         if not await self._context.time.wait_while_running(task):
-            task.add_done_callback(lambda task: self._tell_end(command, task))
+            task.add_done_callback(lambda task: self._emit_outcome(command, task))
             return PENDING
         if not task.result().ok:
             raise CommandRefused(task.result().text)
         return task.result().text
 
-    def _tell_end(self, command: cmd.MemberCommand, task: asyncio.Task[Answer]) -> None:
+    def _emit_outcome(self, command: cmd.MemberCommand, task: asyncio.Task[Answer]) -> None:
         if not task.cancelled():
             answer = task.result()
             self._context.stream.emit(CommandGiven(str(command), answer.ok, answer.text))
 
-    # --- What is known -------------------------------------------------------------------------
+    # --- Preconditions and time limits ---------------------------------------------------------
 
     @property
     def _configuration(self) -> ConfigurationChanged:
@@ -113,26 +115,26 @@ class MembershipHandler:
             raise CommandRefused(f"S{leaving} is the last voter")
 
     def _limit(self) -> float:
-        """Return until when all that a command does must be done, by the cluster's clock."""
+        """Return the deadline, on the cluster's clock, of a command that starts now."""
         return self._context.time.clock.now() + CHANGE_SECONDS
 
     async def _in_time(self, change: Coroutine[Any, Any, object], limit: float) -> None:
-        """Wait for a change, whose own time is unlimited. Raises RaftError."""
+        """Wait until ``limit`` for a change that has no timeout of its own. Raises RaftError."""
         time = self._context.time
-        under_way, late = asyncio.ensure_future(change), asyncio.ensure_future(time.until(limit))
+        in_flight, late = asyncio.ensure_future(change), asyncio.ensure_future(time.until(limit))
         try:
-            await asyncio.wait((under_way, late), return_when=asyncio.FIRST_COMPLETED)
-            if not under_way.done():
+            await asyncio.wait((in_flight, late), return_when=asyncio.FIRST_COMPLETED)
+            if not in_flight.done():
                 raise OutcomeUnknownError("it was not done in time")
-            await under_way
+            await in_flight
         finally:
-            under_way.cancel()
+            in_flight.cancel()
             late.cancel()
 
-    # --- Servers that come ---------------------------------------------------------------------
+    # --- Adding servers ------------------------------------------------------------------------
 
     async def _start(self, server: ServerId) -> None:
-        """Let the lab have one more server, which waits to be called."""
+        """Start a new server, which waits to be contacted by the leader."""
         if server in self._context.view.servers:
             raise CommandRefused(f"there is an S{server} already")
         if server in self._gone:
@@ -141,7 +143,7 @@ class MembershipHandler:
         if len(self._context.view.servers) >= most:
             raise CommandRefused(f"a lab has at most {most} servers")
         if self._context.view.leader is None:
-            raise CommandRefused("nobody leads at the moment; only a leader changes the members")
+            raise CommandRefused("there is no leader; only a leader can change the membership")
         self._context.stream.emit(ServerAdded(server))
         await self._context.fabric.join(server)
         try:
@@ -161,7 +163,7 @@ class MembershipHandler:
         try:
             await self._in_time(self._raft.add(server, address, inf), limit)
         except RaftError as error:
-            return f"S{server} is a learner, and it is not sure that it is a voter: {error}"
+            return f"S{server} is a learner, and may or may not be a voter: {error}"
         return f"S{server} is a voter now"
 
     async def _not_added(self, server: ServerId, error: RaftError) -> str:
@@ -177,7 +179,7 @@ class MembershipHandler:
             return f"{added}; S{old} stays"
         return f"{added}; {await self._remove(old, limit)}"
 
-    # --- Servers that go -----------------------------------------------------------------------
+    # --- Removing servers ----------------------------------------------------------------------
 
     async def _remove(self, server: ServerId, limit: float, *, force: bool = False) -> str:
         try:
@@ -185,7 +187,7 @@ class MembershipHandler:
         except OutcomeUnknownError as error:
             return f"it is not known whether S{server} is a member: {error}"
         except RaftError as error:
-            raise CommandRefused(f"S{server} stays: {_told(error)}") from error
+            raise CommandRefused(f"S{server} stays: {_describe_refusal(error)}") from error
         await self._end(server)
         return f"S{server} has left the cluster, and its process has ended"
 
@@ -231,7 +233,7 @@ class MembershipHandler:
         except OutcomeUnknownError as error:
             return f"the outcome is unknown: {error}"
         except RaftError as error:
-            raise CommandRefused(_told(error)) from error
+            raise CommandRefused(_describe_refusal(error)) from error
         return done
 
 
@@ -242,8 +244,8 @@ async def _outcome(change: Coroutine[Any, Any, str]) -> Answer:
         return Answer(False, str(error))
 
 
-def _told(error: RaftError) -> str:
-    """Return why a change was refused, and how to make it all the same if that is possible."""
+def _describe_refusal(error: RaftError) -> str:
+    """Describe why a change was refused, and how to force it if that is possible."""
     if isinstance(error, SilentError):
-        return f'{error.detail}; "by force" behind the command makes the change all the same'
+        return f'{error.detail}; "by force" after the command makes the change anyway'
     return str(error)

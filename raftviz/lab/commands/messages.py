@@ -1,4 +1,4 @@
-"""Carries out what a person does to single messages: deliver, drop, hold, look at their bytes."""
+"""Handles the commands on single messages: deliver, drop, duplicate, hold, release, inspect."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from raftviz.model.text.json import message_json
 from raftviz.model.text.links import end_text, share_text
 
 MAX_SHOWN = 3
-"""If there are more messages than these, an answer names only the first ones."""
+"""An answer names at most this many messages."""
 MAX_WORDS = 60
 MAX_JSON = 1000
-"""Of a long message only the beginning is shown."""
+"""``MAX_WORDS`` and ``MAX_JSON`` limit how much of a long message is shown."""
 MAX_WITH_COPIES = 2000
-"""Messages in flight up to which more can be made by hand: each command may double them."""
+"""``duplicate`` is refused above this many messages in flight, since each use can double them."""
 
 
 class MessageHandler:
-    """The commands on messages in flight, and on those that will be."""
+    """Handles the commands on messages in flight, and the rules that hold or duplicate them."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
@@ -35,9 +35,8 @@ class MessageHandler:
         self._traffic = context.fabric.traffic
 
     async def execute(self, command: cmd.MessageCommand) -> str:
-        """Do it; return in words what was done. Raises CommandRefused."""
         if self._context.time.frozen:
-            # What a server has told of it has also sent, but that may not have been read yet.
+            # A server may have reported sending a message that the fabric has not yet read.
             await until_idle()
         match command:
             case cmd.Deliver(messages):
@@ -52,7 +51,7 @@ class MessageHandler:
                     raise CommandRefused(f"more than {MAX_WITH_COPIES} messages would be in flight")
                 copies = [self._fabric.duplicate(flight) for flight in found]
                 numbers = ", ".join(f"#{copy}" for copy in copies)
-                return f"sent once more, as {numbers}: {_shown(found)}"
+                return f"duplicated as {numbers}: {_shown(found)}"
             case cmd.Duplication(links, share):
                 for link in (wanted := self._links(links)):
                     self._fabric.rule(link, links.kind, duplication=share)
@@ -69,7 +68,7 @@ class MessageHandler:
     # --- Which messages ----------------------------------------------------------------------
 
     def _find(self, messages: Messages) -> list[Delivery]:
-        """Return the messages that are meant, the soonest first. Raises CommandRefused if none."""
+        """Return the selected messages; on links, soonest first. Raises CommandRefused if none."""
         if isinstance(messages, Links):
             found = self._on(messages)
             if not found:
@@ -98,7 +97,7 @@ class MessageHandler:
             return self._fabric.server_links
         return between(links, self._context.view)
 
-    # --- What is done to them ----------------------------------------------------------------
+    # --- Actions -----------------------------------------------------------------------------
 
     async def _deliver(self, found: list[Delivery]) -> str:
         arrived = [flight for flight in found if self._traffic.deliver(flight)]
@@ -106,7 +105,7 @@ class MessageHandler:
             await until_idle()
         if len(arrived) < len(found):
             lost = [flight for flight in found if flight not in arrived]
-            return f"lost, nobody takes it: {_shown(lost)}"
+            return f"lost, the receiver is unavailable: {_shown(lost)}"
         return f"arrived: {_shown(arrived)}"
 
     def _hold(self, messages: Messages) -> str:
@@ -119,7 +118,7 @@ class MessageHandler:
         return f"held from now on, {kind}: {arrows(changed)}" if changed else "already held"
 
     def _release(self, messages: Messages) -> str:
-        """Let messages go on that wait. On links, do not hold later ones either."""
+        """Release held messages. If links are named, also stop holding later messages there."""
         if isinstance(messages, Numbered):
             found, ended = self._find(messages), False
         else:
@@ -129,7 +128,7 @@ class MessageHandler:
             found = [f for f in found if messages.kind in ("", f.kind)]
             rule = self._fabric.rule
             ended = bool([link for link in links if rule(link, messages.kind, held=False)])
-            # What a stalled link keeps, its healing lets go.
+            # Messages on a stalled link are released only by healing it.
             found = [f for f in found if not self._fabric.links[f.src, f.dst].of(f.kind).stalled]
         waiting = [flight for flight in found if flight.held]
         for flight in waiting:
@@ -157,11 +156,11 @@ def _line(flight: Delivery) -> str:
 
 
 def _bytes(flight: Delivery) -> str:
-    """Return a message byte by byte, and how long it would be as JSON."""
+    """Return an annotated hex dump of a message, and its size as JSON."""
     words = words_of(flight.raw)
     lines = [f"{_line(flight)}: {len(flight.raw)} bytes"]
-    for place, word in enumerate(words[:MAX_WORDS]):
-        lines.append(f"{place * WORD:4}  {word.data.hex(' ')}  {word.meaning}")
+    for index, word in enumerate(words[:MAX_WORDS]):
+        lines.append(f"{index * WORD:4}  {word.data.hex(' ')}  {word.meaning}")
     if len(words) > MAX_WORDS:
         lines.append(f"      … and {WORD * (len(words) - MAX_WORDS):,} bytes more")
     if flight.message is not None:

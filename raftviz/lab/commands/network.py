@@ -1,4 +1,4 @@
-"""Carries out what a person does to the network: the rules of links, and shapes of them."""
+"""Handles the network commands: the rules of links, and topologies such as partitions."""
 
 from __future__ import annotations
 
@@ -18,14 +18,13 @@ from raftviz.model.view import ClusterView
 
 
 class NetworkHandler:
-    """The commands on links."""
+    """Translates network commands into changes of link rules."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
         self._fabric = context.fabric
 
     async def execute(self, command: cmd.NetworkCommand) -> str:
-        """Change the rules of links; return in words what changed. Raises CommandRefused."""
         match command:
             case cmd.Cut(links):
                 return self._rule(links, "cut", cut=True)
@@ -83,7 +82,7 @@ class NetworkHandler:
         shape = {"jitter": rules.jitter, "distribution": rules.distribution}
         return self._rule(links, f"takes {text}", delay=rules.delay, **shape)
 
-    # --- Shapes ------------------------------------------------------------------------------
+    # --- Topologies --------------------------------------------------------------------------
 
     def _shape(self, command: cmd.Partition | cmd.Isolate | cmd.Ring | cmd.Bridge) -> str:
         view = self._context.view
@@ -95,15 +94,15 @@ class NetworkHandler:
                 for link in self._fabric.server_links:
                     if alone & set(link):
                         self._fabric.rule(link, cut=True)
-                them = "it" if len(alone) == 1 else "them"
-                return f"{names(sorted(alone))} can reach nobody, and nobody can reach {them}"
+                verb = "is" if len(alone) == 1 else "are"
+                return f"{names(sorted(alone))} {verb} isolated from all other servers"
             case cmd.Ring(servers):
                 return self._ring(resolve(servers, view))
             case cmd.Bridge(servers, one, other):
                 return self._bridge(*(resolve(who, view) for who in (servers, one, other)))
 
     def _connect(self, pairs: set[frozenset[ServerId]], ends: Iterable[ServerId]) -> None:
-        """Of the links between these ends, cut all but those that join one of the pairs."""
+        """Among ``ends``, connect exactly the given ``pairs`` and cut all other links."""
         for src, dst in itertools.permutations(ends, 2):
             self._fabric.rule((src, dst), cut=frozenset((src, dst)) not in pairs)
 
@@ -141,13 +140,13 @@ class NetworkHandler:
         return f"{names(one)} cannot reach {names(other)}; {names(middle)} reaches both{untouched}"
 
     def _untouched(self, named: Iterable[ServerId]) -> str:
-        """Say which servers a shape leaves as they are."""
+        """Return a note on the servers whose links a topology leaves unchanged."""
         rest = set(self._context.view.servers).difference(named)
         return f"; the links of {names(sorted(rest))} stay as they are" if rest else ""
 
 
 def between(links: Links, view: ClusterView) -> list[LinkId]:
-    """Return the links that are meant. Raises CommandRefused if one leads nowhere."""
+    """Resolve a selection of links. Raises CommandRefused for an unknown server or a self-link."""
     a, b = links.a, links.b
     found = set(itertools.product(resolve(a, view), resolve(b, view)))
     if links.both_ways:

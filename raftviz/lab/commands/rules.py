@@ -1,4 +1,4 @@
-"""Carries out what a person does to the rules of Raft: break one, mend it."""
+"""Handles ``break`` and ``mend``, which make servers violate or obey a rule of Raft."""
 
 from __future__ import annotations
 
@@ -11,14 +11,13 @@ from raftviz.model.events import RuleBroken, RuleMended
 
 
 class RuleHandler:
-    """The commands on rules. A server learns of them when it starts, so it is started anew."""
+    """Changes the rules that servers break. A server reads them at start-up, so it is restarted."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
         self._cluster = context.cluster
 
     async def execute(self, command: cmd.RuleCommand) -> str:
-        """Do it; return in words what was done. Raises CommandRefused and ServerStartError."""
         match command:
             case cmd.Break(rule, servers):
                 return await self._break(rule, servers)
@@ -26,36 +25,40 @@ class RuleHandler:
                 return await self._mend(rule, servers)
 
     async def _break(self, rule: str, servers: cmd.Servers) -> str:
-        chosen = eligible(servers, self._context.view, lambda server: self._cannot(server, rule))
+        chosen = eligible(
+            servers, self._context.view, lambda server: self._cannot_break(server, rule)
+        )
         for server in chosen:
             self._cluster.host(server).broken += (rule,)
             self._context.stream.emit(RuleBroken(server, rule))
-        await self._start_anew(chosen)
+        await self._restart(chosen)
         known = catalogue()[rule]
         return f"{names(chosen)} broken on purpose: {known.what} ({known.section})"
 
     async def _mend(self, rule: str | None, servers: cmd.Servers) -> str:
-        chosen = eligible(servers, self._context.view, lambda server: self._whole(server, rule))
+        chosen = eligible(
+            servers, self._context.view, lambda server: self._cannot_mend(server, rule)
+        )
         for server in chosen:
             self._keep(server, rule)
-        await self._start_anew(chosen)
+        await self._restart(chosen)
         keep = "keeps" if len(chosen) == 1 else "keep"
         return f"from now on {names(chosen)} {keep} {'all rules' if rule is None else rule}"
 
     def _keep(self, server: ServerId, rule: str | None) -> None:
-        machine = self._cluster.host(server)
-        for mended in machine.broken if rule is None else (rule,):
-            self._context.stream.emit(RuleMended(server, mended))
-        kept = () if rule is None else tuple(one for one in machine.broken if one != rule)
-        machine.broken = kept
+        host = self._cluster.host(server)
+        for restored in host.broken if rule is None else (rule,):
+            self._context.stream.emit(RuleMended(server, restored))
+        kept = () if rule is None else tuple(one for one in host.broken if one != rule)
+        host.broken = kept
 
-    async def _start_anew(self, servers: tuple[ServerId, ...]) -> None:
-        """Restart the live ones among servers; dead ones will start with the new rules."""
+    async def _restart(self, servers: tuple[ServerId, ...]) -> None:
+        """Restart those of ``servers`` that are live. Dead ones get the rules when they restart."""
         live = [server for server in servers if self._cluster.is_live(server)]
         await self._cluster.kill_all(live)
         await self._cluster.start_all(live)
 
-    def _cannot(self, server: ServerId, rule: str) -> str | None:
+    def _cannot_break(self, server: ServerId, rule: str) -> str | None:
         already = self._cluster.host(server).broken
         if rule in already:
             return f"S{server} breaks {rule} already"
@@ -65,7 +68,7 @@ class RuleHandler:
             return f"S{server}: {error}"
         return self._cluster.not_in_lockstep(server) or self._cluster.paused_objection(server)
 
-    def _whole(self, server: ServerId, rule: str | None) -> str | None:
+    def _cannot_mend(self, server: ServerId, rule: str | None) -> str | None:
         already = self._cluster.host(server).broken
         if not already or (rule is not None and rule not in already):
             return f"S{server} keeps {rule or 'all rules'}"

@@ -1,4 +1,4 @@
-"""Carries out what a person does to processes: kill, stop, restart, pause, resume, time out."""
+"""Handles the commands on processes: kill, stop, restart, pause, resume, timeout."""
 
 from __future__ import annotations
 
@@ -12,19 +12,18 @@ from raftviz.lab.cluster.context import Context
 
 
 class ServerHandler:
-    """The commands on server processes."""
+    """Checks the preconditions of a process command, and passes it to the ``Cluster``."""
 
     def __init__(self, context: Context) -> None:
         self._context = context
         self._cluster = context.cluster
 
     async def execute(self, command: cmd.ServerCommand) -> str:
-        """Do it; return in words what was done. Raises CommandRefused and ServerStartError."""
         match command:
             case cmd.Kill(servers):
                 chosen = eligible(servers, self._context.view, self._cluster.dead)
                 if self._context.time.frozen:
-                    # No time passes while a disk writes: what was seen to happen is on it.
+                    # Disk writes take no simulated time: let those already reported finish.
                     await until_idle()
                 await self._cluster.kill_all(chosen)
                 return f"{names(chosen)} killed"

@@ -1,4 +1,4 @@
-"""Carries out what a person does to time: its rate, freezing it, single steps."""
+"""Handles the time commands: rate, freeze, thaw, step, advance, run until, fire."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from raftviz.model.events import Event, Verdict
 from raftviz.model.text.events import Weight, clock_text, describe, rate_text, weight_of
 
 MAX_SHOWN_STEPS = 5
-"""If there are more steps than these, the answer names only the last ones."""
+"""An answer names at most this many steps, the last ones."""
 TIMEOUTS = 3
-"""After so many of the longest election timeouts a cluster is at peace: no event is near."""
+"""``step event`` gives up after this many maximum election timeouts without a notable event."""
 
 
 class TimeHandler:
@@ -30,11 +30,8 @@ class TimeHandler:
         self._stepper = context.stepper
 
     async def execute(self, command: cmd.TimeCommand) -> str | Awaitable[str]:
-        """Do it; return in words what was done. Raises CommandRefused."""
         if self._context.view.settings.real_time and not isinstance(command, cmd.Fire):
-            raise CommandRefused(
-                "a server that cannot be held runs in real time, and so does all else"
-            )
+            raise CommandRefused("a server is not in lockstep, so the whole lab runs in real time")
         match command:
             case cmd.Rate(rate) if rate > 0:
                 self._time.run(rate)
@@ -43,14 +40,14 @@ class TimeHandler:
                 self._time.run(0.0)
                 self._on_freeze()
                 await until_idle()
-                return "time stands still"
+                return "time is frozen"
             case cmd.FreezeAt(violation):
-                witnesses = self._context.stream.before_event
-                (witnesses.add if violation else witnesses.discard)(self._look_for_violation)
-                return f"time will {'stand still' if violation else 'go on'} at a violation"
+                before_event = self._context.stream.before_event
+                (before_event.add if violation else before_event.discard)(self._freeze_on_violation)
+                return f"time will {'freeze' if violation else 'keep running'} at a violation"
             case cmd.Thaw():
                 if not self._time.frozen:
-                    raise CommandRefused("time does not stand still")
+                    raise CommandRefused("time is not frozen")
                 self._time.thaw()
                 return f"time runs at {rate_text(self._time.rate)}"
             case cmd.StepCommand():
@@ -64,12 +61,12 @@ class TimeHandler:
             case cmd.Fire(servers):
                 return await self._fire(servers)
 
-    def _look_for_violation(self, event: Event) -> None:
+    def _freeze_on_violation(self, event: Event) -> None:
         if isinstance(event.what, Verdict) and event.what.violated:
             self._context.tasks.create_task(self._freeze())
 
     async def _freeze(self) -> None:
-        await until_idle()  # as a command does: so a saved scenario can have one in its place
+        await until_idle()  # like a command, so an exported scenario can use `freeze` instead
         if not self._time.frozen:
             self._time.run(0.0)
 
@@ -82,36 +79,40 @@ class TimeHandler:
     async def _step(self, command: cmd.StepCommand) -> str:
         self._must_be_frozen()
         at = None if command.servers is None else resolve(command.servers, self._context.view)
-        go_on = partial(self._stepper.step, command.due, at)
+        step = partial(self._stepper.step, command.due, at)
         if command.due is cmd.Due.EVENT:
-            go_on = partial(self._event, at)
-        done = [await go_on()]
+            step = partial(self._event, at)
+        done = [await step()]
         for _ in range(command.count - 1):
             try:
-                done.append(await go_on())
+                done.append(await step())
             except CommandRefused:
                 break  # nothing more is due
         return _shown(done)
 
     async def _event(self, at: Collection[ServerId] | None) -> str:
-        """Make steps until something happens that matters, at these servers; return what it was."""
-        view, told = self._context.view, list[str]()
+        """Step until a notable event happens at the servers ``at``, and describe it."""
+        view, descriptions = self._context.view, list[str]()
 
-        def see(event: Event) -> None:
+        def on_event(event: Event) -> None:
             if weight_of(event, view) >= Weight.EVENT and (at is None or event.source in at):
-                told.append(describe(event, view))
+                descriptions.append(describe(event, view))
 
-        witnesses, now = self._context.stream.before_event, self._time.clock.now
+        before_event, now = self._context.stream.before_event, self._time.clock.now
         limit = now() + TIMEOUTS * view.settings.election_timeout_max
-        witnesses.add(see)
+        before_event.add(on_event)
         try:
-            while not told and (due := self._stepper.next_moment()) is not None and due <= limit:
+            while (
+                not descriptions
+                and (due := self._stepper.next_moment()) is not None
+                and due <= limit
+            ):
                 await self._stepper.step()
         finally:
-            witnesses.discard(see)
-        if not told:
+            before_event.discard(on_event)
+        if not descriptions:
             raise CommandRefused(f"nothing but heartbeats up to {clock_text(now())}")
-        return "; ".join(told)
+        return "; ".join(descriptions)
 
     async def _step_until(self, watch: Watch) -> str:
         self._must_be_frozen()
@@ -152,31 +153,31 @@ class TimeHandler:
             return f"S{server} has no timer"
         return self._context.cluster.not_in_lockstep(server)
 
-    # --- Running to a moment -----------------------------------------------------------------
+    # --- run until ---------------------------------------------------------------------------
 
     def _run(self, watch: Watch, within: float) -> str | Awaitable[str]:
-        """Let time run; what is returned waits until it stands still again."""
+        """Resume time, and return an awaitable that completes when time is frozen again."""
         if watch.holds:
             self._time.run(0.0)
-            return "it holds already; time stands still"
-        # Before time runs: things may be due at this very moment.
+            return "it holds already; time is frozen"
+        # Start watching before time resumes: events may be due at this very moment.
         watch.begin(then=lambda: self._time.run(0.0))
         if self._time.frozen:
             self._time.thaw()
         return self._run_until(watch, self._time.clock.now() + within)
 
     async def _run_until(self, watch: Watch, limit: float) -> str:
-        """Wait until a condition holds: time stands still at that event, or at the limit."""
+        """Wait for the condition. Time freezes at the event that satisfies it, or at ``limit``."""
         held = await watch.end(limit)
         moment = clock_text(self._time.clock.now())
         if held:
             await until_idle()
-            return f"it holds at {moment}; time stands still"
+            return f"it holds at {moment}; time is frozen"
         if self._time.frozen:
             raise CommandRefused(f"time was frozen before it held: {watch.seen}")
         self._time.run(0.0)
         await until_idle()
-        raise CommandRefused(f"it does not hold at {moment}: {watch.seen}; time stands still")
+        raise CommandRefused(f"it does not hold at {moment}: {watch.seen}; time is frozen")
 
 
 def _shown(done: list[str]) -> str:

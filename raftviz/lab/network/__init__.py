@@ -1,1 +1,1 @@
-"""How messages travel between the servers of a laboratory, and what may happen to them there."""
+"""How do messages travel between servers, and where are they delayed or dropped?"""

@@ -1,10 +1,10 @@
-"""The network between the servers of a lab (design §3).
+"""The network between the servers of a lab.
 
-Every server dials its peers through the fabric: one listening port per destination, and the
-caller's Preamble names the source. Connections are real and stay up; what the fabric rules
-over is whole *messages*. It reads each one, keeps it for the link's delay, and hands the very
-same bytes to the destination, or loses it. Bytes cannot be lost from a TCP stream without
-breaking it; a message can, and that is the loss that Raft is made for (§5.1).
+Every server dials its peers through the fabric, which has one listening port per destination; the
+caller's Preamble names the source. Connections stay up, and the fabric's rules apply to whole
+*messages*. It reads each one, keeps it for the link's delay, and then forwards the same bytes or
+drops them. A TCP stream cannot lose bytes without breaking, but it can lose whole messages this
+way, and that is the loss that Raft tolerates (§5.1).
 
 ::
 
@@ -42,10 +42,10 @@ from raftviz.model.events import (
 from raftviz.model.link_rules import CLIENT, LinkId, LinkRules
 
 SPARE_CONNECTIONS = 64
-"""Connections that may be open beside two for each link: one more while a server restarts."""
+"""Connections allowed beyond two per link. A link has a second one while a server restarts."""
 
 PACE = frozenset(("delay", "jitter", "distribution", "bandwidth"))
-"""The rules that say when messages arrive."""
+"""The rules that affect when messages arrive."""
 
 
 class Fabric:
@@ -59,15 +59,15 @@ class Fabric:
         servers: Iterable[ServerId],
         delay: float,
         clock: VirtualClock,
-        tell: Callable[[Payload], None],
+        emit: Callable[[Payload], None],
         seed: int = 0,
     ) -> None:
         self.servers: list[ServerId] = []
         self.links: dict[LinkId, Link] = {}
         self.ports: dict[ServerId, str] = {}
-        self.traffic = InFlight(clock, tell)
+        self.traffic = InFlight(clock, emit)
         self._clock = clock
-        self._tell = tell
+        self._emit = emit
         self._normal = LinkRules(delay=delay)
         self._seed = seed
         self._addresses: dict[ServerId, asyncio.Future[str | None]] = {}
@@ -82,7 +82,7 @@ class Fabric:
     # --- Ports and servers -------------------------------------------------------------------
 
     def add(self, server: ServerId) -> None:
-        """Let there be links between a server and all others, and the client."""
+        """Create the links between a new server, all others, and the client."""
         for other in self.servers:
             self._add_links(server, other, self._normal)
         self._add_links(server, CLIENT, LinkRules())
@@ -107,15 +107,15 @@ class Fabric:
         self.ports[server] = f"{host}:{port}"
 
     async def join(self, server: ServerId) -> None:
-        """Let there be one more server, with links like all others have when nothing is wrong."""
+        """Add a server to a running fabric, with normal links."""
         self.add(server)
         await self.listen(server)
         for link in self.server_links:
             if server in link:
-                self._tell(link_changed(*link, self.links[link].rules))
+                self._emit(link_changed(*link, self.links[link].rules))
 
     def leave(self, server: ServerId) -> None:
-        """Let a server that has no process any more be gone, with all its links."""
+        """Remove a server whose process has exited, with its port and its links."""
         self._listeners.pop(server).close()
         self.servers.remove(server)
         del self.ports[server]
@@ -135,18 +135,18 @@ class Fabric:
             connection.abort()
 
     def server_starting(self, server: ServerId) -> None:
-        """Let callers of this server wait: in a moment it is there.
+        """Make callers of this server wait until ``server_up`` or ``server_down``.
 
-        It calls its peers before it is known where it listens, and they call back at once.
+        The server dials its peers before its address is known, and they dial back at once.
         """
         self._addresses[server] = asyncio.get_running_loop().create_future()
 
     def server_up(self, server: ServerId, address: str) -> None:
-        """Lead this server's callers to its new process."""
+        """Route this server's callers to its new process."""
         self._addresses[server].set_result(address)
 
     def server_down(self, server: ServerId) -> None:
-        """Send callers of this server away; connections to it break by themselves."""
+        """Refuse new callers of this server. Existing connections break when the process exits."""
         address = self._addresses.pop(server)
         if not address.done():
             address.set_result(None)
@@ -157,7 +157,7 @@ class Fabric:
         wanted = {link for link in pairs if not self.links[link].rules.reset}
         while missing := wanted - {(p.src, p.dst) for p in self._connections if p.is_linked}:
             enough = self._times_linked + len(missing)
-            while self._times_linked < enough:  # looking at all connections takes long
+            while self._times_linked < enough:  # scanning all connections is slow
                 self._linked.clear()
                 await self._linked.wait()
 
@@ -171,37 +171,37 @@ class Fabric:
     def rule(self, link: LinkId, kind: str = "", **changes: Any) -> bool:
         """Change the rules of a link (``LinkRules``), for all messages or those of a kind.
 
-        Returns whether that changed anything. The new rules count for the messages that are on the
-        link already, too: they are lost, wait, or arrive sooner.
+        Return whether anything changed. The new rules also apply to the messages already on the
+        link, which may be dropped, be held, or arrive sooner.
         """
         paced = not PACE.isdisjoint(changes)
         return self._apply(link, self.links[link].change(kind, **changes), paced=paced)
 
     def heal(self, link: LinkId, kind: str = "") -> bool:
-        """Make a link normal; what waits on it goes on. Returns whether that changed anything."""
+        """Restore a link's normal rules and release its messages. Return whether it changed."""
         return self._apply(link, self.links[link].heal(kind), paced=True)
 
     def set_normal(self, rules: LinkRules) -> None:
-        """Set the rules that links between servers have when nothing is wrong, and have now."""
+        """Set the normal rules of all links between servers, and apply their delay now."""
         self._normal = rules
         for link in self.server_links:
             self.links[link].normal = rules
             self.rule(link, delay=rules.delay, jitter=rules.jitter, distribution=rules.distribution)
 
     def _apply(self, link: LinkId, changed: bool, *, paced: bool) -> bool:
-        """Tell of changed rules and let them hold; ``paced``: the link may be faster now."""
+        """Emit and apply changed rules. ``paced`` means that the link may be faster now."""
         if changed:
             rules = self.links[link]
-            self._tell(link_changed(*link, rules.rules))
+            self._emit(link_changed(*link, rules.rules))
             for kind, own in sorted(rules.by_kind.items()):
-                self._tell(link_changed(*link, own, kind))
-            self._judge_again(link)
+                self._emit(link_changed(*link, own, kind))
+            self._reapply_rules(link)
             if paced:
                 self._hasten(link)
         return changed
 
-    def _judge_again(self, link: LinkId) -> None:
-        """Let new rules hold for what is on a link already."""
+    def _reapply_rules(self, link: LinkId) -> None:
+        """Apply a link's current rules to the messages already on it."""
         rules = self.links[link]
         if rules.rules.reset:
             self._break(link)
@@ -215,7 +215,7 @@ class Fabric:
                 self.traffic.release(flight)
 
     def _hasten(self, link: LinkId) -> None:
-        """Let what is on a link arrive no later than what is sent now; it stays in order."""
+        """Make messages on a link arrive no later than one sent now, keeping their order."""
         rules, now = self.links[link], self._clock.now()
         for flight in self.on(link):
             own = rules.of(flight.kind)
@@ -230,7 +230,7 @@ class Fabric:
         return [f for f in self.traffic.flights.values() if (f.src, f.dst) == link]
 
     def _break(self, link: LinkId) -> None:
-        """Break the connection of a link, and lose what is on it."""
+        """Abort the connection of a link, and drop its messages."""
         self.traffic.lose(self.on(link), DropReason.LINK_RESET)
         for connection in list(self._connections):
             if link in connection.links:
@@ -239,11 +239,11 @@ class Fabric:
     # --- Messages ----------------------------------------------------------------------------
 
     def carry(self, connection: ProxyConnection, message: Message, raw: bytes) -> None:
-        """Take a message from its sender, and deliver or lose it by the rules of its link.
+        """Accept a message from its sender, and deliver or drop it by the rules of its link.
 
-        Before a server sends a message, it tells its observer what made it do so, on another
-        connection. That arrives no later than the message, so in this iteration of the event loop.
-        In the next one the cause is in the stream, and the message can follow.
+        Before a server sends a message, it reports the cause on its observer connection. That
+        report arrives no later than the message, so within this iteration of the event loop.
+        Deferring the message by one iteration puts the cause before it in the stream.
         """
         asyncio.get_running_loop().call_soon(self._send, connection, message, raw)
 
@@ -256,14 +256,14 @@ class Fabric:
         number, now = next(self._ids), self._clock.now()
         fate = link.arrivals(kind, len(raw), now)
         due = fate[0] if isinstance(fate, list) else now
-        self._tell(MessageSent(number, message, due))
+        self._emit(MessageSent(number, message, due))
         flight = Delivery(due, message.src, message.dst, number, kind, message, raw, connection)
         self._launch(flight, fate)
 
     def relay(self, connection: ProxyConnection, raw: bytes, *, back: bool) -> None:
-        """Take a client's request, or the reply to one (``back``).
+        """Accept a client's request or, with ``back``, a reply.
 
-        On a link without rules it takes no time, not even a frozen clock's.
+        On a normal link the frame is delivered at once, even while time is frozen.
         """
         src, dst = (connection.dst, CLIENT) if back else (CLIENT, connection.dst)
         link = self.links.get((src, dst))
@@ -280,37 +280,36 @@ class Fabric:
         number, now = next(self._ids), self._clock.now()
         fate = link.arrivals(kind, len(raw), now)
         due = fate[0] if isinstance(fate, list) else now
-        self._tell(RequestSent(number, src, dst, kind, due))
+        self._emit(RequestSent(number, src, dst, kind, due))
         self._launch(Delivery(due, src, dst, number, kind, None, raw, connection), fate)
 
     def _launch(self, flight: Delivery, fate: list[float] | DropReason) -> None:
         if isinstance(fate, DropReason):
             flight.connection.forget(flight.raw, back=flight.is_back)
-            self._tell(MessageDropped(flight.message_id, fate))
+            self._emit(MessageDropped(flight.message_id, fate))
             return
         rules = self.links[flight.src, flight.dst].of(flight.kind)
         waits = rules.stalled or rules.held
         self.traffic.launch(replace(flight, held=waits) if waits else flight)
         if waits:
-            self._tell(MessageHeld(flight.message_id))
+            self._emit(MessageHeld(flight.message_id))
         for due in fate[1:]:
             self._copy(flight, due)
 
     def duplicate(self, flight: Delivery) -> int:
-        """Put a message on its way once more; return the copy's number."""
+        """Send a copy of a message, and return the copy's number."""
         return self._copy(flight, max(flight.due, self._clock.now()))
 
     def _copy(self, flight: Delivery, due: float) -> int:
         copy = replace(flight, due=due, message_id=next(self._ids), held=False, by_hand=False)
         flight.connection.carries_more(flight.raw, back=flight.is_back)
-        self._tell(MessageDuplicated(flight.message_id, copy.message_id, due))
+        self._emit(MessageDuplicated(flight.message_id, copy.message_id, due))
         self.traffic.launch(copy)
         return copy.message_id
 
-    # --- What connections ask and report --------------------------------------------------------
+    # --- The ``Network`` protocol of connections ---------------------------------------------
 
     def admit(self, connection: ProxyConnection) -> bool:
-        """Take in a connection, unless there are too many."""
         if len(self._connections) >= 2 * len(self.links) + SPARE_CONNECTIONS:
             self.warn(f"the port of S{connection.dst} has too many connections; one was closed")
             return False
@@ -318,7 +317,6 @@ class Fabric:
         return True
 
     async def address(self, connection: ProxyConnection) -> str | None:
-        """Return where the server's process listens, None if it cannot be reached."""
         address = self._addresses.get(connection.dst)
         found = None if address is None else await asyncio.shield(address)
         links = [self.links.get(link) for link in connection.links]
@@ -326,21 +324,17 @@ class Fabric:
         return None if broken else found
 
     def linked(self) -> None:
-        """Note that a connection has finished its handshake."""
         self._times_linked += 1
         self._linked.set()
 
     def broken(self, connection: ProxyConnection) -> None:
-        """Lose what was on a connection whose destination is gone."""
         self.traffic.lose(
             (f for f in self.traffic.flights.values() if f.connection is connection),
             DropReason.SERVER_DOWN,
         )
 
     def closed(self, connection: ProxyConnection) -> None:
-        """Forget a connection: both its ends are gone."""
         self._connections.discard(connection)
 
     def warn(self, text: str) -> None:
-        """Say that something foreign or wrong reached a port."""
-        self._tell(Warned(text))
+        self._emit(Warned(text))

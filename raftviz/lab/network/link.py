@@ -1,4 +1,4 @@
-"""One direction between two ends: its rules, its dice, and what they make of each message."""
+"""One direction between two endpoints: decides whether and when each message arrives."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from raftviz.model.events import DropReason
 from raftviz.model.link_rules import Distribution, LinkRules
 
 REORDER_SECONDS = 0.1
-"""Virtual seconds that a message comes later, at most, when others may overtake it."""
+"""The most extra delay of a reordered message, in seconds of the cluster's time."""
 
 
 class Link:
-    """The rules of one direction, for every message and for kinds that have their own.
+    """The rules of one direction, for all messages and for kinds that have their own.
 
-    The dice are the link's own: what they show follows from the seed and from what was sent
-    here, whatever else goes on elsewhere.
+    Each link has its own random generator, so its draws depend only on the seed and on the
+    messages sent over this link.
     """
 
     def __init__(self, normal: LinkRules, seed: str) -> None:
@@ -25,13 +25,13 @@ class Link:
         """The rules when nothing is wrong."""
         self.rules = normal
         self.by_kind: dict[str, LinkRules] = {}
-        self._dice = random.Random(seed)  # noqa: S311 - chance, not secrecy
+        self._rng = random.Random(seed)  # noqa: S311 - not for secrets
         self._last_due: dict[str, float] = {}
         self._free_at = 0.0
 
     @property
     def is_normal(self) -> bool:
-        """Nothing is wrong with it."""
+        """Whether the link has no fault."""
         return self.rules == self.normal and not self.by_kind
 
     def of(self, kind: str) -> LinkRules:
@@ -41,7 +41,7 @@ class Link:
     def change(self, kind: str = "", **changes: Any) -> bool:
         """Change rules, for all messages or for a kind; return whether that changed anything.
 
-        What is said of all messages holds for the kinds with rules of their own, too.
+        A change for all messages also applies to the kinds that have their own rules.
         """
         before = self.rules, dict(self.by_kind)
         if kind:
@@ -53,7 +53,7 @@ class Link:
         return (self.rules, self.by_kind) != before
 
     def heal(self, kind: str = "") -> bool:
-        """Make it normal again, for all messages or for a kind; return whether that was news."""
+        """Restore the normal rules, for all messages or for a kind. Return whether they changed."""
         before = self.rules, dict(self.by_kind)
         if kind:
             self.by_kind = {**self.by_kind, kind: self.normal}
@@ -63,16 +63,16 @@ class Link:
         return (self.rules, self.by_kind) != before
 
     def arrivals(self, kind: str, size: int, now: float) -> list[float] | DropReason:
-        """Decide on a message: when it arrives, once or twice, or why never."""
+        """Return a message's arrival times (two if it is duplicated), or why it is dropped."""
         rules = self.of(kind)
         if rules.reset:
             return DropReason.LINK_RESET
         if rules.cut:
             return DropReason.LINK_CUT
-        if rules.loss and self._dice.random() < rules.loss:
+        if rules.loss and self._rng.random() < rules.loss:
             return DropReason.LOSS
         due = self._due(rules, kind, size, now)
-        if rules.duplication and self._dice.random() < rules.duplication:
+        if rules.duplication and self._rng.random() < rules.duplication:
             return [due, max(due, now + self._delay(rules))]
         return [due]
 
@@ -80,9 +80,9 @@ class Link:
         if rules.bandwidth:
             self._free_at = now = max(now, self._free_at) + size / rules.bandwidth
         due = now + self._delay(rules)
-        if rules.reordering and self._dice.random() < rules.reordering:
-            return due + REORDER_SECONDS * self._dice.random()
-        # In order, as on a connection; a kind with rules of its own is as on one of its own.
+        if rules.reordering and self._rng.random() < rules.reordering:
+            return due + REORDER_SECONDS * self._rng.random()
+        # FIFO, as on a connection. A kind with its own rules has its own queue.
         queue = kind if kind in self.by_kind else ""
         self._last_due[queue] = due = max(due, self._last_due.get(queue, 0.0))
         return due
@@ -92,14 +92,14 @@ class Link:
             return rules.delay
         match rules.distribution:
             case Distribution.UNIFORM:
-                drawn = self._dice.uniform(-rules.jitter, rules.jitter)
+                drawn = self._rng.uniform(-rules.jitter, rules.jitter)
             case Distribution.NORMAL:
-                drawn = self._dice.gauss(0.0, rules.jitter)
+                drawn = self._rng.gauss(0.0, rules.jitter)
             case Distribution.EXPONENTIAL:
-                drawn = self._dice.expovariate(1 / rules.jitter)
+                drawn = self._rng.expovariate(1 / rules.jitter)
         return max(0.0, rules.delay + drawn)
 
     def hasten(self, latest: float) -> None:
-        """Forget that messages were to arrive later than ``latest``: they no longer do."""
+        """Cap the remembered arrival times at ``latest``, after messages were rescheduled."""
         self._last_due = {kind: min(due, latest) for kind, due in self._last_due.items()}
         self._free_at = min(self._free_at, latest)

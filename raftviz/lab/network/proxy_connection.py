@@ -1,9 +1,9 @@
-"""One connection to a server, of another server or of a client, through the fabric.
+"""One connection through the fabric, from a server or a client to a server.
 
-The handshake goes through unchanged and undelayed in both directions: the two ends prove
-themselves to each other, and the fabric needs no secret. After it every frame from a server is
-a message between peers, every one from a client a request, and every one back to it a reply;
-the fabric decides when and whether it arrives.
+The handshake passes unchanged and undelayed in both directions: the two ends authenticate each
+other, so the fabric needs no secret. After the handshake, a frame from a calling server is a Raft
+message, a frame from a client is a request, and a frame to a client is a reply. The fabric decides
+whether and when each arrives.
 """
 
 from __future__ import annotations
@@ -19,53 +19,53 @@ from raft.wire.frames import Caller, Preamble
 from raftviz.model.link_rules import CLIENT, LinkId
 
 HANDSHAKE_FRAMES = 2
-"""Preamble and Proof: what a caller says before its first message."""
+"""The caller sends a Preamble and a Proof before its first message."""
 PREAMBLE_SECONDS = 5.0
-"""Real seconds that a caller has to say whom it wants; the rest is between it and the server."""
+"""Real seconds that a caller has to send its Preamble. The server times the remaining handshake."""
 MAX_UNSENT = 4 * 1024 * 1024
-"""A server that leaves this many bytes unread (it is paused) loses what comes after them."""
-MAX_ON_THE_WAY = 16 * 1024 * 1024
-"""With this many bytes in flight the fabric reads no more from the caller, which then queues."""
+"""Frames are dropped once their receiver, such as a paused server, has this many bytes unread."""
+MAX_BYTES_IN_FLIGHT = 16 * 1024 * 1024
+"""Above this many bytes in flight, the fabric stops reading from the caller (backpressure)."""
 
 
 class _MalformedError(Exception):
-    """What arrived on a port is not what a server of this lab would send."""
+    """A caller sent something that no server or client of this lab would send."""
 
 
 class Network(Protocol):
-    """What a connection asks of the fabric that it belongs to, and reports to it."""
+    """The part of the fabric that a connection uses."""
 
     @property
     def links(self) -> Mapping[LinkId, object]:
-        """The links that there are."""
+        """All existing links."""
 
     def admit(self, connection: ProxyConnection) -> bool:
-        """Take in a connection; False if there are too many."""
+        """Register a connection. Return False if there are too many."""
 
     async def address(self, connection: ProxyConnection) -> str | None:
-        """Return where its server listens, None if that cannot be reached."""
+        """Return the address of the destination's process, or None if it is unreachable."""
 
     def linked(self) -> None:
-        """Note that a connection has finished its handshake."""
+        """Record that a connection has finished its handshake."""
 
     def carry(self, connection: ProxyConnection, message: Message, raw: bytes) -> None:
-        """Take a message between servers; deliver or lose it by the rules of its link."""
+        """Accept a message between servers, and deliver or drop it by the rules of its link."""
 
     def relay(self, connection: ProxyConnection, raw: bytes, *, back: bool) -> None:
-        """Take a client's request, or the reply to one (``back``)."""
+        """Accept a client's request or, with ``back``, a reply."""
 
     def broken(self, connection: ProxyConnection) -> None:
-        """Lose what was on a connection whose server is gone."""
+        """Drop the messages of a connection whose destination has disconnected."""
 
     def closed(self, connection: ProxyConnection) -> None:
-        """Forget a connection: both its ends are gone."""
+        """Unregister a connection after both its ends have closed."""
 
     def warn(self, text: str) -> None:
-        """Tell everybody that something foreign or wrong reached a port."""
+        """Emit a warning about a malformed or unexpected connection."""
 
 
 class ProxyConnection(asyncio.Protocol):
-    """The caller's side: reads frames, passes the handshake on, gives messages to the fabric."""
+    """The caller's side: forwards the handshake, then passes each frame to the fabric."""
 
     def __init__(self, network: Network, dst: ServerId) -> None:
         self.dst = dst
@@ -81,22 +81,22 @@ class ProxyConnection(asyncio.Protocol):
         self._replies = FrameSplitter()
         self._welcomed = False
         self._in_flight = 0
-        self._on_the_way = 0
+        self._bytes_in_flight = 0
 
     @property
     def is_linked(self) -> bool:
-        """Both ends are there and have said all that the handshake asks of the caller."""
+        """Whether both ends are connected and the caller has finished its handshake."""
         both_there = self._caller is not None and self._callee is not None
         return both_there and not self._handshake_left
 
     @property
     def is_client(self) -> bool:
-        """A client called."""
+        """Whether the caller is a client."""
         return self.src == CLIENT
 
     @property
     def links(self) -> list[LinkId]:
-        """The links that it is the connection of: a client's is that of both directions."""
+        """The links that this connection carries. A client's connection carries both directions."""
         if self.src is None:
             return []
         there = (self.src, self.dst)
@@ -105,7 +105,6 @@ class ProxyConnection(asyncio.Protocol):
     # --- The caller --------------------------------------------------------------------------
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Begin the handshake."""
         assert isinstance(transport, asyncio.Transport)
         self._caller = transport
         if not self._network.admit(self):
@@ -117,15 +116,15 @@ class ProxyConnection(asyncio.Protocol):
         )
 
     def data_received(self, data: bytes) -> None:
-        """Take in whole frames; a malformed one closes this connection and no other."""
+        """Process complete frames. A malformed frame closes only this connection."""
         try:
             for raw in self._splitter.feed(data):
-                self._take(raw)
+                self._on_frame(raw)
         except (_MalformedError, DecodeError) as error:
             self._reject(str(error))
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """Stay until what the source sent before it went has arrived."""
+        """Keep the destination's end open until the frames in flight have arrived."""
         self._caller = None
         if self._deadline is not None:
             self._deadline.cancel()
@@ -140,19 +139,26 @@ class ProxyConnection(asyncio.Protocol):
                 end.abort()
 
     def _reject(self, reason: str) -> None:
-        who = "somebody" if self.src is None else "a client" if self.is_client else f"S{self.src}"
+        who = (
+            "an unknown caller"
+            if self.src is None
+            else "a client"
+            if self.is_client
+            else f"S{self.src}"
+        )
         self._network.warn(
-            f"a connection of {who} to the port of S{self.dst} was closed: {printable(reason, 200)}"
+            f"a connection from {who} to the port of S{self.dst} was closed: "
+            f"{printable(reason, 200)}"
         )
         self.abort()
 
     # --- Frames ------------------------------------------------------------------------------
 
-    def _take(self, raw: bytes) -> None:
+    def _on_frame(self, raw: bytes) -> None:
         if self.src is None:
-            self._meet(raw)
+            self._on_preamble(raw)
         elif self._callee is None:
-            raise _MalformedError("it goes on before its Preamble is answered")
+            raise _MalformedError("it sent more before its Preamble was answered")
         elif self._handshake_left:
             self._pass_handshake(self._callee, raw)
         elif self.is_client:
@@ -161,16 +167,16 @@ class ProxyConnection(asyncio.Protocol):
         else:
             self._carry(self.src, raw)
 
-    def _meet(self, raw: bytes) -> None:
-        """Learn from the Preamble who calls, and dial the server that it wants."""
+    def _on_preamble(self, raw: bytes) -> None:
+        """Identify the caller from its Preamble, and dial the destination."""
         assert self._deadline is not None
         preamble = decode(raw)
         if not isinstance(preamble, Preamble) or preamble.caller is Caller.OBSERVER:
             raise _MalformedError("it must begin with the Preamble of a peer or a client")
         src = CLIENT if preamble.caller is Caller.CLIENT else preamble.src
-        is_himself = (src == CLIENT) == (preamble.caller is Caller.CLIENT)
+        is_consistent = (src == CLIENT) == (preamble.caller is Caller.CLIENT)
         known = (src, self.dst) in self._network.links
-        if not is_himself or not known or preamble.dst != self.dst:
+        if not is_consistent or not known or preamble.dst != self.dst:
             raise _MalformedError(f"no link leads from {src} to {preamble.dst} here")
         self._deadline.cancel()
         self.src = src
@@ -178,7 +184,7 @@ class ProxyConnection(asyncio.Protocol):
         self._dialling = asyncio.get_running_loop().create_task(self._dial())
 
     async def _dial(self) -> None:
-        """Connect to the server itself; while it is down its callers must dial again."""
+        """Connect to the destination's process. If it is down, abort, so the caller redials."""
         address = await self._network.address(self)
         if address is None:
             self.abort()
@@ -203,23 +209,23 @@ class ProxyConnection(asyncio.Protocol):
             raise _MalformedError(f"{type(message).__name__} is not a message between servers")
         if (message.src, message.dst) != (src, self.dst):
             raise _MalformedError(
-                f"a message from {message.src} to {message.dst} is not of this link"
+                f"a message from {message.src} to {message.dst} does not belong on this link"
             )
         self.carries_more(raw)
         self._network.carry(self, message, raw)
 
     def carries_more(self, raw: bytes, *, back: bool = False) -> None:
-        """Note that one more frame is on its way."""
+        """Count one more frame in flight."""
         self._in_flight += 1
         if not back:
-            self._on_the_way += len(raw)
-        if self._on_the_way > MAX_ON_THE_WAY and self._caller is not None:
+            self._bytes_in_flight += len(raw)
+        if self._bytes_in_flight > MAX_BYTES_IN_FLIGHT and self._caller is not None:
             self._caller.pause_reading()
 
     # --- The destination ---------------------------------------------------------------------
 
     def reached(self, callee: asyncio.Transport) -> None:
-        """Let the caller speak to the destination's process, which is at the other end now."""
+        """Forward the Preamble, now that the destination's process has accepted the connection."""
         self._callee = callee
         if self._caller is None:
             callee.abort()
@@ -227,7 +233,7 @@ class ProxyConnection(asyncio.Protocol):
             self._pass_handshake(callee, self._preamble)
 
     def answered(self, data: bytes) -> None:
-        """Send the destination's half of the handshake back as it is, and then its replies."""
+        """Forward the destination's half of the handshake as it is, and relay its replies."""
         if not self.is_client:
             if self._caller is not None:
                 self._caller.write(data)
@@ -247,18 +253,18 @@ class ProxyConnection(asyncio.Protocol):
             self._caller.write(raw)
 
     def lost(self) -> None:
-        """Lose what was on its way to a destination that is gone; the caller must dial again."""
+        """Drop the frames in flight to a destination that disconnected, and close the caller."""
         self._callee = None
         self._network.broken(self)
         if self._caller is None:
             self._network.closed(self)
         elif self.is_client:
-            self._caller.close()  # what it was told last still reaches it
+            self._caller.close()  # flushes the last replies
         else:
             self._caller.abort()
 
     def deliver(self, raw: bytes, *, back: bool = False) -> bool:
-        """Hand a frame to its destination; False: it does not take it."""
+        """Write a frame to its receiver. Return False if that is gone or too far behind."""
         end = self._caller if back else self._callee
         takes_it = (
             end is not None and not end.is_closing() and end.get_write_buffer_size() <= MAX_UNSENT
@@ -268,13 +274,13 @@ class ProxyConnection(asyncio.Protocol):
         return takes_it
 
     def forget(self, raw: bytes, *, back: bool = False) -> None:
-        """Note that a frame of this connection is no longer on its way."""
+        """Count one frame fewer in flight."""
         self._in_flight -= 1
         if not back:
-            self._on_the_way -= len(raw)
+            self._bytes_in_flight -= len(raw)
         if self._caller is None:
             self._leave_when_empty()
-        elif self._on_the_way <= MAX_ON_THE_WAY:
+        elif self._bytes_in_flight <= MAX_BYTES_IN_FLIGHT:
             self._caller.resume_reading()
 
     def _leave_when_empty(self) -> None:

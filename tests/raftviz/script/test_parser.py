@@ -38,8 +38,8 @@ def test_reads_lines_comments_and_conditions() -> None:
         ("kill 6", (1, 6, "there is no S6 in a cluster of 5", "")),
         ("partition 1 2 | 3 s7", (1, 19, "there is no S7 in a cluster of 5", "")),
         ("put x 1 @9", (1, 10, "there is no S9 in a cluster of 5", "")),
-        ("quit", (1, 1, "quit is for a person before a screen", "")),
-        ("select 2", (1, 1, "select is for a person before a screen", "")),
+        ("quit", (1, 1, "quit is for viewers, not for scripts", "")),
+        ("select 2", (1, 1, "select is for viewers, not for scripts", "")),
         ("expect lead != 0", (1, 8, "there is no lead: did you mean leader?", "")),
         ("wait s1.trm == 2 within 1s", (1, 9, "there is no trm: did you mean term?", "")),
         ("expect s6.term == 1", (1, 8, "there is no s6; the servers are s1, ", "")),
@@ -58,7 +58,7 @@ def test_says_where_a_script_is_wrong(
     assert problem[2] in reason
 
 
-def test_all_that_is_wrong_is_said_at_once() -> None:
+def test_all_that_is_wrong_is_reported_at_once() -> None:
     assert [problem[0] for problem in problems_of("kil 1\nkill 1\nkill 9\nexpect\n")] == [1, 3, 4]
 
 

@@ -40,7 +40,7 @@ def killed(server: int) -> ServerExited:
 
 
 class Play:
-    """A script on a fake laboratory, and what came of it."""
+    """A script on a fake lab, and what came of it."""
 
     def __init__(self, script: str, *told: Emitted) -> None:
         self.lab = FakeLab(*(told or FIVE))
@@ -107,7 +107,7 @@ async def test_every_line_says_that_a_rule_is_broken_on_purpose_as_long_as_it_is
         "line 4  put x 2  →  done",
         "!broken! line 5  break gaps-accepted in 3  →  done",
     ]
-    assert "S2 breaks a rule of Raft on purpose from here on: vote-twice" in play.rows[0]
+    assert "S2 now breaks a rule of Raft on purpose: vote-twice" in play.rows[0]
     assert play.rows[-1].endswith(" · BROKEN ON PURPOSE: gaps-accepted in S3")
     lines = [json.loads(line) for line in play.events.getvalue().splitlines()]
     broken = [line.get("broken") for line in lines if line["event"]["type"] == "CommandGiven"]
@@ -123,7 +123,7 @@ async def test_an_expectation_sees_what_the_command_before_it_caused() -> None:
     assert await play.run() == PASSED
 
 
-async def test_nothing_is_judged_before_the_laboratory_has_told_of_itself() -> None:
+async def test_nothing_is_evaluated_before_the_lab_has_started() -> None:
     play = Play("expect leader == 2", Warned("the disk is slow"))
     playing = asyncio.create_task(play.run())
     await play.lab.all_read()
@@ -179,7 +179,7 @@ async def test_what_held_for_one_event_only_was_seen() -> None:
 
 @pytest.mark.parametrize("rate", [0.0, 0.001, 1.0, math.inf])
 def test_an_hour_passes_however_fast_people_see_time_run(rate: float) -> None:
-    """While the cluster's time stands still that of its machine counts: no script hangs."""
+    """While the cluster's time is frozen that of its machine counts: no script hangs."""
 
     async def main() -> tuple[int, str]:
         clock = ClockChanged(0.0, host_time(), rate)
@@ -209,7 +209,7 @@ async def test_broken_safety_fails_a_script_whose_expectations_hold() -> None:
     assert play.rows[-1].startswith("FAILED · safety ✗ election ✓ append-only")
 
 
-async def test_what_is_wrong_with_the_lab_is_said() -> None:
+async def test_what_is_wrong_with_the_lab_is_reported() -> None:
     crash = ServerExited(ServerId(3), 83, "exit status 3: the disk is full", expected=False)
     play = Play("expect alive == 4", *FIVE, Warned("a viewer was let go"), crash, killed(5))
     assert await play.run() == FAILED
@@ -217,6 +217,14 @@ async def test_what_is_wrong_with_the_lab_is_said() -> None:
         "warning: a viewer was let go",
         "S3 died by itself: exit status 3: the disk is full",
     ]
+
+
+@pytest.mark.parametrize(
+    ("pid", "status", "result"), [(83, 1, FAILED), (83, 127, PASSED), (0, 1, PASSED)]
+)
+async def test_only_a_running_server_that_exits_with_1_fails_the_script(pid, status, result):
+    exited = ServerExited(ServerId(3), pid, "any wording", False, status)
+    assert await Play("expect leader == 2", *FIVE, exited).run() == result
 
 
 async def test_a_lab_that_ends_fails_the_script() -> None:

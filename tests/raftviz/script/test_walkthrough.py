@@ -1,4 +1,4 @@
-"""Scripts as stories: a line a key, and back."""
+"""Walkthroughs: a script played line by line, forwards and backwards."""
 
 import asyncio
 import io
@@ -30,27 +30,27 @@ expect leader == 1
 """
 
 
-def story_of(text):
+def walkthrough_of(text):
     return parse_walkthrough(text, read_script(text.encode(), 5))
 
 
 def test_comments_are_captions():
-    story = story_of(TEXT)
-    assert story.title == "What it shows."
-    assert [(scene.caption, len(scene.lines)) for scene in story.scenes] == [
+    walkthrough = walkthrough_of(TEXT)
+    assert walkthrough.title == "What it shows."
+    assert [(scene.caption, len(scene.lines)) for scene in walkthrough.scenes] == [
         ("What it shows.", 1),
         ("Votes arrive.", 1),
         ("About one line alone.", 2),
     ]
-    assert [story.scene_of(place)[1] for place in range(5)] == [0, 1, 2, 2, 2]
+    assert [walkthrough.scene_of(place)[1] for place in range(5)] == [0, 1, 2, 2, 2]
 
 
 def test_back_is_where_one_was():
-    story = story_of(TEXT)
+    walkthrough = walkthrough_of(TEXT)
 
     async def main(lab):
         view = ClusterView()
-        run = WalkthroughRun(story, lab)
+        run = WalkthroughRun(walkthrough, lab)
 
         async def told():
             for event in await lab.next_events():
@@ -85,7 +85,7 @@ def test_back_is_where_one_was():
 )
 def test_a_script_that_passes_in_run_plays_forwards_and_backwards(text):
     options = LabOptions(servers=3, seed=3, in_process=True)
-    walkthrough = story_of(text)
+    walkthrough = walkthrough_of(text)
 
     def run(lab):
         return ScriptRunner(lab, list(walkthrough.lines), Transcript(io.StringIO())).play()
@@ -104,8 +104,8 @@ def test_a_script_that_passes_in_run_plays_forwards_and_backwards(text):
 
 
 @pytest.mark.parametrize("name", scenarios.names())
-def test_every_scenario_is_a_story(name):
+def test_every_scenario_is_a_walkthrough(name):
     raw = scenarios.path(name).read_bytes()
-    story = parse_walkthrough(raw.decode(), read_script(raw, 25))
-    assert story.title == scenarios.title(name)
-    assert all(scene.caption for scene in story.scenes)
+    walkthrough = parse_walkthrough(raw.decode(), read_script(raw, 25))
+    assert walkthrough.title == scenarios.title(name)
+    assert all(scene.caption for scene in walkthrough.scenes)

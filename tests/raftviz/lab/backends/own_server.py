@@ -1,6 +1,6 @@
 """A server that knows nothing of ``raft`` but the folder ``schemas/``.
 
-It votes, follows a leader and keeps the log, and never leads itself. A laboratory runs it with
+It votes, follows a leader and keeps the log, and never leads itself. A lab runs it with
 ``raftviz --program 3='python tests/raftviz/lab/backends/own_server.py'``. What it does, and no
 more, is what
 ``schemas/README.md`` asks of a held server: if that page leaves something out, this server fails.
@@ -21,7 +21,7 @@ PEER, CLIENT, OBSERVER = 0, 1, 2
 
 
 class Line:
-    """A connection that the laboratory carries."""
+    """A connection that the lab carries."""
 
     def __init__(self, number, preamble=None):
         self.number = number
@@ -178,7 +178,7 @@ class Server:
     queries = proposals
 
     def send_on(self, line, requests):
-        """Send a client to whoever leads."""
+        """Send a client to the leader."""
         for request in requests:
             self.send(line, "clientReply", id=request, body={"notLeader": {"leader": self.leader}})
 

@@ -1,4 +1,4 @@
-"""A laboratory within one process: what ships runs there, and one seed is one story."""
+"""A lab within one process: what ships runs there, and one seed gives one trace."""
 
 import asyncio
 import re
@@ -93,7 +93,7 @@ def test_the_same_seed_gives_the_same_events_whatever_happens():
     assert len(one[1].splitlines()) > 3000, "a good deal happened"
 
 
-def test_a_client_asks_nobody_else_because_time_stands_still():
+def test_a_client_asks_no_other_server_because_time_is_frozen():
     """Else a read would go to every follower, and a command into the log once a second."""
 
     async def main(lab):

@@ -1,4 +1,4 @@
-"""Server processes whose time is the laboratory's: one story with those that have no process."""
+"""Server processes whose time is the lab's: the same trace as in-process servers."""
 
 import asyncio
 import os
@@ -57,7 +57,7 @@ def first_difference(one, other):
     return next((pair for pair in zip_longest(one, other) if pair[0] != pair[1]), None)
 
 
-def test_one_seed_tells_one_story_on_processes_and_without():
+def test_one_seed_gives_one_trace_on_processes_and_without():
     assert first_difference(story(1), story(1, "--in-process")) is None
 
 
@@ -124,7 +124,7 @@ def story_aside(seed, *options):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("first", range(1, 201, TOGETHER))
-def test_a_busy_machine_changes_nothing_of_a_story(first):
+def test_a_busy_host_changes_nothing_of_the_trace(first):
     runs = [(seed, *how) for seed in range(first, first + TOGETHER) for how in BACKENDS]
     quiet = {run: story(*run) for run in runs}
     with busy_machine(), ThreadPoolExecutor(len(runs)) as threads:
@@ -135,11 +135,11 @@ def test_a_busy_machine_changes_nothing_of_a_story(first):
 
 
 @pytest.mark.processes
-async def test_a_server_that_hangs_is_reported_and_time_goes_on(start_lab):
+async def test_a_server_that_hangs_is_reported_and_time_advances(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.leader()
     victim = next(s for s in lab.view.servers.values() if s.id != lab.view.leader)
-    os.kill(victim.pid, signal.SIGSTOP)  # behind the laboratory's back
+    os.kill(victim.pid, signal.SIGSTOP)  # behind the lab's back
     await lab.until(lambda view: any("has not worked off" in w.text for w in lab.events_of(Warned)))
     assert await lab.do("put x 1") == "x = 1 is stored"
     os.kill(victim.pid, signal.SIGCONT)
@@ -150,7 +150,7 @@ async def test_a_server_that_hangs_is_reported_and_time_goes_on(start_lab):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", scenarios.names())
-def test_a_scenario_tells_one_story_on_processes_and_without(name):
+def test_a_scenario_gives_one_trace_on_processes_and_without(name):
     script = ["run", "--comparable", "--seed", "1", name]
     there, here = (CliRunner().invoke(main, script + more) for more in ([], ["--in-process"]))
     assert there.exit_code == 0, there.stderr
@@ -159,7 +159,7 @@ def test_a_scenario_tells_one_story_on_processes_and_without(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", lesson.names())
-def test_a_lesson_tells_one_story_on_processes_and_without(name, monkeypatch):
+def test_a_lesson_gives_one_trace_on_processes_and_without(name, monkeypatch):
     def told(**how):
         lines = []
 

@@ -1,4 +1,4 @@
-"""Somebody's own program as a server: what the page promises it, and what is said of wrong ones."""
+"""A user's program as a server: what the protocol guarantees, and how errors are reported."""
 
 import sys
 from pathlib import Path
@@ -81,7 +81,7 @@ def test_a_server_that_predates_the_client_secret_answers_the_clients_of_the_lab
     assert "put x 1 @1  →  nothing was done: server 1 does not lead" in played.output
 
 
-def test_raft_serve_as_a_program_of_its_own_tells_the_same_story():
+def test_raft_serve_as_a_program_of_its_own_gives_the_same_trace():
     script = "wait leader != 0\nload 50/s\nadd 4\npause 2\nkill 3\nwait 500ms\nrestart 3\nstop 1"
     options = "--comparable", "--servers", "3"
     own = play(script, *options, all=SERVE)
@@ -90,7 +90,7 @@ def test_raft_serve_as_a_program_of_its_own_tells_the_same_story():
     assert own.stdout.splitlines()[1:] == ours.stdout.splitlines()[1:]
 
 
-def test_what_wrong_programs_do_is_said_and_the_cluster_goes_on(tmp_path):
+def test_what_wrong_programs_do_is_reported_and_the_cluster_continues(tmp_path):
     def says(*frames):
         """Return a program that answers its first turn like this."""
         path = tmp_path / f"said-{len(list(tmp_path.iterdir()))}"
@@ -103,9 +103,9 @@ def test_what_wrong_programs_do_is_said_and_the_cluster_goes_on(tmp_path):
         str(tmp_path): f"{ended} 127: cannot run {tmp_path}: Permission denied",
         "true": f"{ended} 0",
         "sh -c 'echo no room >&2; exit 3'": f"{ended} 3: no room",
-        "echo I am ready:": "it said 'I am ready: --held",
-        says(Turn(0.0)): "it sent turn, which a held server may not",
-        says(Resting(0.0), Resting(0.0)): "it sent resting, and had no turn",
+        "echo I am ready:": "it sent 'I am ready: --held",
+        says(Turn(0.0)): "it sent turn, which a server in lockstep may not",
+        says(Resting(0.0), Resting(0.0)): "it sent resting outside its turn",
         says(Resting(-1.0)): "it wants its next turn at -1 s, and it is 0 s already",
     }
     programs = {str(server): program for server, program in enumerate(wrong, 1)}
@@ -115,7 +115,7 @@ def test_what_wrong_programs_do_is_said_and_the_cluster_goes_on(tmp_path):
         assert f"S{server} died by itself: {reason}" in played.output
 
 
-def test_a_program_that_lets_no_time_pass_is_given_up(tmp_path, monkeypatch):
+def test_a_program_that_lets_no_time_pass_is_killed(tmp_path, monkeypatch):
     monkeypatch.setattr(process, "MAX_TURNS", 50)
     (tmp_path / "hasty.py").write_text(HASTY)
     hasty = f"{sys.executable} {tmp_path / 'hasty.py'} {Path(__file__).parent}"
@@ -135,7 +135,7 @@ def test_a_program_for_a_server_that_is_not_there_is_mentioned():
     assert "there is no S9: its program starts with `add 9`" in played.output
 
 
-def test_a_program_that_tells_the_state_of_another_server_is_given_up(tmp_path):
+def test_a_program_that_sends_the_state_of_another_server_is_killed(tmp_path):
     (tmp_path / "other.py").write_text(MISTAKEN)
     other = f"{sys.executable} {tmp_path / 'other.py'} {Path(__file__).parent}"
     played = play("wait 1s", "--servers", "3", **{"3": other})
@@ -143,15 +143,15 @@ def test_a_program_that_tells_the_state_of_another_server_is_given_up(tmp_path):
     assert "its serverState is that of S7, not of S3" in played.output
 
 
-def test_a_silent_program_is_given_up_with_all_that_it_started(monkeypatch):
+def test_a_silent_program_is_killed_with_all_that_it_started(monkeypatch):
     monkeypatch.setattr(process, "PROGRAM_SECONDS", 0.2)
     played = play("wait leader != 0", "--servers", "3", **{"3": "sh -c 'sleep 1000; true'"})
     assert played.exit_code == 0, played.output
-    assert "S3 died by itself: no word from it in 0.2 s" in played.output
+    assert "S3 died by itself: no response in 0.2 s" in played.output
 
 
 @pytest.mark.processes
-async def test_a_server_that_cannot_be_held_takes_part_in_real_time(start_lab):
+async def test_a_server_not_in_lockstep_takes_part_in_real_time(start_lab):
     lab = await start_lab(servers=3, programs=Trusted((Program(3, SERVE),)), real_time=True)
     await lab.do("put x 1")
     await lab.until(lambda view: view.servers[3].kv == {b"x": b"1"})
@@ -166,7 +166,7 @@ async def test_a_server_that_cannot_be_held_takes_part_in_real_time(start_lab):
     assert lab.view.began.real_time
 
 
-def test_in_real_time_too_it_is_said_what_a_wrong_program_does():
+def test_in_real_time_too_it_is_reported_what_a_wrong_program_does():
     wrong = {"3": "echo ready", "4": "true", "5": """sh -c 'echo {\\"address\\":1}'"""}
     played = play("wait leader != 0", "--servers", "7", "--real-time", **wrong)
     assert played.exit_code == 0, played.output

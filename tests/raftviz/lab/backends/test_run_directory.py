@@ -1,4 +1,4 @@
-"""The private directory that a laboratory runs in."""
+"""The private directory that a lab runs in."""
 
 import os
 import shutil
@@ -44,7 +44,7 @@ def test_a_path_too_long_for_a_socket_is_refused_with_a_way_out(temp, monkeypatc
 @pytest.mark.parametrize("reason", ["No space left on device", "No such file or directory"])
 def test_a_folder_that_takes_no_files_is_named_with_a_way_out(temp, monkeypatch, reason):
     if "space" in reason:
-        monkeypatch.setattr("raftviz.lab.backends.run_directory.ROOM", 1 << 62)
+        monkeypatch.setattr("raftviz.lab.backends.run_directory.MIN_FREE_BYTES", 1 << 62)
     else:
         monkeypatch.setenv("TMPDIR", str(temp / "missing"))
     with pytest.raises(OSError, match=rf"^{temp}.*: {reason}\. Set TMPDIR to a folder"):
@@ -60,7 +60,7 @@ def test_a_file_that_cannot_be_written_leaves_no_run_behind(temp, bytes_of_files
         "RunDirectory()"
     )
     failed = subprocess.run([sys.executable, "-c", code], stderr=subprocess.PIPE, text=True)
-    assert f"{temp}, where the files of a laboratory go: File too large. Set TM" in failed.stderr
+    assert f"{temp}, where a lab stores its files: File too large. Set TM" in failed.stderr
     assert list(temp.iterdir()) == []
 
 

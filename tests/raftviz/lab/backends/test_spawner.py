@@ -1,4 +1,4 @@
-"""Server processes one by one, as a laboratory starts and ends them."""
+"""Server processes one by one, as a lab starts and ends them."""
 
 import asyncio
 import os
@@ -48,7 +48,7 @@ class Place:
 
     async def ended(self, server):
         async with asyncio.timeout(30):
-            return await self.scheduler.call(server.ended())
+            return (await self.scheduler.call(server.ended())).text
 
     async def send(self, server, *controls):
         """Let an observer ask a server for something."""
@@ -93,7 +93,7 @@ async def test_a_server_gets_its_secret_by_file_and_nothing_of_our_environment(
     assert run.secret.decode() not in " ".join(process.cmdline())
 
 
-async def test_a_killed_server_is_said_to_be_killed(place):
+async def test_a_killed_server_is_reported_as_killed(place):
     server = await place.start()
     server.kill()
     assert await place.ended(server) == "killed (SIGKILL)"
@@ -110,7 +110,7 @@ async def test_servers_end_with_the_process_that_they_were_forked_from_and_other
     assert psutil.pid_exists((await place.start()).pid)
 
 
-async def test_how_a_process_ended_is_told_with_its_last_words():
+async def test_how_a_process_ended_is_reported_with_its_stderr_tail():
     said = r"so long \x1b[2J\n2026-11-24 12:02:25,705 WARNING dropped 58 bytes\n"
     code = f"import sys; sys.stderr.write('x' * 100_000 + '\\n{said}'); sys.exit(3)"
     process = await asyncio.create_subprocess_exec(sys.executable, "-c", code, stderr=PIPE)
@@ -123,7 +123,7 @@ async def test_a_server_that_cannot_start_says_why(place, run):
         await place.start()
 
 
-async def test_a_server_that_says_nothing_when_it_starts_is_given_up(place, monkeypatch):
+async def test_a_server_that_says_nothing_when_it_starts_is_killed(place, monkeypatch):
     fork = Zygote.spawn
 
     async def stopped(self, *arguments):
@@ -134,7 +134,7 @@ async def test_a_server_that_says_nothing_when_it_starts_is_given_up(place, monk
     monkeypatch.setattr(Zygote, "spawn", stopped)
     monkeypatch.setattr(held_process, "START_SECONDS", 0.1)
     async with asyncio.timeout(20):
-        with pytest.raises(ServerStartError, match=r"S2 did not start: no word from it in 0\.1 s"):
+        with pytest.raises(ServerStartError, match=r"S2 did not start: no response in 0\.1 s"):
             await place.start()
 
 
@@ -152,13 +152,13 @@ async def test_the_power_of_a_server_can_be_cut(place):
     assert await place.ended(server) == "killed (SIGKILL)"
 
 
-async def test_a_server_breaks_the_rules_that_it_is_told_to(place):
+async def test_a_server_breaks_the_rules_that_it_is_given(place):
     assert (await place.start("vote-twice")).pid
     with pytest.raises(ServerStartError, match=r"exit status 2: .*no rule 'gravity'"):
         await place.start("gravity")
 
 
-async def test_a_server_that_is_given_up_while_it_starts_is_gone(place):
+async def test_a_server_that_is_killed_while_it_starts_is_gone(place):
     before = set(psutil.Process().children(recursive=True))
     starting = place.scheduler.begin(place.servers.start(2, PEERS))
     while not set(psutil.Process().children(recursive=True)) - before:

@@ -22,6 +22,7 @@ from raft.wire.frames import (
     SetClock,
     SetDisk,
 )
+from raftviz.lab.backends.base import ProcessExit
 from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster import observer
 from raftviz.lab.cluster.host import ServerClock
@@ -80,7 +81,7 @@ async def observing():
         rogue.stop()
 
 
-async def test_a_server_that_never_tells_its_state_is_given_up(observing, monkeypatch):
+async def test_a_server_that_never_sends_its_state_is_killed(observing, monkeypatch):
     monkeypatch.setattr(observer, "STATE_SECONDS", 0.05)
     with pytest.raises(TimeoutError, match="no word of its state"):
         await observing(Rogue())
@@ -96,7 +97,7 @@ async def test_what_no_server_may_send_ends_the_connection_with_the_reason(obser
     assert observer.reason == "a server may not send ClientReply here"
 
 
-async def test_a_server_that_tells_more_than_can_be_heard_is_reported_once(observing):
+async def test_a_server_that_sends_events_too_fast_is_reported_once(observing):
     late = [told(TermChanged(Term(term)), age=5.0) for term in range(1, 4)]
     _, stream, warnings = await observing(Rogue(STATE, *late, told(TermChanged(Term(4)))))
     async with asyncio.timeout(20):
@@ -113,7 +114,7 @@ async def a_cluster_of(rogue):
 
     async def ended():
         await over.wait()
-        return "exit status 0"
+        return ProcessExit(0, "exit status 0")
 
     async def started(*how):
         return SimpleNamespace(
@@ -140,7 +141,7 @@ async def a_cluster_of(rogue):
             over.set()
 
 
-async def test_a_server_is_told_of_its_disk_and_its_clock_before_anybody_reaches_it():
+async def test_a_server_gets_its_disk_and_clock_settings_before_any_peer_reaches_it():
     told_to_it, up = [], []
 
     class Restarted(Rogue):

@@ -85,7 +85,7 @@ async def test_what_waits_for_a_slow_disk_comes_so_much_later(start_lab, backend
     asked = lab.view.clock.virtual
     assert slow.disk_busy_until == pytest.approx(asked + 0.050)
     said = await step_until(lab, lambda view: not slow.disk_busy_until)
-    assert said[-1] == f"S{slow.id}'s slow disk has stored what it was given"
+    assert said[-1] == f"S{slow.id}'s slow disk finished its sync"
     assert len(said) > 1, "the others went on"
     assert lab.view.clock.virtual == pytest.approx(asked + 0.050)
     replies = (flight for flight in lab.view.flights.values() if flight.message.src == slow.id)
@@ -98,7 +98,7 @@ async def test_what_waits_for_a_slow_disk_comes_so_much_later(start_lab, backend
     assert lab.view.time >= begun + 0.050, "it is slow while time runs, too"
 
 
-async def test_time_goes_only_forward_to_what_is_due_next(start_lab):
+async def test_time_advancesly_forward_to_what_is_due_next(start_lab):
     lab = await start_lab(seed=2, servers=3, rate=0)
     await lab.until(lambda view: view.sequence > 0)
     for _ in range(40):
@@ -130,20 +130,20 @@ async def test_a_frozen_write_is_pending_until_steps_have_carried_it_to_a_majori
     lab = await start_lab(seed=4, servers=3)
     leader = await lab.leader()
     await lab.do("freeze")
-    assert await lab.do("put x 1") == "pending: time stands still"
+    assert await lab.do("put x 1") == "pending: time is frozen"
     await step_until(lab, lambda view: view.operations[-1].outcome is not None)
     assert lab.view.servers[leader].kv == {b"x": b"1"}
     holding = [s for s in lab.view.servers.values() if s.log == lab.view.servers[leader].log]
     assert len(holding) >= 2
 
 
-async def test_thaw_goes_on_at_the_rate_from_before(start_lab):
+async def test_thaw_resumes_at_the_rate_from_before(start_lab):
     lab = await start_lab(seed=5, servers=1, rate=0.5)
     await lab.do("freeze")
-    assert await lab.do("freeze") == "time stands still"
+    assert await lab.do("freeze") == "time is frozen"
     assert await lab.do("thaw") == "time runs at ×1/2"
     assert lab.view.clock.rate == 0.5
-    assert "does not stand still" in await lab.refused("thaw")
+    assert "is not frozen" in await lab.refused("thaw")
     assert "freeze it" in await lab.refused("step")
     await lab.do("rate 0")
     await lab.do("rate 2")
@@ -198,7 +198,7 @@ async def test_a_server_restarted_while_frozen_is_connected_when_the_answer_come
     assert len(lab.view.flights) == 4
 
 
-async def test_frozen_at_any_moment_everything_that_was_under_way_is_told(start_lab):
+async def test_frozen_at_any_moment_everything_that_was_in_flight_is_reported(start_lab):
     # Timeouts that a busy machine keeps up with when time runs ten times as fast.
     calm = {"delay": 0.1, "heartbeat": 0.5, "election_timeout": (1.5, 3.0)}
     lab = await start_lab(seed=10, servers=3, rate=10, **calm)

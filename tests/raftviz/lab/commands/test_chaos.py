@@ -68,13 +68,13 @@ def test_only_so_many_faults_are_in_force_at_once():
         assert len(chaos._faults) <= MAX_FAULTS
 
 
-async def test_chaos_in_a_lab_is_told_command_by_command_and_healed(start_lab):
+async def test_chaos_in_a_lab_is_reported_command_by_command_and_healed(start_lab):
     lab = await start_lab(seed=1, servers=3, rate=5)
     await lab.leader()
     answer = await lab.do("chaos on seed 7 kinds kill isolate pause every 100ms")
     assert answer == "a fault comes every 100ms of the cluster's time, by seed 7"
     assert lab.view.chaos == "chaos on seed 7 kinds kill isolate pause every 100ms"
-    assert await lab.refused("chaos on") == "there is chaos already"
+    assert await lab.refused("chaos on") == "chaos is already on"
     chaos = Chaos(7, ["kill", "isolate", "pause"], [1, 2, 3])
     expected = list(itertools.islice((c for _ in range(20) for c in chaos.next()), 6))
 
@@ -89,7 +89,7 @@ async def test_chaos_in_a_lab_is_told_command_by_command_and_healed(start_lab):
     assert all(server.alive and not server.paused for server in lab.view.servers.values())
     assert not any(link.cut for link in lab.view.links.values())
     assert [what.text != "" for what in lab.events_of(ChaosChanged)] == [True, False]
-    assert await lab.refused("chaos off") == "there is no chaos"
+    assert await lab.refused("chaos off") == "chaos is not on"
     await lab.leader()
 
 

@@ -41,13 +41,13 @@ shared = pytest.mark.asyncio(loop_scope="module")
 
 @pytest_asyncio.fixture(loop_scope="module")
 async def lab(reset_lab):
-    """The module's laboratory, in which time runs and somebody leads."""
+    """The module's lab, in which time runs and a leader exists."""
     return reset_lab
 
 
 @pytest_asyncio.fixture(loop_scope="module")
 async def still(reset_lab):
-    """The module's laboratory in frozen time: what is not commanded does not happen."""
+    """The module's lab in frozen time: what is not commanded does not happen."""
     await reset_lab.do("freeze")
     reset_lab.events.clear()
     return reset_lab
@@ -55,7 +55,7 @@ async def still(reset_lab):
 
 @pytest.fixture
 async def unborn(start_lab):
-    """A laboratory of its own, in which no time has passed yet."""
+    """A lab of its own, in which no time has passed yet."""
     lab = await start_lab(seed=1, servers=3, rate=0)
     await lab.until(lambda view: view.sequence > 0)
     return lab
@@ -120,7 +120,7 @@ async def test_a_follower_that_is_restarted_leaves_the_leader_in_peace(lab):
 
 
 @pytest.mark.processes
-async def test_pause_stops_the_process_and_resume_lets_it_go_on(unborn):
+async def test_pause_stops_the_process_and_resume_continues_it(unborn):
     still = unborn
     pid = still.view.servers[3].pid
     await still.do("pause 3")
@@ -138,7 +138,7 @@ async def test_pause_stops_the_process_and_resume_lets_it_go_on(unborn):
 
 
 @pytest.mark.processes
-async def test_a_server_that_dies_by_itself_is_news_and_the_lab_goes_on(start_lab):
+async def test_a_server_that_dies_by_itself_is_reported_and_the_lab_continues(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.leader()
     victim = next(server for server in lab.view.servers if server != lab.view.leader)
@@ -206,7 +206,7 @@ async def test_what_is_cut(still):
 
 
 @shared
-async def test_heal_and_partition_mend_what_they_name(still):
+async def test_heal_and_partition_restore_what_they_name(still):
     await still.do("cut all all")
     assert await still.do("heal 1 -> 2") == "healed: S1 → S2"
     assert (1, 2) not in cut_links(still.view)
@@ -297,7 +297,7 @@ async def test_a_write_goes_to_the_leader_that_has_replaced_one_that_was_cut_off
 
 
 async def test_a_write_that_is_sent_again_takes_effect_once(unborn):
-    """The answer is lost with the leader, and somebody else writes before the repetition."""
+    """The answer is lost with the leader, and another client writes before the repetition."""
     await unborn.do("timeout 1\nrate 1\nwait settled\nput x 0 once\nfreeze")
     assert "pending" in await unborn.do("put x 1 once")
     await unborn.do("step until s2.last_index == 4\nkill 1\ntimeout 2\nstep until leader == 2")
@@ -329,7 +329,7 @@ async def test_a_key_that_is_too_long_is_refused(lab):
 
 
 @shared
-async def test_notes_for_whoever_teaches_stand_in_no_list_of_commands(still):
+async def test_the_teachers_notes_appear_in_no_list_of_commands(still):
     await still.do('teach Elections "step 1" "Ask first."')
     assert still.view.lesson_step == StepTaught("Elections", "step 1", "Ask first.")
     assert still.told(CommandGiven) == []
@@ -338,7 +338,7 @@ async def test_notes_for_whoever_teaches_stand_in_no_list_of_commands(still):
 
 
 @shared
-async def test_whatever_is_asked_is_told_with_its_answer(still):
+async def test_every_command_is_reported_with_its_answer(still):
     await still.do("cut 1 2")
     await still.refused("kil 1")
     await still.refused("select 2")
@@ -412,7 +412,7 @@ async def test_rates_have_bounds(still):
 
 
 @shared
-async def test_commands_given_together_are_carried_out_one_by_one(still):
+async def test_commands_given_together_are_executed_one_by_one(still):
     answers = await asyncio.gather(*(still.ask("kill 1") for _ in range(3)))
     assert sorted(answer.ok for answer in answers) == [False, False, True]
 

@@ -1,4 +1,4 @@
-"""A command is answered, whatever was done to the laboratory before, and is done meanwhile."""
+"""A command is answered, whatever was done to the lab before, and is done meanwhile."""
 
 import asyncio
 import random
@@ -67,13 +67,13 @@ def test_every_command_ends_whatever_else_is_done(seed):
     with_lab(play, replace(OPTIONS, seed=seed))
 
 
-def test_a_change_that_time_stops_goes_on_later_and_is_told_of():
+def test_a_change_interrupted_by_a_freeze_continues_later_and_is_reported():
     async def play(lab):
         await lab.leader()
         replaced = asyncio.ensure_future(lab.client.command("replace 3 6"))
         await lab.until(lambda view: 6 in view.configuration.learners)
         await lab.do("freeze")
-        assert (await replaced).text == "pending: time stands still"
+        assert (await replaced).text == "pending: time is frozen"
         await lab.do("thaw")
         done = CommandGiven(
             "replace 3 6",
@@ -88,7 +88,7 @@ def test_a_change_that_time_stops_goes_on_later_and_is_told_of():
 @pytest.mark.parametrize(
     ("rate", "seconds"), [("1", CHANGE_SECONDS), ("1/10", 10 * CHANGE_SECONDS)]
 )
-def test_a_change_that_reaches_nobody_ends_all_the_same(rate, seconds):
+def test_a_change_that_reaches_no_server_ends_all_the_same(rate, seconds):
     async def play(lab):
         await lab.leader()
         await lab.do("cut client all")

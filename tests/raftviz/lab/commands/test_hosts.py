@@ -34,7 +34,7 @@ async def test_a_power_cut_ends_a_server_and_loses_nothing_that_was_acknowledged
     pid = lab.view.servers[2].pid
     assert await lab.do("power 1,2,3") == "the power of S1, S2 and S3 was cut"
     assert {what.server for what in lab.events_of(PowerCut)} == {1, 2, 3}
-    assert ServerExited(2, pid, "killed (SIGKILL)", expected=True) in lab.events_of(ServerExited)
+    assert ServerExited(2, pid, "killed (SIGKILL)", True, -9) in lab.events_of(ServerExited)
     assert await lab.refused("power 2") == "S2 is dead"
     await lab.do("restart all")
     assert await lab.do("get x") == "x is 1"
@@ -115,6 +115,7 @@ async def test_a_failed_fsync_ends_the_server_and_the_fault_with_it(reset_lab):
     await lab.until(lambda view: not view.servers[victim].alive)
     await lab.until(lambda view: view.servers[victim].disk is None)
     (exited,) = lab.events_of(ServerExited)
+    assert exited.status == 3
     assert exited.how.startswith("exit status 3: ")
     assert "Input/output error" in exited.how
     await lab.do(f"restart {victim}")
@@ -130,7 +131,7 @@ async def test_a_torn_write_is_dropped_by_the_next_process(reset_lab):
     await lab.until(lambda view: not view.servers[victim].alive)
     assert lab.events_of(PowerCut) == [PowerCut(victim)]
     (exited,) = lab.events_of(ServerExited)
-    assert exited == ServerExited(victim, exited.pid, "killed (SIGKILL)", expected=True)
+    assert exited == ServerExited(victim, exited.pid, "killed (SIGKILL)", True, -9)
     await lab.do(f"restart {victim}")
     await lab.until(lambda view: view.servers[victim].kv.get(b"x") == b"1")
 
@@ -178,7 +179,7 @@ async def test_a_full_disk_can_be_damaged_too(reset_lab):
 
 
 @shared
-async def test_a_command_that_the_machine_refuses_ends_no_laboratory(reset_lab, monkeypatch):
+async def test_a_command_that_the_host_refuses_does_not_end_the_lab(reset_lab, monkeypatch):
     lab = reset_lab
 
     def fail(*_):

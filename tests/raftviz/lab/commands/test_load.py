@@ -20,7 +20,7 @@ shared = pytest.mark.asyncio(loop_scope="module")
 
 @pytest_asyncio.fixture(loop_scope="module")
 async def lab(reset_lab):
-    """A laboratory in order, in which no clients work before or after the test."""
+    """A lab in order, in which no clients work before or after the test."""
     yield reset_lab
     await reset_lab.ask("thaw")
     await reset_lab.ask("load off")
@@ -35,16 +35,16 @@ def test_percentiles_are_values_that_were_measured():
 
 
 @shared
-async def test_a_load_at_a_rate_is_measured_and_every_operation_is_told(lab):
+async def test_a_load_at_a_rate_is_measured_and_every_operation_is_reported(lab):
     await lab.do("load 100/s put 70% get 30% keys 3")
     assert lab.view.load == "load 100/s put 70% get 30% keys 3"
     await lab.until(lambda view: view.measured is not None and view.measured.ok > 20)
     measured = lab.view.measured
     assert 0 < measured.p50 <= measured.p90 <= measured.p99
     assert measured.seconds > 0
-    assert await lab.do("load off") == "the clients stop"
+    assert await lab.do("load off") == "load stopped"
     assert (lab.view.load, lab.view.measured) == ("", None)
-    assert await lab.refused("load off") == "no clients are at work"
+    assert await lab.refused("load off") == "no load is running"
     invoked = lab.events_of(OperationInvoked)
     assert {what.kind for what in invoked} == {OperationKind.PUT, OperationKind.GET}
     assert {what.key for what in invoked} == {b"k1", b"k2", b"k3"}
@@ -56,7 +56,7 @@ async def test_a_load_at_a_rate_is_measured_and_every_operation_is_told(lab):
 
 
 @shared
-async def test_clients_in_turn_have_one_operation_each_under_way(lab):
+async def test_clients_in_turn_have_one_operation_each_in_flight(lab):
     await lab.do("load 4 clients sessions 2")
     await lab.until(lambda view: view.measured is not None and view.measured.ok > 20)
     assert lab.view.measured.waiting <= 4
@@ -81,7 +81,7 @@ async def test_a_new_load_takes_the_place_of_the_old_one(lab):
 
 
 @shared
-async def test_nothing_begins_and_nothing_is_measured_while_time_stands_still(lab):
+async def test_nothing_begins_and_nothing_is_measured_while_time_is_frozen(lab):
     await lab.do("load 200/s")
     await lab.until(lambda view: view.measured is not None)
     await lab.do("freeze")

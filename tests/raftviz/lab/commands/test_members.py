@@ -81,7 +81,7 @@ async def test_what_is_refused_changes_nothing(lab):
     assert await lab.refused("promote 3") == "S3 has a vote already"
     assert await lab.refused(f"transfer {leader}") == f"S{leader} leads already"
     await lab.do("freeze")
-    assert (await lab.refused("add 4")).startswith("time stands still")
+    assert (await lab.refused("add 4")).startswith("time is frozen")
     await lab.do("thaw")
     others = [server for server in (1, 2, 3) if server != leader]
     await lab.do(f"remove {others[0]}")

@@ -117,7 +117,7 @@ async def test_single_messages_in_frozen_time(still):
     assert "held" in await still.do(f"hold #{numbers[3]}")
     assert still.view.flights[numbers[3]].held
     assert await still.do("step") == "S4's vote reached S1"
-    assert "once more" in await still.do(f"duplicate #{numbers[3]}")
+    assert "duplicated" in await still.do(f"duplicate #{numbers[3]}")
     assert await still.do("step message") == "S1's request for a vote reached S3"
     assert still.view.servers[3].voted_for == 1
     await still.do("step until leader == 1")

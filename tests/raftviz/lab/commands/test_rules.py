@@ -30,7 +30,7 @@ async def test_a_broken_rule_is_a_restart_in_place_with_the_data_kept(reset_lab)
 
 
 @pytest.mark.processes
-async def test_whoever_attaches_later_hears_of_it(start_lab):
+async def test_a_viewer_that_attaches_later_sees_the_load(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("break vote-twice in 2")
     other = await LabClient.attach(lab.client.socket)
@@ -78,7 +78,7 @@ async def test_a_dead_server_breaks_it_from_its_next_start_on(reset_lab):
 
 
 async def test_two_leaders_of_one_term_when_half_is_a_quorum(start_lab):
-    """The rule is broken in the servers themselves, and whoever watches sees the property fall."""
+    """The rule is broken in the servers themselves, and the checker reports the violation."""
     lab = await start_lab(seed=1, servers=4, rate=0)
     await lab.do("break half-is-a-quorum")
     await lab.do("partition 1 2 | 3 4")

@@ -1,4 +1,4 @@
-"""Scripts are played by the laboratory itself: as fast as it can, and without losing time."""
+"""Scripts are played by the lab itself: as fast as it can, and without losing time."""
 
 import asyncio
 import math
@@ -21,7 +21,7 @@ async def failed(lab, *lines):
 
 
 def given(lab):
-    """Return what commands were carried out, each with its time."""
+    """Return what commands were executed, each with its time."""
     return [(e.what.text, e.virtual_time) for e in lab.events if isinstance(e.what, CommandGiven)]
 
 
@@ -55,7 +55,7 @@ async def test_no_time_passes_from_one_line_of_a_script_to_the_next(start_lab):
     assert frozen - killed == pytest.approx(0.005)
 
 
-async def test_a_script_goes_on_at_a_moment_also_while_a_command_is_under_way(start_lab):
+async def test_a_script_continues_at_a_moment_also_while_a_command_is_in_flight(start_lab):
     lab = await start_lab(seed=1, servers=3)
     lines = ["wait leader != 0", "isolate leader", "put x 1 @leader", "wait until 1.5s", "heal"]
     await lab.do(script(*lines, "wait until 1s", "wait leaders == 1"))
@@ -102,7 +102,7 @@ async def test_waiting_is_a_command_like_any_other(start_lab):
     assert said.startswith("it holds after ")
 
 
-async def test_a_new_script_ends_the_one_that_is_under_way(start_lab):
+async def test_a_new_script_ends_the_one_that_is_in_flight(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.leader()
     for wait in ("wait alive == 1 within 3600s", "wait 3600s", "run until alive == 1 within 3600s"):
@@ -116,10 +116,10 @@ async def test_a_new_script_ends_the_one_that_is_under_way(start_lab):
     assert [server.alive for server in lab.view.servers.values()] == [True] * 3
 
 
-async def test_a_script_of_which_nobody_awaits_the_end_is_not_cut_off_within_a_line(start_lab):
+async def test_a_script_whose_caller_is_cancelled_is_not_cut_off_within_a_line(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.leader()
-    # On the laboratory's own machine, as a script without a screen is played.
+    # On the lab's inner loop, as a script without a screen is played.
     there = lab.client._current
     carried_out = there.handle.carry_out(script("kill 1", "restart 1"))
     await there.place.scheduler.call(_give_up(carried_out))

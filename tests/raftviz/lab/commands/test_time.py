@@ -1,4 +1,4 @@
-"""The cluster's time: whoever asks gets the same answer, and a person may do with it anything."""
+"""The cluster's time: all parts read the same clock, and the user controls it."""
 
 import math
 from dataclasses import replace
@@ -13,7 +13,7 @@ async def test_steps_of_one_sort_or_at_one_server(start_lab):
     lab = await start_lab(seed=1, servers=3, rate=0)
     await lab.until(lambda view: view.sequence > 0)
     servers = lab.view.servers
-    assert await lab.refused("step message") == "no message is under way"
+    assert await lab.refused("step message") == "no message is in flight"
     last = max(servers.values(), key=lambda server: server.timer_deadline)
     deadline = last.timer_deadline
     assert await lab.do(f"step server {last.id}") == f"S{last.id}'s election timer fired"
@@ -55,7 +55,7 @@ async def test_run_until_freezes_at_the_event_that_makes_it_true(start_lab):
     leader = lab.view.leader
     first = next(i for i, e in enumerate(lab.events) if _leads(e, leader))
     assert isinstance(lab.events[first + 1].what, ClockChanged), "frozen at once"
-    assert await lab.do("run until leader != 0") == "it holds already; time stands still"
+    assert await lab.do("run until leader != 0") == "it holds already; time is frozen"
     at = lab.view.clock.virtual
     answer = await lab.ask("run until term > 100 within 300ms")
     assert answer.text.startswith("it does not hold at")
@@ -74,7 +74,7 @@ async def test_run_until_sees_what_happens_at_the_moment_at_which_time_begins_to
     assert lab.view.clock.virtual == 0
 
 
-async def test_a_command_is_carried_out_when_it_is_given_and_not_at_the_last_event(start_lab):
+async def test_a_command_is_executed_when_it_is_given_and_not_at_the_last_event(start_lab):
     lab = await start_lab(seed=1, servers=1)
     await lab.leader()
     await lab.do("rate 1/1000")  # the next heartbeat is due in a minute or so
@@ -108,7 +108,7 @@ async def test_changes_of_rate_do_not_disturb_an_election_in_progress(start_lab)
     assert lab.events_of(Warned) == []
 
 
-async def test_every_server_and_the_lab_read_the_same_time_off_the_machines_clock(start_lab):
+async def test_every_server_and_the_lab_read_the_same_time_off_the_hosts_clock(start_lab):
     """Each event bears both clocks: the cluster's must follow from the machine's."""
     lab = await start_lab(seed=5, servers=3)
     await lab.leader()

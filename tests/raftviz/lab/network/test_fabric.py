@@ -166,7 +166,7 @@ async def net():
     await net.close()
 
 
-async def test_the_handshake_passes_unchanged_though_time_stands_still(net):
+async def test_the_handshake_passes_unchanged_though_time_is_frozen(net):
     await net.link(1, 2, await net.server(2))
     assert net.told == []
 
@@ -183,7 +183,7 @@ async def test_a_message_is_announced_when_sent_and_arrives_when_due(net):
     assert net.clock.now() >= 0.010
 
 
-async def test_what_can_be_read_together_with_a_message_is_told_before_it(net):
+async def test_what_can_be_read_together_with_a_message_is_reported_before_it(net):
     caller, _ = await net.link(1, 2, await net.server(2))
     server, lab = socket.socketpair()
     loop = asyncio.get_running_loop()
@@ -340,7 +340,7 @@ async def test_what_a_dead_source_sent_still_arrives(net):
     assert await callee.take() is None, "and then its connection ends"
 
 
-async def test_a_server_that_reads_nothing_loses_messages_and_holds_up_nobody(net):
+async def test_a_server_that_reads_nothing_loses_messages_and_blocks_no_other(net):
     to_deaf, deaf = await net.link(1, 3, await net.server(3))
     to_two, two = await net.link(1, 2, await net.server(2))
     deaf.transport.pause_reading()
@@ -414,7 +414,7 @@ async def test_a_caller_that_does_not_wait_for_its_answer_is_shown_the_door(net)
         pytest.param(encode(ClientRequest(1, StatusQuery())), id="a client's frame"),
     ],
 )
-async def test_malformed_bytes_close_one_connection_and_the_network_goes_on(net, raw):
+async def test_malformed_bytes_close_one_connection_and_the_network_continues(net, raw):
     accepted = await net.server(2)
     bad, _ = await net.link(1, 2, accepted)
     good, callee = await net.link(3, 2, accepted)

@@ -100,7 +100,7 @@ async def test_a_doubling_link_delivers_every_message_twice(net, ends):
     assert net.of(MessageDelivered) == [MessageDelivered(1), MessageDelivered(2)]
 
 
-async def test_a_rule_for_a_kind_is_told_and_leaves_other_kinds_alone(net, ends):
+async def test_a_rule_for_a_kind_is_reported_and_leaves_other_kinds_alone(net, ends):
     caller, callee = ends
     net.fabric.rule(LINK, "AppendEntries", cut=True)
     assert net.of(LinkChanged) == [
@@ -240,7 +240,7 @@ async def client(net, accepted):
 ASKS, ANSWERS = ClientRequest(1, StatusQuery()), ClientReply(1, Result(b"done"))
 
 
-async def test_what_a_client_asks_takes_no_time_though_time_stands_still(net):
+async def test_what_a_client_asks_takes_no_time_though_time_is_frozen(net):
     caller, callee = await client(net, await net.server(2))
     caller.say(ASKS)
     assert await callee.take() == ASKS

@@ -106,7 +106,7 @@ def test_a_rule_for_a_kind_leaves_the_others_alone():
     assert made.arrivals("RequestVote", 100, 1.5) == [1.5 + DELAY], "and does not hold them up"
 
 
-def test_what_is_said_of_all_messages_holds_for_kinds_with_rules_of_their_own():
+def test_a_rule_for_all_messages_holds_for_kinds_with_rules_of_their_own():
     made = link()
     made.change("AppendEntries", loss=0.5)
     assert made.change(delay=0.2)
