@@ -79,8 +79,8 @@ class Stream:
             return
         self.sequence += 1
         event = Event(self.sequence, virtual, monotonic, source, what)
-        for callback in tuple(self.before_event):
-            callback(event)
+        for on_event in tuple(self.before_event):
+            on_event(event)
         verdicts = self._checker.apply(event, self.view)
         self.view.apply(event)
         if self.recorder is not None:

@@ -47,10 +47,10 @@ class Play:
         self.words = io.StringIO()
         self.events = io.StringIO()
         transcript = Transcript(self.words, self.events)
-        self.headless = ScriptRunner(self.lab, read_script(script.encode(), 5), transcript)
+        self.runner = ScriptRunner(self.lab, read_script(script.encode(), 5), transcript)
 
     async def run(self) -> int:
-        return await self.headless.play()
+        return await self.runner.play()
 
     @property
     def rows(self) -> list[str]:
@@ -196,7 +196,7 @@ async def test_a_condition_that_turns_out_senseless_fails_with_the_reason(within
     play = Play(f"put x 1\nexpect s1.log[0].term > 'x'{within}")
     play.lab.react("put x 1", (1, EntriesAppended(Index(1), entries(3))))
     assert await play.run() == FAILED
-    assert "FAILED: column 1: these values do not fit together" in play.rows[1]
+    assert "FAILED: column 1: mismatched types" in play.rows[1]
 
 
 async def test_broken_safety_fails_a_script_whose_expectations_hold() -> None:
@@ -215,7 +215,7 @@ async def test_what_is_wrong_with_the_lab_is_reported() -> None:
     assert await play.run() == FAILED
     assert play.rows[:2] == [
         "warning: a viewer was let go",
-        "S3 died by itself: exit status 3: the disk is full",
+        "S3 exited unexpectedly: exit status 3: the disk is full",
     ]
 
 
@@ -278,13 +278,13 @@ def test_headless_code_loads_nothing_for_terminals() -> None:
     """Playing a script too, which loads more than the import of the module."""
     code = (
         "import asyncio, io, sys\n"
-        "from raftviz.script.runner import Headless, Transcript\n"
+        "from raftviz.script.runner import ScriptRunner, Transcript\n"
         "from raftviz.script.parser import read_script\n"
         "from tests.fake_lab import FakeLab, cluster\n"
         "async def play():\n"
         "    lab = FakeLab(*cluster(5, leader=2, term=3))\n"
         "    lines = read_script(b'kill 1\\nexpect leader == 2 within 9s', 5)\n"
-        "    return await Headless(lab, lines, Transcript(io.StringIO())).play()\n"
+        "    return await ScriptRunner(lab, lines, Transcript(io.StringIO())).play()\n"
         "assert asyncio.run(play()) == 0\n"
         "import raftviz.cli.main, raftviz.script.parser\n"
         "assert not {'textual', 'prompt_toolkit', 'typer', 'cel'} & set(sys.modules)\n"

@@ -79,7 +79,7 @@ def test_a_scenario_fails_without_the_rule_that_it_shows(name):
     status, out, _ = play("-", "--seed", "1", text=f"{first}\nbreak {rule}\n{rest}")
     assert status == 1, out
     failed = [line for line in out.splitlines() if re.search("FAILED|REFUSED|violated", line)]
-    causes = "|".join(promise.value[0] for promise in ProtocolProperty)  # they come before the harm
+    causes = "|".join(re.escape(one.value) for one in ProtocolProperty)  # they come before the harm
     assert failure in next(line for line in failed if not re.search(causes, line))
 
 

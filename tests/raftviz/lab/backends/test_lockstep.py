@@ -140,7 +140,9 @@ async def test_a_server_that_hangs_is_reported_and_time_advances(start_lab):
     await lab.leader()
     victim = next(s for s in lab.view.servers.values() if s.id != lab.view.leader)
     os.kill(victim.pid, signal.SIGSTOP)  # behind the lab's back
-    await lab.until(lambda view: any("has not worked off" in w.text for w in lab.events_of(Warned)))
+    await lab.until(
+        lambda view: any("has not finished its turn" in w.text for w in lab.events_of(Warned))
+    )
     assert await lab.do("put x 1") == "x = 1 is stored"
     os.kill(victim.pid, signal.SIGCONT)
     await lab.until(lambda view: view.servers[victim.id].kv == {b"x": b"1"})

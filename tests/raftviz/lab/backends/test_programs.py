@@ -112,7 +112,7 @@ def test_what_wrong_programs_do_is_reported_and_the_cluster_continues(tmp_path):
     played = play("wait leader != 0\nput x 1", "--servers", str(2 * len(wrong) + 1), **programs)
     assert played.exit_code == 0, played.output
     for server, reason in enumerate(wrong.values(), 1):
-        assert f"S{server} died by itself: {reason}" in played.output
+        assert f"S{server} exited unexpectedly: {reason}" in played.output
 
 
 def test_a_program_that_lets_no_time_pass_is_killed(tmp_path, monkeypatch):
@@ -120,7 +120,7 @@ def test_a_program_that_lets_no_time_pass_is_killed(tmp_path, monkeypatch):
     (tmp_path / "hasty.py").write_text(HASTY)
     hasty = f"{sys.executable} {tmp_path / 'hasty.py'} {Path(__file__).parent}"
     played = play("wait 1s", "--servers", "3", **{"3": hasty})
-    assert "S3 died by itself: it lets no time pass: 50 turns at" in played.output
+    assert "S3 exited unexpectedly: it lets no time pass: 50 turns at" in played.output
 
 
 def test_no_run_passes_without_any_server():
@@ -139,7 +139,7 @@ def test_a_program_that_sends_the_state_of_another_server_is_killed(tmp_path):
     (tmp_path / "other.py").write_text(MISTAKEN)
     other = f"{sys.executable} {tmp_path / 'other.py'} {Path(__file__).parent}"
     played = play("wait 1s", "--servers", "3", **{"3": other})
-    assert "S3 died by itself: " in played.output
+    assert "S3 exited unexpectedly: " in played.output
     assert "its serverState is that of S7, not of S3" in played.output
 
 
@@ -147,7 +147,7 @@ def test_a_silent_program_is_killed_with_all_that_it_started(monkeypatch):
     monkeypatch.setattr(process, "PROGRAM_SECONDS", 0.2)
     played = play("wait leader != 0", "--servers", "3", **{"3": "sh -c 'sleep 1000; true'"})
     assert played.exit_code == 0, played.output
-    assert "S3 died by itself: no response in 0.2 s" in played.output
+    assert "S3 exited unexpectedly: no response in 0.2 s" in played.output
 
 
 @pytest.mark.processes
@@ -160,10 +160,10 @@ async def test_a_server_not_in_lockstep_takes_part_in_real_time(start_lab):
     await lab.do("kill 1")
     await lab.do("put y 1")  # with the copy of S3
     await lab.until(lambda view: view.servers[3].kv == {b"x": b"1", b"y": b"1"})
-    assert "cannot be held" in await lab.refused("disk 3 full")
-    assert "cannot be held" in await lab.refused("break vote-twice in 3")
+    assert "not in lockstep" in await lab.refused("disk 3 full")
+    assert "not in lockstep" in await lab.refused("break vote-twice in 3")
     assert "runs in real time" in await lab.refused("rate 1/10")
-    assert lab.view.began.real_time
+    assert lab.view.settings.real_time
 
 
 def test_in_real_time_too_it_is_reported_what_a_wrong_program_does():
@@ -172,9 +172,9 @@ def test_in_real_time_too_it_is_reported_what_a_wrong_program_does():
     assert played.exit_code == 0, played.output
     assert "this run cannot be repeated" in played.output
     for said in (
-        "S3 died by itself: its first line must say where it listens",
-        "S4 died by itself: it ended in its first turn: exit status 0",
-        "S5 died by itself: its first line must say where it listens",
+        "S3 exited unexpectedly: its first line must say where it listens",
+        "S4 exited unexpectedly: it ended in its first turn: exit status 0",
+        "S5 exited unexpectedly: its first line must say where it listens",
     ):
         assert said in played.output
 

@@ -47,7 +47,7 @@ def test_a_folder_that_takes_no_files_is_named_with_a_way_out(temp, monkeypatch,
         monkeypatch.setattr("raftviz.lab.backends.run_directory.MIN_FREE_BYTES", 1 << 62)
     else:
         monkeypatch.setenv("TMPDIR", str(temp / "missing"))
-    with pytest.raises(OSError, match=rf"^{temp}.*: {reason}\. Set TMPDIR to a folder"):
+    with pytest.raises(OSError, match=rf"^{temp}.*: {reason}\. Set TMPDIR to a writable folder"):
         RunDirectory()
     assert running_labs() == {}
 

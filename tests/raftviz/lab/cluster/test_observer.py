@@ -83,7 +83,7 @@ async def observing():
 
 async def test_a_server_that_never_sends_its_state_is_killed(observing, monkeypatch):
     monkeypatch.setattr(observer, "STATE_SECONDS", 0.05)
-    with pytest.raises(TimeoutError, match="no word of its state"):
+    with pytest.raises(TimeoutError, match="did not send its state"):
         await observing(Rogue())
 
 

@@ -62,7 +62,7 @@ async def test_each_step_is_the_next_due_thing_and_its_consequences_come_with_th
 
     for count, voter in enumerate(sorted(set(lab.view.servers) - {first.id}), 1):
         said = await lab.do("step")
-        assert said == f"S{first.id}'s request for a vote reached S{voter}"
+        assert said == f"S{first.id}'s vote request reached S{voter}"
         assert lab.view.servers[voter].voted_for == first.id
         assert len(lab.events_of(MessageDelivered)) == count
     assert first.role is Role.CANDIDATE, "no vote has arrived yet"

@@ -81,7 +81,7 @@ async def test_kill_answers_when_the_process_is_reaped_and_the_stream_says_so(st
     pid = still.view.servers[2].pid
     assert await still.do("kill 2") == "S2 killed"
     assert status(pid) is None
-    assert still.told(ServerExited) == [ServerExited(2, pid, "killed (SIGKILL)", expected=True)]
+    assert still.events_of(ServerExited) == [ServerExited(2, pid, "killed (SIGKILL)", True, -9)]
     assert not still.view.servers[2].alive
     assert await still.refused("kill 2") == "S2 is dead"
 
@@ -131,7 +131,7 @@ async def test_pause_stops_the_process_and_resume_continues_it(unborn):
     await still.do("resume 3")
     assert status(pid) != psutil.STATUS_STOPPED
     assert await still.refused("resume 3") == "S3 is not paused"
-    assert [*still.told(ServerPaused), *still.told(ServerResumed)] == [
+    assert [*still.events_of(ServerPaused), *still.events_of(ServerResumed)] == [
         ServerPaused(3),
         ServerResumed(3),
     ]
@@ -167,7 +167,7 @@ async def test_servers_named_by_role_are_those_of_the_moment(lab):
 @shared
 async def test_without_a_leader_or_a_candidate_there_is_none_to_command(still):
     await still.do("kill leader")
-    assert await still.refused("kill leader") == "nobody leads at the moment"
+    assert await still.refused("kill leader") == "there is no leader at the moment"
     assert "no candidate" in await still.refused("pause candidate")
     await still.do("kill all")
     assert "S1 is dead" in await still.refused("kill all")
@@ -200,7 +200,7 @@ async def test_what_is_cut(still):
         still.events.clear()
         await still.do(command)
         assert cut_links(still.view) == cut, command
-        assert len(still.told(LinkChanged)) == len(cut), f"{command}: one event a link"
+        assert len(still.events_of(LinkChanged)) == len(cut), f"{command}: one event a link"
         await still.do("heal all")
         assert cut_links(still.view) == set()
 
@@ -332,7 +332,7 @@ async def test_a_key_that_is_too_long_is_refused(lab):
 async def test_the_teachers_notes_appear_in_no_list_of_commands(still):
     await still.do('teach Elections "step 1" "Ask first."')
     assert still.view.lesson_step == StepTaught("Elections", "step 1", "Ask first.")
-    assert still.told(CommandGiven) == []
+    assert still.events_of(CommandGiven) == []
     await still.do("teach off")
     assert still.view.lesson_step is None
 
@@ -342,7 +342,7 @@ async def test_every_command_is_reported_with_its_answer(still):
     await still.do("cut 1 2")
     await still.refused("kil 1")
     await still.refused("select 2")
-    given = still.told(CommandGiven)
+    given = still.events_of(CommandGiven)
     assert [(g.text, g.ok) for g in given] == [
         ("cut 1 2", True),
         ("kil 1", False),

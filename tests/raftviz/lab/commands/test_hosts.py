@@ -91,7 +91,7 @@ async def test_a_slow_disk_holds_up_what_waits_for_it_and_is_shown(reset_lab):
     leader = lab.view.leader
     assert lab.view.servers[leader].disk == DiskChanged(leader, delay=0.05)
     await lab.do("put x 1")
-    assert await lab.do("disk all ok") == "the disk of S1, S2 and S3 is in order"
+    assert await lab.do("disk all ok") == "the disk of S1, S2 and S3 is healthy"
     assert all(server.disk is None for server in lab.view.servers.values())
 
 
@@ -160,7 +160,7 @@ async def test_a_flipped_bit_and_a_wiped_disk_are_for_dead_servers(reset_lab):
     assert answer.startswith("S2: a bit of byte 20 of ")
     assert [what.server for what in lab.events_of(DiskDamaged)] == [2]
     answer = await lab.do("disk 2 wipe")
-    assert answer.startswith("S2: everything is wiped; it has forgotten its votes")
+    assert answer.startswith("S2: everything is wiped; it has lost its votes")
     assert lab.view.servers[2].log == []
     await lab.do("freeze")
     await lab.do("restart 2")
@@ -201,7 +201,7 @@ async def test_a_fast_clock_shortens_a_servers_timer_for_everybody_who_watches(r
     before = still.view.servers[2]
     deadline, interval, now = before.timer_deadline, before.timer_interval, still.view.clock.virtual
     await still.do("clock 2 x2")
-    assert still.told(ServerClockChanged) == [ServerClockChanged(2, 2.0)]
+    assert still.events_of(ServerClockChanged) == [ServerClockChanged(2, 2.0)]
     after = still.view.servers[2]
     assert after.clock == 2
     assert after.timer_deadline == pytest.approx(now + (deadline - now) / 2)

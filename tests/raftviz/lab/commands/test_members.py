@@ -89,5 +89,5 @@ async def test_what_is_refused_changes_nothing(lab):
     assert await lab.refused(f"remove {leader}") == f"S{leader} is the last voter"
     assert await lab.refused(f"demote {leader}") == f"S{leader} is the last voter"
     await lab.do(f"kill {leader}")
-    assert (await lab.refused("add 4")).startswith("nobody leads at the moment")
+    assert (await lab.refused("add 4")).startswith("there is no leader")
     assert set(lab.view.servers) == {leader}

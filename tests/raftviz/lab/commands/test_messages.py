@@ -106,7 +106,7 @@ async def test_single_messages_in_frozen_time(still):
     assert "is not in flight" in await still.refused("drop #99")
     assert "no AppendEntries" in await still.refused("deliver AppendEntries 1 -> 2")
     assert "lost" in await still.do(f"drop #{numbers[2]}")
-    assert still.told(MessageDropped) == [MessageDropped(numbers[2], DropReason.BY_HAND)]
+    assert still.events_of(MessageDropped) == [MessageDropped(numbers[2], DropReason.BY_HAND)]
 
     # The last one first, and so S4 has voted before S3 is asked.
     assert "arrived" in await still.do(f"deliver #{numbers[4]}")
@@ -118,7 +118,7 @@ async def test_single_messages_in_frozen_time(still):
     assert still.view.flights[numbers[3]].held
     assert await still.do("step") == "S4's vote reached S1"
     assert "duplicated" in await still.do(f"duplicate #{numbers[3]}")
-    assert await still.do("step message") == "S1's request for a vote reached S3"
+    assert await still.do("step message") == "S1's vote request reached S3"
     assert still.view.servers[3].voted_for == 1
     await still.do("step until leader == 1")
     assert still.view.flights[numbers[3]].held, "it waits however much time passes"

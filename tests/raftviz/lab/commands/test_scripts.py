@@ -27,7 +27,7 @@ def given(lab):
 
 async def test_a_script_waits_as_fast_as_it_can_and_then_time_runs_as_it_asked(start_lab):
     lab = await start_lab(seed=1, servers=3)
-    scheduler = lab.client._current.place.scheduler
+    scheduler = lab.client._current.environment.scheduler
     # In real time this would take hours.
     said = await lab.do(script("rate 1/1000", "# a comment", "", "wait 10s", "put x 1"))
     assert said == "x = 1 is stored"
@@ -121,8 +121,8 @@ async def test_a_script_whose_caller_is_cancelled_is_not_cut_off_within_a_line(s
     await lab.leader()
     # On the lab's inner loop, as a script without a screen is played.
     there = lab.client._current
-    carried_out = there.handle.carry_out(script("kill 1", "restart 1"))
-    await there.place.scheduler.call(_give_up(carried_out))
+    command = there.handle.execute(script("kill 1", "restart 1"))
+    await there.environment.scheduler.call(_give_up(command))
     await lab.until(lambda view: view.servers[1].pid > 1003)
     await lab.do("wait settled")
 

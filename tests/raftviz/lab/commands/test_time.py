@@ -18,7 +18,7 @@ async def test_steps_of_one_sort_or_at_one_server(start_lab):
     deadline = last.timer_deadline
     assert await lab.do(f"step server {last.id}") == f"S{last.id}'s election timer fired"
     assert lab.view.clock.virtual == deadline
-    assert "request for a vote" in await lab.do("step message")
+    assert "vote request" in await lab.do("step message")
     others = [server for server in servers if server != last.id]
     assert "election timer" in await lab.do(f"step server {others[0]},{others[1]} timer")
     assert lab.view.clock.virtual == deadline + 0.010, "that was long due, and time goes not back"
@@ -78,7 +78,7 @@ async def test_a_command_is_executed_when_it_is_given_and_not_at_the_last_event(
     lab = await start_lab(seed=1, servers=1)
     await lab.leader()
     await lab.do("rate 1/1000")  # the next heartbeat is due in a minute or so
-    scheduler = lab.client._current.place.scheduler
+    scheduler = lab.client._current.environment.scheduler
     scheduler.clock = replace(
         scheduler.clock, monotonic=scheduler.clock.monotonic - 5.0
     )  # five seconds pass

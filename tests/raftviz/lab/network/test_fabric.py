@@ -73,18 +73,18 @@ class Net:
 
     def __init__(self):
         self.clock = VirtualClock(rate=0.0)
-        self.told = []
-        self.fabric = Fabric((1, 2, 3), 0.010, self.clock, self._tell)
+        self.emitted = []
+        self.fabric = Fabric((1, 2, 3), 0.010, self.clock, self._emit)
         self._news = asyncio.Event()
         self._listeners = []
         self._ends = []
 
-    def _tell(self, what):
-        self.told.append(what)
+    def _emit(self, what):
+        self.emitted.append(what)
         self._news.set()
 
     def of(self, kind):
-        return [what for what in self.told if isinstance(what, kind)]
+        return [what for what in self.emitted if isinstance(what, kind)]
 
     async def sent(self, count):
         await self.until(lambda: len(self.of(MessageSent)) >= count)
@@ -168,7 +168,7 @@ async def net():
 
 async def test_the_handshake_passes_unchanged_though_time_is_frozen(net):
     await net.link(1, 2, await net.server(2))
-    assert net.told == []
+    assert net.emitted == []
 
 
 async def test_a_message_is_announced_when_sent_and_arrives_when_due(net):
@@ -176,10 +176,10 @@ async def test_a_message_is_announced_when_sent_and_arrives_when_due(net):
     message = AppendEntries(1, 2, 3, 0, 0, (), 0)
     caller.say(message)
     await net.sent(1)
-    assert net.told == [MessageSent(1, message, 0.010)]
+    assert net.emitted == [MessageSent(1, message, 0.010)]
     net.run_from(0.0, rate=1.0)
     assert await callee.take() == message
-    assert net.told[1:] == [MessageDelivered(1)]
+    assert net.emitted[1:] == [MessageDelivered(1)]
     assert net.clock.now() >= 0.010
 
 
@@ -189,12 +189,12 @@ async def test_what_can_be_read_together_with_a_message_is_reported_before_it(ne
     loop = asyncio.get_running_loop()
     with server, lab:
         lab.setblocking(False)
-        loop.add_reader(lab, lambda: net.told.append(lab.recv(100)))
+        loop.add_reader(lab, lambda: net.emitted.append(lab.recv(100)))
         caller.say(vote(1, 2, term=1))
         server.send(b"the cause")  # later, and so its place in the loop's turn comes later, too
         await net.sent(1)
         loop.remove_reader(lab)
-    assert [type(what) for what in net.told] == [bytes, MessageSent]
+    assert [type(what) for what in net.emitted] == [bytes, MessageSent]
 
 
 async def test_frozen_time_delivers_nothing_even_if_it_is_due(net):
@@ -259,7 +259,7 @@ async def test_a_cut_loses_what_is_on_the_link_and_what_comes_later_in_one_direc
     lost = {sent.message_id for sent in net.of(MessageSent) if sent.message.src == 1}
     assert {dropped.message_id for dropped in net.of(MessageDropped)} == lost
     assert {dropped.reason for dropped in net.of(MessageDropped)} == {DropReason.LINK_CUT}
-    assert LinkChanged(1, 2, True, 0.010) in net.told
+    assert LinkChanged(1, 2, True, 0.010) in net.emitted
 
 
 async def test_a_healed_link_carries_again_and_an_unchanged_rule_is_no_news(net):
@@ -295,7 +295,7 @@ async def test_a_destination_that_dies_loses_what_was_on_its_way_and_its_callers
     net.fabric.server_down(2)
     callee.transport.abort()
     assert await caller.take() is None
-    assert net.told[1:] == [MessageDropped(1, DropReason.SERVER_DOWN)]
+    assert net.emitted[1:] == [MessageDropped(1, DropReason.SERVER_DOWN)]
 
 
 async def test_a_caller_of_a_dead_server_must_dial_again(net):
@@ -347,9 +347,9 @@ async def test_a_server_that_reads_nothing_loses_messages_and_blocks_no_other(ne
     net.run_from(0.0, rate=10.0)
     chunk = Entry(1, data=b"x" * 400_000)
     for _ in range(60):
-        count = len(net.told)
+        count = len(net.emitted)
         to_deaf.say(AppendEntries(1, 3, 1, 0, 0, (chunk,), 0))
-        await net.until(lambda count=count: len(net.told) >= count + 2)
+        await net.until(lambda count=count: len(net.emitted) >= count + 2)
     assert {dropped.reason for dropped in net.of(MessageDropped)} == {DropReason.SERVER_DOWN}
     to_two.say(vote(1, 2, term=1))
     assert (await two.take()).term == 1

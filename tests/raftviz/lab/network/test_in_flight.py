@@ -246,7 +246,7 @@ async def test_what_a_client_asks_takes_no_time_though_time_is_frozen(net):
     assert await callee.take() == ASKS
     callee.say(ANSWERS)
     assert await caller.take() == ANSWERS
-    assert net.told == []
+    assert net.emitted == []
 
 
 async def test_the_links_of_a_client_can_be_ruled_and_say_what_is_on_them(net):
