@@ -5,17 +5,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 from click.shell_completion import CompletionItem
 
 from raft.process.signals import interruptible
-from raftviz.api.client import LabClient
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.cli.console import fail, printable_lines, progress_bar, require_terminal
 from raftviz.cli.usage import Subcommand, examples
-from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
+
+if TYPE_CHECKING:
+    from raftviz.api.client import LabClient
 
 POLL_SECONDS = 0.1
 """The interval at which the progress of a fork is redrawn."""
@@ -129,6 +131,8 @@ def _send(socket: Path, command: str) -> Answer:
 
 
 async def _attach_and_send(socket: Path, command: str, is_fork: bool) -> Answer:
+    from raftviz.api.client import LabClient
+
     try:
         client = await LabClient.attach(socket)
     except LabError as error:
@@ -159,6 +163,8 @@ async def _show_fork_progress(client: LabClient, pending: asyncio.Task[Answer]) 
 
 
 async def _watch_plain(socket: Path) -> None:
+    from raftviz.api.client import LabClient
+
     client = await LabClient.attach(socket, watching=True)
     try:
         await narrate(client, click.echo)
@@ -168,6 +174,8 @@ async def _watch_plain(socket: Path) -> None:
 
 async def narrate(lab: Lab, write: Callable[[str], object]) -> None:
     """Describe the lab's events in sentences until it ends, no faster than they can be spoken."""
+    from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
+
     narrator, arrived = Narrator(), asyncio.Event()
 
     async def read_events() -> None:

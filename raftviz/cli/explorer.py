@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from raftviz.api.client import LabClient
 from raftviz.api.flags import lab_options, on_command_line, resolve_options
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
@@ -108,6 +107,7 @@ def explore(
 
         return app.run(options, guide, EmbeddedLab().start, in_class=in_class, first=first)
     try:
+        from raftviz.api.client import LabClient
         from raftviz.lab.__main__ import run_forked
 
         start = partial(LabClient.spawn, forked=run_forked)
