@@ -5,6 +5,7 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
+from raft.storage import known_disks
 from raft.storage.log_file import used_bytes
 from tests.cluster import RealCluster, eventually
 
@@ -48,9 +49,16 @@ async def test_a_damaged_log_is_got_back_from_the_others(cluster: RealCluster) -
 async def test_a_server_without_its_disk_does_not_vote_until_it_has_recovered(
     cluster: RealCluster,
 ) -> None:
-    """All are down when one disk is lost: only the server that was behind can tell of it."""
+    """All are down when one disk is lost: only the server that was behind can detect it."""
     leader = (await cluster.leader()).server
     behind, emptied = (server for server in cluster.addresses if server != leader)
+
+    async def knows_the_disk() -> bool:
+        # A leader can be elected before the two followers have ever connected to each other.
+        stored = (cluster.data(behind) / known_disks.NAME).read_bytes()
+        return emptied in known_disks.decode(stored).others
+
+    await eventually(knows_the_disk, "one follower has stored the other's disk id")
     await cluster.kill(behind)
     await cluster.put(b"key", b"value")
     await cluster.kill(leader)
@@ -59,11 +67,11 @@ async def test_a_server_without_its_disk_does_not_vote_until_it_has_recovered(
     await cluster.start(behind)
     await cluster.start(emptied)
 
-    async def told() -> bool:
+    async def detected() -> bool:
         status = await cluster.status(emptied)
         return status is not None and status.forgotten
 
-    await eventually(told, "it hears that it lost its disk")
+    await eventually(detected, "it detects that it lost its disk")
     listed = (await cluster.command("status")).out.decode()
     assert "follower, does not count" in listed
     assert f"remove it (raft remove {emptied}) and add a server" in listed
