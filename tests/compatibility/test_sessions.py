@@ -132,4 +132,4 @@ def test_a_later_simulation_version_warns_and_runs(words, later_release):
 async def test_the_explorer_of_a_later_simulation_version_warns(link, later_release):
     app = Explorer(promise(FakeLab()), simulation=parse_link(link).options.simulation)
     async with app.run_test():
-        assert WARNING in app.screen.words
+        assert WARNING in app.screen.spoken_text

@@ -168,14 +168,14 @@ def filled(wal: Wal) -> Path:
 @pytest.mark.parametrize(
     ("name", "offset", "what"),
     [
-        ("log-1", 0, "byte 0: this is not a log of raft"),
+        ("log-1", 0, "byte 0: this is not a raft log"),
         ("log-1", 30, "byte 0: the header's checksum does not match it"),
-        ("log-1", 400, "byte 168: the batch's checksum does not match it"),
+        ("log-1", 400, "byte 168: the batch's checksum does not match"),
         ("log-2", 100, "byte 96: no batch starts here"),
         ("snapshot-2", 50, "byte 0: the header's checksum does not match it"),
         ("snapshot-2", 300, "the checksum of the 65536 bytes from here is wrong"),
-        ("vote", 60, "byte 0: this copy of term and vote is not whole"),
-        ("vote", 4096 + 60, "byte 4096: this copy of term and vote is not whole"),
+        ("vote", 60, "byte 0: this copy of term and vote is corrupt"),
+        ("vote", 4096 + 60, "byte 4096: this copy of term and vote is corrupt"),
     ],
 )
 def test_damage_is_located(

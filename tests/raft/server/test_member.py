@@ -336,7 +336,7 @@ async def test_a_snapshot_that_cannot_be_restored_ends_it_before_it_begins(tmp_p
         def restore(self, snapshot: bytes) -> None:
             raise ValueError("version 1")
 
-    with pytest.raises(StateMachineError, match="restore a snapshot of 4 bytes: ValueError: vers"):
+    with pytest.raises(StateMachineError, match="restored a snapshot of 4 bytes: ValueError: vers"):
         alone(Wal(tmp_path, "test", ONE), Newer())
     async with alone(Wal(tmp_path, "test", ONE)) as raft:  # its directory was given back
         assert await raft.read(b"", TIMEOUT) == b"good"

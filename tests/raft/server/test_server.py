@@ -246,7 +246,7 @@ async def test_bug_49_an_error_of_the_state_machine_ends_the_server_visibly() ->
         assert (failure.value.index, failure.value.size) == (2, 6)
         assert str(failure.value).startswith(
             "the state machine failed on entry 2, a command of 6 bytes: "
-            "RuntimeError: the state machine cannot go on; it is committed"
+            "RuntimeError: the state machine cannot go on; the entry is committed"
         )
         assert one.server.core.last_applied == 1
         asking.cancel()
