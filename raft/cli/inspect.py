@@ -17,9 +17,9 @@ from raft.machine.batch import EntryMachine, describe_batch
 from raft.machine.kv import KeyValue, Pairs, Scan, decode_answer, describe, encode_query
 from raft.machine.sessions import Sessions
 from raft.printable import printable
-from raft.storage import founders
 from raft.storage.base import StorageError
 from raft.storage.disk import RealDisk
+from raft.storage.formats import founders
 from raft.storage.reading import (
     SET_ASIDE,
     SNAPSHOT_NAME,

@@ -21,7 +21,7 @@ from raft.server.event_loop import new_event_loop
 from raft.server.server import Server, ServerConfig
 from raft.storage.base import StorageError
 from raft.storage.faulty import FaultyDisk
-from raft.storage.founders import check_founders
+from raft.storage.formats.founders import check_founders
 from raft.storage.wal import SEGMENT_BYTES, Wal
 from raft.transport.listener import require_free
 

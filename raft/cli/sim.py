@@ -64,7 +64,7 @@ def main(options: argparse.Namespace) -> int:
     from raft.process.signals import interruptible
 
     interruptible()  # so that Ctrl-C still reports the seeds that were checked
-    from raft.testing.sim.command import run_command
+    from raft.testing.sim.search.command import run_command
 
     return run_command(options)
 

@@ -24,7 +24,7 @@ from raft.printable import printable
 from raft.security.certificate import Certificate, Holder, Subject
 from raft.security.secret import client_secret, is_client_secret
 from raft.security.tls import Tls
-from raft.storage.known_disks import KnownDisks
+from raft.storage.formats.known_disks import KnownDisks
 from raft.wire.frames import (
     PROTOCOL_VERSION,
     REVISION,

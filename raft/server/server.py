@@ -36,15 +36,15 @@ from raft.machine.sessions import Sessions
 from raft.security.certificate import Certificate
 from raft.server import restart
 from raft.server.applier import Applier, SnapshotPolicy
+from raft.server.links.peers import Links
+from raft.server.links.round_trips import REPLIES, REQUESTS, RoundTrips
 from raft.server.observers import Observers, Watchers, server_state
-from raft.server.peers import Links
 from raft.server.reasons import reasoned
 from raft.server.requests import Requests
-from raft.server.round_trips import REPLIES, REQUESTS, RoundTrips
 from raft.server.saver import Saver
 from raft.storage.base import LogStore
 from raft.storage.faulty import RiggedDisk
-from raft.storage.known_disks import KnownDisks
+from raft.storage.formats.known_disks import KnownDisks
 from raft.storage.wal import Wal
 from raft.transport import (
     Connection,

@@ -29,7 +29,7 @@ from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.storage.base import StorageDamaged, StorageError
 from raft.storage.disk import UNFINISHED, RealDisk
-from raft.storage.founders import read_founders
+from raft.storage.formats.founders import read_founders
 from raft.storage.reading import Damage, read_directory
 from raft.storage.wal import Wal
 

@@ -10,9 +10,9 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from raft.storage import founders, known_disks, log_file, snapshot_file, vote_file
 from raft.storage.base import StorageError
 from raft.storage.disk import UNFINISHED, Disk, read_start
+from raft.storage.formats import founders, known_disks, log_file, snapshot_file, vote_file
 from raft.storage.reading import (
     LOG_NAME,
     SNAPSHOT_NAME,

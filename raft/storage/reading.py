@@ -29,7 +29,7 @@ from raft.core.log import HardState, Snapshot
 from raft.core.messages import Entry, ServerId, Term
 from raft.storage.base import StorageError
 from raft.storage.disk import UNFINISHED, Disk, read_start
-from raft.storage.log_file import (
+from raft.storage.formats.log_file import (
     VERSION,
     DamagedError,
     Header,
@@ -39,10 +39,10 @@ from raft.storage.log_file import (
     seed_of,
     used_bytes,
 )
+from raft.storage.formats.snapshot_file import decode_snapshot
+from raft.storage.formats.versions import VersionError
+from raft.storage.formats.vote_file import VoteFile, decode_file
 from raft.storage.replay import Replay
-from raft.storage.snapshot_file import decode_snapshot
-from raft.storage.versions import VersionError
-from raft.storage.vote_file import VoteFile, decode_file
 
 LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, SET_ASIDE = "log-", "snapshot-", "vote", "damaged-"
 _OLD_LOG = "raft.wal"

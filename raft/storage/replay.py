@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from raft.core.log import HardState
 from raft.core.messages import Index
-from raft.storage.log_file import Batch, DamagedError, SnapshotMark
+from raft.storage.formats.log_file import Batch, DamagedError, SnapshotMark
 
 
 @dataclass(slots=True)

@@ -39,10 +39,10 @@ from raft.core.messages import Entry, EntryKind, Index, ServerId
 from raft.core.quorum import majority
 from raft.storage.base import Recovered, StorageDamaged, StorageError, StorageFull
 from raft.storage.disk import Disk, NoRoomError, RealDisk, put_file, write_all
-from raft.storage.known_disks import NAME as KNOWN_NAME
-from raft.storage.known_disks import KnownDisks
-from raft.storage.known_disks import decode as decode_known
-from raft.storage.log_file import (
+from raft.storage.formats.known_disks import NAME as KNOWN_NAME
+from raft.storage.formats.known_disks import KnownDisks
+from raft.storage.formats.known_disks import decode as decode_known
+from raft.storage.formats.log_file import (
     Body,
     Header,
     Reader,
@@ -52,6 +52,8 @@ from raft.storage.log_file import (
     encode_header,
     seed_of,
 )
+from raft.storage.formats.snapshot_file import encode_snapshot
+from raft.storage.formats.vote_file import MAX_CLUSTER, Slot, encode_file, encode_slot
 from raft.storage.ownership import is_own, is_unfinished, refuse_foreign_files
 from raft.storage.reading import (
     LOG_NAME,
@@ -63,8 +65,6 @@ from raft.storage.reading import (
     read_directory,
     read_small_file,
 )
-from raft.storage.snapshot_file import encode_snapshot
-from raft.storage.vote_file import MAX_CLUSTER, Slot, encode_file, encode_slot
 
 SEGMENT_BYTES = 1024 * 1024
 """The size of a segment. Preallocation blocks writes, so larger segments mean longer stalls."""

@@ -80,7 +80,7 @@ class Preamble:
     client_secret: bool = False
     """Whether the proofs use the client secret, which opens only client connections."""
     disk: int = 0
-    """The number of the calling peer's disk (``raft.storage.known_disks``), or 0."""
+    """The number of the calling peer's disk (``raft.storage.formats.known_disks``), or 0."""
     known: int = 0
     """The disk number that the calling peer has on record for ``dst``, or 0."""
 

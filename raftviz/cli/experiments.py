@@ -121,7 +121,7 @@ def _run_trials(
     job: TrialJob, count: int, jobs: int | None, store: ResultsFile | None
 ) -> tuple[Results, bool]:
     """Run ``count`` trials. Return their results, and whether all of them ran."""
-    from raft.testing.sim.campaign import CHUNK, Ending, campaign
+    from raft.testing.sim.search.campaign import CHUNK, Ending, campaign
 
     def on_progress(results: Results) -> None:
         if store is not None:

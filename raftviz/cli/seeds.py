@@ -62,8 +62,8 @@ def seeds(context: click.Context, /, seeds: range, jobs: int, broken: str | None
 
     Exit status: 0 if all seeds passed, 1 if one failed, 3 if some were not checked.
     """
-    from raft.testing.sim.campaign import campaign
-    from raft.testing.sim.progress import VIOLATED, Progress, tell_what_is_missing
+    from raft.testing.sim.search.campaign import campaign
+    from raft.testing.sim.search.progress import VIOLATED, Progress, tell_what_is_missing
     from raftviz.seeds.run import SeedJob
 
     progress = Progress(len(seeds))

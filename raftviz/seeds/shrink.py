@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from raft.testing.sim.shrink import drop_needless
+from raft.testing.sim.search.shrink import drop_needless
 from raftviz.commands.load import Load
 from raftviz.script.parser import ScriptError
 from raftviz.seeds.plan import Plan

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from raft.core.log import HardState
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
-from raft.storage.log_file import encode_batch, encode_body
+from raft.storage.formats.log_file import encode_batch, encode_body
 from raft.storage.wal import Wal
 from tests.bench.machine import asked, describe, quantile
 

@@ -21,7 +21,7 @@ from heapq import heappop, heappush
 from statistics import median
 
 from raft.testing.sim import LONG, SHORT
-from raft.testing.sim.order import Order
+from raft.testing.sim.search.order import Order
 from tests.bench.machine import describe
 
 IN_QUEUE = 50

@@ -42,7 +42,7 @@ from raft.machine.sessions import (
 )
 from raft.storage import Wal
 from raft.storage.disk import RealDisk
-from raft.storage.founders import check_founders, read_founders
+from raft.storage.formats.founders import check_founders, read_founders
 from raft.storage.new_cluster import begin_cluster, read_remains
 
 GOLDEN = Path(__file__).parent / "golden" / "data_directories"

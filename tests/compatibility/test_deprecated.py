@@ -12,7 +12,7 @@ from importlib.machinery import ModuleSpec
 from importlib.util import find_spec
 from pathlib import Path
 from random import Random
-from types import SimpleNamespace
+from types import ModuleType, SimpleNamespace
 
 import pytest
 
@@ -70,7 +70,7 @@ def test_the_table_is_a_list_of_distinct_pairs():
 @pytest.mark.parametrize("row", rows(Module))
 def test_a_moved_module_has_the_names_of_the_new_one(row):
     new = import_module(row.kept_in or row.new)
-    name = next(n for n, v in vars(new).items() if n[0] != "_" and callable(v))
+    name = next(n for n, v in vars(new).items() if n[0] != "_" and not isinstance(v, ModuleType))
     with deprecated(row.new):
         assert getattr(import_module(row.old), name) is getattr(new, name)
 
@@ -291,7 +291,7 @@ def test_a_step_distinguishes_the_two_orders_of_its_fields():
 
 
 def test_the_mutant_that_servers_now_survive_runs():
-    from raft.testing.sim.command import run_command
+    from raft.testing.sim.search.command import run_command
 
     words = "sim --mutant wiped-disk-kept --seeds 1 --servers 3 --seconds 0.2 --faults crash"
     options = command_line._parser().parse_args(words.split())

@@ -1,9 +1,8 @@
 """New content in a data directory raises a format version, and a newer version is refused.
 
-``raft.storage.versions`` has the rules. If ``test_the_content_of_a_version_is_fixed`` fails, do not
-edit the row in ``PINNED``: raise ``VERSION`` in the module of that file, add a row for the new
-version, and keep reading the old one (``test_data_directories.py``).
-"""
+``raft.storage.formats.versions`` has the rules. If ``test_the_content_of_a_version_is_fixed``
+fails, do not edit the row in ``PINNED``: raise ``VERSION`` in the module of that file, add a row
+for the new version, and keep reading the old one (``test_data_directories.py``). """
 
 import dataclasses
 import json
@@ -17,17 +16,10 @@ from raft.core.log import HardState, Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind
 from raft.machine import batch, sessions
-from raft.storage import (
-    StorageError,
-    Wal,
-    founders,
-    known_disks,
-    log_file,
-    snapshot_file,
-    vote_file,
-)
-from raft.storage.checksums import flip
+from raft.storage import StorageError, Wal
 from raft.storage.disk import RealDisk
+from raft.storage.formats import founders, known_disks, log_file, snapshot_file, vote_file
+from raft.storage.formats.checksums import flip
 from raft.storage.reading import read_directory
 from raft.wire.schema import load_schema
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from functools import partial
 
+from raft.testing.sim.cluster.node import Node
 from raft.testing.sim.faults import Fault
 from raft.testing.sim.nemesis import Nemesis
-from raft.testing.sim.node import Node
 
 
 class OldCopyRestored(Nemesis):

@@ -12,7 +12,7 @@ from pathlib import Path
 
 from raft.core.log import HardState, Snapshot
 from raft.storage.disk import UNFINISHED, write_all
-from raft.storage.log_file import DamagedError, Reader, SnapshotMark, used_bytes
+from raft.storage.formats.log_file import DamagedError, Reader, SnapshotMark, used_bytes
 from raft.storage.reading import SNAPSHOT_NAME
 from raft.storage.wal import Wal
 

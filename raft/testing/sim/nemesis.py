@@ -25,11 +25,11 @@ from raft.core.quorum import majority
 from raft.core.ready import Declined
 from raft.storage.base import StorageDamaged, StorageError
 from raft.testing.sim import MOST_SERVERS
-from raft.testing.sim.facts import Harm, Violation
+from raft.testing.sim.checks.facts import Harm, Violation
+from raft.testing.sim.checks.invariants import Invariants
+from raft.testing.sim.cluster.network import Link, Network
+from raft.testing.sim.cluster.node import Node
 from raft.testing.sim.faults import LEADER, SPARES, Fault
-from raft.testing.sim.invariants import Invariants
-from raft.testing.sim.network import Link, Network
-from raft.testing.sim.node import Node
 from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 

@@ -21,15 +21,15 @@ from raft.storage.base import StorageError
 from raft.storage.wal import Wal
 from raft.testing.mutants.operators import OPERATOR_MUTANTS
 from raft.testing.mutants.store import STORE_MUTANTS
-from raft.testing.sim.clients import Clients
-from raft.testing.sim.disks import MemoryDisk, ServerDisk, WalDisk
-from raft.testing.sim.facts import Violation
+from raft.testing.sim.checks.facts import Violation
+from raft.testing.sim.checks.invariants import Invariants
+from raft.testing.sim.cluster.clients import Clients
+from raft.testing.sim.cluster.disks import MemoryDisk, ServerDisk, WalDisk
+from raft.testing.sim.cluster.network import Network
+from raft.testing.sim.cluster.node import Node, Watch
+from raft.testing.sim.cluster.operations import Operation
 from raft.testing.sim.faults import SPARES, Fault
-from raft.testing.sim.invariants import Invariants
 from raft.testing.sim.nemesis import Nemesis, leads
-from raft.testing.sim.network import Network
-from raft.testing.sim.node import Node, Watch
-from raft.testing.sim.operations import Operation
 from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 

@@ -28,7 +28,7 @@ from raft.server.applier import SnapshotPolicy
 from raft.server.server import Server, ServerConfig
 from raft.storage.base import StorageError
 from raft.storage.faulty import needs_room
-from raft.storage.founders import check_founders
+from raft.storage.formats.founders import check_founders
 from raft.storage.wal import Wal
 from raft.testing.disk import Fate, SimulatedDisk
 from raft.wire.frames import Turn

@@ -17,8 +17,8 @@ from raft.machine.batch import encode_batch
 from raft.machine.kv import KeyValue, Put, encode_command
 from raft.machine.sessions import Sessions
 from raft.storage import StorageError, Wal
-from raft.storage.founders import check_founders
-from raft.storage.log_file import used_bytes
+from raft.storage.formats.founders import check_founders
+from raft.storage.formats.log_file import used_bytes
 from raft.storage.reading import Damage, Reading
 
 ONE = ServerId(1)

@@ -30,8 +30,8 @@ from raft.machine.kv import Put, encode_command
 from raft.security.secret import write_secret
 from raft.server.server import ServerConfig
 from raft.storage.disk import RealDisk
-from raft.storage.founders import read_founders
-from raft.storage.log_file import used_bytes
+from raft.storage.formats.founders import read_founders
+from raft.storage.formats.log_file import used_bytes
 from raft.storage.wal import Wal
 from tests.cluster import TIMEOUT, RealCluster, eventually, run
 

@@ -9,7 +9,7 @@ import sys
 
 from raft.cli import command_line
 from raft.core.messages import ServerId
-from raft.server.round_trips import RoundTrips
+from raft.server.links.round_trips import RoundTrips
 
 FURTHER = 0.040
 

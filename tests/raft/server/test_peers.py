@@ -24,8 +24,8 @@ from raft.core.messages import (
 from raft.machine.batch import EntryMachine, encode_batch
 from raft.machine.register import Register
 from raft.security.handshake import Identity
-from raft.server import peers
-from raft.server.peers import Links
+from raft.server.links import peers
+from raft.server.links.peers import Links
 
 ME = Identity("test", ServerId(1), b"s" * 32, "127.0.0.1:7001")
 

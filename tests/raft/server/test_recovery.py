@@ -5,8 +5,8 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from raft.storage import known_disks
-from raft.storage.log_file import used_bytes
+from raft.storage.formats import known_disks
+from raft.storage.formats.log_file import used_bytes
 from tests.cluster import RealCluster, eventually
 
 

@@ -20,7 +20,7 @@ from raft.core.messages import (
     Term,
     VoteOutcome,
 )
-from raft.server.round_trips import ELECTIONS, REPLIES, REQUESTS, SAMPLES, RoundTrips
+from raft.server.links.round_trips import ELECTIONS, REPLIES, REQUESTS, SAMPLES, RoundTrips
 from raft.testing.network import Network, Packet
 
 CONFIG = Config(ServerId(1), tuple(map(ServerId, (1, 2, 3))))

@@ -15,7 +15,7 @@ from raft.core.membership import AddLearner, Configuration
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.core.ready import Declined
 from raft.storage import Recovered, StorageDamaged, StorageError, Wal
-from raft.storage.founders import check_founders
+from raft.storage.formats.founders import check_founders
 from raft.storage.new_cluster import begin_cluster, read_remains
 
 ONE, TWO, THREE = map(ServerId, (1, 2, 3))

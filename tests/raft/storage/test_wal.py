@@ -21,19 +21,12 @@ from raft.core.forgotten import FORGOTTEN
 from raft.core.log import HardState, Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
-from raft.storage import (
-    Recovered,
-    StorageDamaged,
-    StorageError,
-    StorageFull,
-    Wal,
-    log_file,
-    snapshot_file,
-)
-from raft.storage.checksums import flip, flipped_bit
-from raft.storage.log_file import used_bytes
+from raft.storage import Recovered, StorageDamaged, StorageError, StorageFull, Wal
+from raft.storage.formats import log_file, snapshot_file
+from raft.storage.formats.checksums import flip, flipped_bit
+from raft.storage.formats.log_file import used_bytes
+from raft.storage.formats.vote_file import decode_file
 from raft.storage.reading import numbers
-from raft.storage.vote_file import decode_file
 from raft.testing.disk import Fate, PowerCut, SimulatedDisk
 
 ONE = ServerId(1)

@@ -22,8 +22,8 @@ from raft.core.log import HardState, Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.storage import MemoryStore, Recovered, StorageDamaged, StorageError, StorageFull, Wal
-from raft.storage.checksums import flip
-from raft.storage.log_file import used_bytes
+from raft.storage.formats.checksums import flip
+from raft.storage.formats.log_file import used_bytes
 from raft.testing.disk import Fate, PowerCut, SimulatedDisk
 from raft.testing.mutants.store import STORE_MUTANTS
 

@@ -11,8 +11,8 @@ from raft.core.log import HardState, Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.storage import Recovered, StorageDamaged, Wal
-from raft.storage.checksums import flip
-from raft.storage.log_file import used_bytes
+from raft.storage.formats.checksums import flip
+from raft.storage.formats.log_file import used_bytes
 from raft.storage.reading import numbers, read_directory
 from raft.testing.disk import Fate, PowerCut, SimulatedDisk
 

@@ -12,13 +12,13 @@ from dataclasses import replace
 import pytest
 
 from raft.cli import command_line
-from raft.testing.sim import command
-from raft.testing.sim.campaign import run_seeds
-from raft.testing.sim.command import ALL_MUTANTS, MUTANT_SEEDS, MUTANTS_HEAD
-from raft.testing.sim.order import Order
+from raft.testing.sim.checks.states import STATES
 from raft.testing.sim.run import planned, run
 from raft.testing.sim.scenario import scenario
-from raft.testing.sim.states import STATES
+from raft.testing.sim.search import command
+from raft.testing.sim.search.campaign import run_seeds
+from raft.testing.sim.search.command import ALL_MUTANTS, MUTANT_SEEDS, MUTANTS_HEAD
+from raft.testing.sim.search.order import Order
 from tests.paths import ROOT
 
 MUTANT = "half-is-a-quorum"

@@ -15,14 +15,14 @@ from raft.core.messages import AppendEntries, Entry, EntryKind, Index, Message, 
 from raft.storage.base import StorageError
 from raft.testing.disk import SimulatedDisk
 from raft.testing.sim import LONG, SHORT
-from raft.testing.sim.clock import LocalClock
-from raft.testing.sim.disks import WalDisk
+from raft.testing.sim.cluster.clock import LocalClock
+from raft.testing.sim.cluster.disks import WalDisk
+from raft.testing.sim.cluster.network import MAX_QUEUED_BYTES, Network
 from raft.testing.sim.faults import CALM, KINDS, Fault, plan
-from raft.testing.sim.network import MAX_QUEUED_BYTES, Network
-from raft.testing.sim.order import Order
 from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.run import planned, run
 from raft.testing.sim.scenario import scenario
+from raft.testing.sim.search.order import Order
 from raft.testing.sim.world import World
 
 S1, S2 = ServerId(1), ServerId(2)

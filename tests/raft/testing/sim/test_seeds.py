@@ -6,9 +6,9 @@
 import pytest
 
 from raft.testing.sim import LONG
-from raft.testing.sim.campaign import run_seeds
-from raft.testing.sim.order import Order
-from raft.testing.sim.report import command
+from raft.testing.sim.search.campaign import run_seeds
+from raft.testing.sim.search.order import Order
+from raft.testing.sim.search.report import command
 
 BLOCK = 25
 

@@ -9,13 +9,13 @@ import pytest
 
 from raft.cli import command_line
 from raft.testing.mutants.rules import MUTANTS
+from raft.testing.sim.checks.states import STATES
 from raft.testing.sim.faults import KINDS, plan
-from raft.testing.sim.order import Order
-from raft.testing.sim.report import command, format_replay
 from raft.testing.sim.run import planned, run
 from raft.testing.sim.scenario import scenario
-from raft.testing.sim.shrink import shrink
-from raft.testing.sim.states import STATES
+from raft.testing.sim.search.order import Order
+from raft.testing.sim.search.report import command, format_replay
+from raft.testing.sim.search.shrink import shrink
 
 TRACES = """
 from raft.testing.sim.run import planned

@@ -11,10 +11,10 @@ from raft.core.messages import Message, ServerId
 from raft.core.rules import Rules
 from raft.testing.network import Happening
 from raft.testing.sim import SHORT
+from raft.testing.sim.checks.states import STATES
 from raft.testing.sim.faults import KINDS, Fault
 from raft.testing.sim.run import Outcome, run
 from raft.testing.sim.scenario import scenario
-from raft.testing.sim.states import STATES
 from raft.testing.transcripts.words import full_message_line, happening_line
 
 REPLAY_LINES = 200

@@ -17,7 +17,7 @@ from raft.core.messages import Entry, Index, ServerId, Term
 from raft.core.value import value
 from raft.storage.base import LogStore
 from raft.testing.safety import SafetyViolation
-from raft.testing.sim.chains import EMPTY, Prefix
+from raft.testing.sim.checks.chains import EMPTY, Prefix
 
 
 class Violation(SafetyViolation):

@@ -12,7 +12,7 @@ from raft.core.log import HardState
 from raft.core.messages import Entry, ServerId, Term
 from raft.storage import StorageDamaged, StorageError
 from raft.storage.disk import RealDisk
-from raft.storage.founders import NAME, check_founders, read_founders
+from raft.storage.formats.founders import NAME, check_founders, read_founders
 
 THREE = tuple(map(ServerId, (1, 2, 3)))
 

@@ -67,11 +67,11 @@ from typing import NamedTuple
 from raft.core.log import HardState
 from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
 from raft.core.value import value
-from raft.storage.checksums import flip, flipped_bit
+from raft.storage.formats.checksums import flip, flipped_bit
 
 MAGIC = b"raft-log"
 VERSION = 4
-"""See ``raft.storage.versions`` for when to increment it."""
+"""See ``raft.storage.formats.versions`` for when to increment it."""
 
 _FILE_HEAD = struct.Struct("<8sIIQQQQQQQII")
 _CHECKSUM = struct.Struct("<II")

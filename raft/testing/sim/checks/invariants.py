@@ -55,8 +55,8 @@ from raft.core.quorum import majority
 from raft.core.readonly import ReadState
 from raft.storage.base import Recovered
 from raft.testing.safety import majorities_overlap
-from raft.testing.sim.chains import EMPTY, Chains, Prefix
-from raft.testing.sim.facts import Facts, Harm, Save, Violation
+from raft.testing.sim.checks.chains import EMPTY, Chains, Prefix
+from raft.testing.sim.checks.facts import Facts, Harm, Save, Violation
 
 # Used at nearly every event, and enum lookups are slow in Python 3.11.
 _LEADER: Final = Role.LEADER

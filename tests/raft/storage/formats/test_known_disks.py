@@ -6,7 +6,7 @@ from pathlib import Path
 
 from raft.core.messages import ServerId
 from raft.storage import Wal
-from raft.storage.known_disks import RECORD, KnownDisks, decode
+from raft.storage.formats.known_disks import RECORD, KnownDisks, decode
 from raft.testing.disk import SimulatedDisk
 
 ONE, TWO, THREE = ServerId(1), ServerId(2), ServerId(3)

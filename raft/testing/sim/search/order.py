@@ -10,9 +10,9 @@ from raft.testing.mutants.rules import MUTANTS
 from raft.testing.mutants.sessions import SESSION_MUTANTS
 from raft.testing.mutants.store import STORE_MUTANTS
 from raft.testing.sim import SHORT
-from raft.testing.sim.report import Summary
 from raft.testing.sim.run import Outcome, planned, run
 from raft.testing.sim.scenario import scenario
+from raft.testing.sim.search.report import Summary
 
 
 @dataclass(frozen=True, slots=True)

@@ -23,12 +23,12 @@ import zlib
 from raft.core.log import Snapshot
 from raft.core.membership import Configuration
 from raft.core.messages import Index, Term
-from raft.storage.log_file import DamagedError, padded
-from raft.storage.versions import VersionError
+from raft.storage.formats.log_file import DamagedError, padded
+from raft.storage.formats.versions import VersionError
 
 MAGIC = b"raft-snp"
 VERSION = 2
-"""See ``raft.storage.versions`` for when to increment it."""
+"""See ``raft.storage.formats.versions`` for when to increment it."""
 CHUNK = 64 * 1024
 
 _FIXED = struct.Struct("<8sIIQQQQII")

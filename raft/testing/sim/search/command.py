@@ -10,13 +10,13 @@ from raft.testing.mutants.operators import OPERATOR_MUTANTS
 from raft.testing.mutants.rules import MUTANTS
 from raft.testing.mutants.sessions import SESSION_MUTANTS
 from raft.testing.mutants.store import STORE_MUTANTS
-from raft.testing.sim.campaign import Ending, campaign
 from raft.testing.sim.faults import KINDS
-from raft.testing.sim.order import Order
-from raft.testing.sim.progress import OK, VIOLATED, Progress, tell_what_is_missing
-from raft.testing.sim.report import command, format_replay
 from raft.testing.sim.run import Outcome
-from raft.testing.sim.shrink import shrink
+from raft.testing.sim.search.campaign import Ending, campaign
+from raft.testing.sim.search.order import Order
+from raft.testing.sim.search.progress import OK, VIOLATED, Progress, tell_what_is_missing
+from raft.testing.sim.search.report import command, format_replay
+from raft.testing.sim.search.shrink import shrink
 
 ESCAPED = 1
 """The exit status if a mutant is not caught."""

@@ -12,11 +12,11 @@ from typing import TYPE_CHECKING
 from raft.core.membership import Change, Remove
 from raft.core.messages import Index
 from raft.machine.sessions import Sessions
-from raft.testing.sim.facts import Violation
-from raft.testing.sim.operations import Operation
+from raft.testing.sim.checks.facts import Violation
+from raft.testing.sim.cluster.operations import Operation
 
 if TYPE_CHECKING:
-    from raft.testing.sim.node import Node
+    from raft.testing.sim.cluster.node import Node
     from raft.testing.sim.world import World
 
 BOUND = 20

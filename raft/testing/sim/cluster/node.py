@@ -37,12 +37,12 @@ from raft.machine.base import StateMachine
 from raft.machine.sessions import Perform, Sessions, decode_request, is_session_request
 from raft.storage.base import LogStore, StorageDamaged, StorageError
 from raft.testing.mutants.sessions import SESSION_MUTANTS
-from raft.testing.sim.clock import LocalClock
-from raft.testing.sim.disks import ServerDisk
-from raft.testing.sim.facts import Harm, Save, Violation
-from raft.testing.sim.invariants import Invariants
-from raft.testing.sim.machine import Registers
-from raft.testing.sim.operations import Operation
+from raft.testing.sim.checks.facts import Harm, Save, Violation
+from raft.testing.sim.checks.invariants import Invariants
+from raft.testing.sim.cluster.clock import LocalClock
+from raft.testing.sim.cluster.disks import ServerDisk
+from raft.testing.sim.cluster.machine import Registers
+from raft.testing.sim.cluster.operations import Operation
 from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 

@@ -25,12 +25,12 @@ from dataclasses import replace
 from raft.core.log import HardState
 from raft.core.messages import ServerId, Term
 from raft.core.value import value
-from raft.storage.log_file import padded
-from raft.storage.versions import VersionError
+from raft.storage.formats.log_file import padded
+from raft.storage.formats.versions import VersionError
 
 MAGIC = b"raft-vot"
 VERSION = 1
-"""See ``raft.storage.versions`` for when to increment it."""
+"""See ``raft.storage.formats.versions`` for when to increment it."""
 SLOT = 4096
 """The size of each of the two slots, in bytes."""
 

@@ -16,9 +16,9 @@ from raft.machine.sessions import (
     decode_answer,
     encode_request,
 )
-from raft.testing.sim.invariants import Invariants
-from raft.testing.sim.node import Node, Watch
-from raft.testing.sim.operations import Operation
+from raft.testing.sim.checks.invariants import Invariants
+from raft.testing.sim.cluster.node import Node, Watch
+from raft.testing.sim.cluster.operations import Operation
 from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 

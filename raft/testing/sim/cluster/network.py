@@ -10,7 +10,7 @@ from random import Random
 from typing import Any
 
 from raft.core.messages import AppendEntries, Message, ServerId
-from raft.testing.sim.facts import Violation
+from raft.testing.sim.checks.facts import Violation
 from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 from raft.transport.peer_link import BACKOFF_MAX, BACKOFF_MIN
@@ -236,7 +236,7 @@ class Network:
         self.reset(link)
 
     def _as_sent(self, message: Message) -> Message:
-        """Encode and decode a message, the same way as ``raft.server.peers``."""
+        """Encode and decode a message, the same way as ``raft.server.links.peers``."""
         if type(message) is AppendEntries:
             decoded = decode(self._copies[message.src].encode(message))
         else:

@@ -14,11 +14,11 @@ from raft.core import recovering
 from raft.core.log import HardState, Snapshot
 from raft.core.messages import Entry, Index, ServerId
 from raft.storage.base import LogStore, Recovered, StorageError
-from raft.storage.known_disks import KnownDisks
+from raft.storage.formats.known_disks import KnownDisks
 from raft.storage.memory import MemoryStore
 from raft.storage.wal import Wal
 from raft.testing.disk import SECTOR, PowerCut, SimulatedDisk
-from raft.testing.sim.facts import Harm, Save, Violation
+from raft.testing.sim.checks.facts import Harm, Save, Violation
 
 _DIRECTORY = Path("/simulation")
 

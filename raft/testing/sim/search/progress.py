@@ -6,7 +6,7 @@ import sys
 import time
 from typing import Any, Protocol
 
-from raft.testing.sim.campaign import Campaign, Ending
+from raft.testing.sim.search.campaign import Campaign, Ending
 
 OK, VIOLATED, CUT_SHORT, INTERRUPTED = 0, 1, 3, 130
 """Exit statuses. Status 2 is a usage error."""

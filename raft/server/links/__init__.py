@@ -1,0 +1,1 @@
+"""At which address does a server reach each peer?"""

@@ -1,0 +1,1 @@
+"""What is in each file of a data directory?"""

@@ -1,0 +1,1 @@
+"""How are many seeds run, and a failure shrunk and reported?"""
