@@ -1,1 +1,1 @@
-"""Whole laboratories under faults, decided by seeds: ``raftviz seeds``."""
+"""Which seed breaks the cluster? ``raftviz seeds`` runs whole labs under random faults."""

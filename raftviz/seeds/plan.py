@@ -1,7 +1,7 @@
-"""What happens in the run of a seed: its settings, its clients, and its faults with their moments.
+"""Derives a run from a seed: its settings, its client load, and its timed faults.
 
-A plan is written as a scenario, and that is what runs. So any part of a plan is a run, too, and
-whoever has the scenario has the run.
+A plan runs as a scenario script. Any subset of a plan is therefore a valid run too, and the
+scenario file alone reproduces the run.
 """
 
 from __future__ import annotations
@@ -20,16 +20,16 @@ from raftviz.lab.commands.chaos import Chaos, Fault
 from raftviz.script.parser import first_line
 
 SECONDS = 3.0
-"""Seconds of the cluster's time during which faults begin."""
+"""Seconds of cluster time during which faults start."""
 LONGEST_PAUSE_MS = 300
-"""Between two things that happen."""
+"""The longest interval between two steps of a plan."""
 MEMBERS_SHARE = 0.1
-"""The share of turns in which the members or the leader are changed."""
+"""The fraction of steps that change the membership or the leader."""
 MAX_NEW_SERVERS = 2
 PATIENCE = "10s"
-"""How long the cluster may take to recover when all is in order again."""
+"""How long the cluster may take to recover after all faults are healed."""
 
-# Before all follow one leader, a deposed one may take a command, whose outcome then is unknown.
+# Until all servers follow one leader, a deposed leader may accept the put and leave it undecided.
 _EXPECTED = f"""\
 wait leaders == 1 && servers.all(s, !(s.id in voters) || s.leader == leader) within {PATIENCE}
 put end 1
@@ -40,41 +40,40 @@ wait servers.all(s, !(s.id in voters) || s.alive && s.kv.end == "1") within {PAT
 
 @dataclass(frozen=True, slots=True)
 class PlannedFault:
-    """A fault from its beginning to its end, in milliseconds from when there was a leader."""
+    """A fault with its start and end, in milliseconds after the first leader was elected."""
 
     fault: Fault
     begin: int
     end: int | None = None
-    """When it is healed; None: when all faults are over."""
+    """When it is healed; None means at ``Plan.end``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """All that decides a run: the same plan gives the same run, event for event."""
+    """All inputs of a run. The same plan gives the same events."""
 
     options: LabOptions
     load: Load
     faults: tuple[PlannedFault, ...]
     end: int
-    """When all faults are over, in milliseconds; each of them begins before that."""
+    """When the remaining faults are healed, in milliseconds. Every fault starts before then."""
     broken: str | None = None
     """A rule that all servers break."""
     recovers: bool = True
-    """Whether the cluster is asked to recover in the end."""
+    """Whether the run ends by checking that the cluster recovers."""
 
     @property
     def seed(self) -> int:
-        """The seed of all chance."""
         assert self.options.seed is not None
         return self.options.seed
 
     def until(self, end: int) -> Plan:
-        """Return the same plan, but all faults are over at ``end``."""
+        """Return the plan shortened to ``end``, without the faults that start later."""
         begun = tuple(planned for planned in self.faults if planned.begin < end)
         return replace(self, end=end, faults=begun)
 
     def commands(self) -> Iterator[str]:
-        """Return what happens, line by line."""
+        """Yield the lines of the scenario."""
         if self.broken is not None:
             yield f"break {self.broken}"
         yield f"wait leader != 0 within {PATIENCE}"
@@ -95,19 +94,19 @@ class Plan:
             yield from _EXPECTED.splitlines()
 
     def _by_moment(self) -> list[tuple[int, tuple[str, ...]]]:
-        done: list[tuple[int, tuple[str, ...]]] = []
+        steps: list[tuple[int, tuple[str, ...]]] = []
         for planned in self.faults:
-            done.append((planned.begin, (planned.fault.command,)))
+            steps.append((planned.begin, (planned.fault.command,)))
             if planned.end is not None and planned.end < self.end:
-                done.append((planned.end, planned.fault.heals))
-        return sorted(done, key=lambda it: it[0])
+                steps.append((planned.end, planned.fault.heals))
+        return sorted(steps, key=lambda step: step[0])
 
     def first_line(self) -> str:
-        """Return the line that says how the scenario is run."""
+        """Return the scenario's ``#!`` line."""
         return first_line(replace(self.options, in_process=False))
 
     def scenario(self, shows: str, without: frozenset[int] = frozenset()) -> str:
-        """Return the file that repeats this run; ``shows`` says what goes wrong in it.
+        """Return the scenario file for this run, with ``shows`` as its opening comment.
 
         The lines whose numbers (from 1) are in ``without`` are left out.
         """
@@ -116,54 +115,54 @@ class Plan:
 
 
 def planned(seed: int, broken: str | None = None) -> Plan:
-    """Return what happens in the run of a seed."""
-    chance = random.Random(f"plan {seed}")  # noqa: S311 - no secrecy
+    """Return the plan of a seed."""
+    rng = random.Random(f"plan {seed}")  # noqa: S311 - not for secrets
     options = LabOptions(
-        servers=chance.choice((2, 3, 3, 3, 4, 5, 5, 5)),
-        delay=chance.choice((0.005, 0.010, 0.020)),
+        servers=rng.choice((2, 3, 3, 3, 4, 5, 5, 5)),
+        delay=rng.choice((0.005, 0.010, 0.020)),
         seed=seed,
-        pre_vote=chance.random() < 0.5,
-        check_quorum=chance.random() < 0.5,
-        snapshot_entries=chance.choice((10, 30, LabOptions().snapshot_entries)),
+        pre_vote=rng.random() < 0.5,
+        check_quorum=rng.random() < 0.5,
+        snapshot_entries=rng.choice((10, 30, LabOptions().snapshot_entries)),
         in_process=True,
     )
     load = Load(
-        clients=chance.randint(1, 5),
-        mix=chance.choice((Mix(), Mix(40, 40, 20), Mix(20, 80, 0))),
-        keys=chance.randint(1, 3),
-        sessions=chance.randint(0, 3),
+        clients=rng.randint(1, 5),
+        mix=rng.choice((Mix(), Mix(40, 40, 20), Mix(20, 80, 0))),
+        keys=rng.randint(1, 3),
+        sessions=rng.randint(0, 3),
     )
     end = round(SECONDS * 1000)
-    return Plan(options, load, _faults(chance, options.servers, end), end, broken)
+    return Plan(options, load, _faults(rng, options.servers, end), end, broken)
 
 
-def _faults(chance: random.Random, servers: int, end: int) -> tuple[PlannedFault, ...]:
-    """Draw faults, each with its end."""
+def _faults(rng: random.Random, servers: int, end: int) -> tuple[PlannedFault, ...]:
+    """Draw the faults that start before ``end``, and the times at which they are healed."""
     founders = [ServerId(number) for number in range(1, servers + 1)]
-    chaos = Chaos(chance.getrandbits(32), CHAOS_KINDS, founders)
-    changes = _changes(chance, founders)
+    chaos = Chaos(rng.getrandbits(32), CHAOS_KINDS, founders)
+    changes = _changes(rng, founders)
     found: list[PlannedFault] = []
     now = 0
-    while (now := now + chance.randint(1, LONGEST_PAUSE_MS)) < end:
-        if chance.random() < MEMBERS_SHARE:
+    while (now := now + rng.randint(1, LONGEST_PAUSE_MS)) < end:
+        if rng.random() < MEMBERS_SHARE:
             found.append(PlannedFault(Fault(next(changes), ()), now))
             continue
         begun, healed = chaos.turn()
         if begun is not None:
             found.append(PlannedFault(begun, now))
-        for place, one in enumerate(found):
+        for index, one in enumerate(found):
             if one.fault is healed:
-                found[place] = replace(one, end=now)
+                found[index] = replace(one, end=now)
     return tuple(found)
 
 
-def _changes(chance: random.Random, founders: list[ServerId]) -> Iterator[str]:
-    """Yield changes of the members, and of who leads, for ever."""
+def _changes(rng: random.Random, founders: list[ServerId]) -> Iterator[str]:
+    """Yield an endless sequence of membership changes and leadership transfers."""
     members = list(founders)
     new = len(founders) + 1
     while True:
-        server = chance.choice(members)
-        what = chance.choice(("add", "replace", "remove", "transfer", "demote", "promote"))
+        server = rng.choice(members)
+        what = rng.choice(("add", "replace", "remove", "transfer", "demote", "promote"))
         if what in ("add", "replace") and new > len(founders) + MAX_NEW_SERVERS:
             what = "transfer"
         if what == "remove" and len(members) < 3:

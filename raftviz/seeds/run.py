@@ -1,4 +1,4 @@
-"""One run of a plan, in one process, with its judges."""
+"""Runs a seed's plan on the in-process backend, under the checkers, and totals the results."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from raftviz.seeds.plan import Plan, planned
 
 @dataclass(frozen=True, slots=True)
 class SeedResult:
-    """What came of a run."""
+    """The result of running one plan."""
 
     plan: Plan
     failure: Failure | None
@@ -24,25 +24,23 @@ class SeedResult:
     operations: int
     answered: int
     undecided: int
-    """Keys whose history nobody could judge."""
+    """The number of keys whose history the linearizability checker could not decide."""
     refused: frozenset[int]
-    """The lines whose commands were refused: they changed nothing."""
+    """The numbers of the lines whose commands were refused, and so had no effect."""
     faults: Counter[str]
-    """How often each kind began."""
+    """The number of injected faults of each kind."""
 
     @property
     def seed(self) -> int:
-        """The seed of the run."""
         return self.plan.seed
 
     def scenario(self) -> str:
-        """Return the file that repeats the run."""
+        """Return the scenario file that reproduces the failure."""
         assert self.failure is not None
         return self.plan.scenario(f"seed {self.seed}: {self.failure.text}", self.refused)
 
 
 def run(plan: Plan) -> SeedResult:
-    """Let a plan happen, and tell what came of it."""
     return asyncio.run(run_batch(plan.options, lambda lab: _play(plan, lab)))
 
 
@@ -70,7 +68,7 @@ async def _play(plan: Plan, lab: Lab) -> SeedResult:
 
 @dataclass(slots=True)
 class SeedTotals:
-    """Many outcomes, added up."""
+    """The totals of many runs."""
 
     seeds: int = 0
     events: int = 0
@@ -81,7 +79,6 @@ class SeedTotals:
     failures: list[SeedResult] = field(default_factory=list)
 
     def add(self, outcome: SeedResult) -> None:
-        """Count one run."""
         self.seeds += 1
         self.events += outcome.events
         self.operations += outcome.operations
@@ -92,7 +89,7 @@ class SeedTotals:
             self.failures.append(outcome)
 
     def merge(self, other: SeedTotals) -> None:
-        """Count all runs of another summary."""
+        """Add the totals of other runs."""
         self.seeds += other.seeds
         self.events += other.events
         self.operations += other.operations
@@ -102,30 +99,29 @@ class SeedTotals:
         self.failures += other.failures
 
     def lines(self, seconds: float) -> list[str]:
-        """Tell what was covered, in ``seconds`` of real time."""
+        """Return the report, for runs that took ``seconds`` of real time."""
         faults = ", ".join(f"{kind} {count:,}" for kind, count in self.faults.most_common())
-        told = [
+        lines = [
             f"{self.seeds:,} seeds, {self.events:,} events "
             f"({self.events / seconds:,.0f} a second), "
             f"{self.answered:,} of {self.operations:,} operations answered",
             f"faults: {faults or 'none'}",
         ]
         if self.undecided:
-            told.append(f"histories too long or too concurrent to be judged: {self.undecided:,}")
-        return told
+            lines.append(f"histories too long or too concurrent to check: {self.undecided:,}")
+        return lines
 
 
 @dataclass(frozen=True, slots=True)
 class SeedJob:
-    """What is done with each seed."""
+    """The job that a worker process runs for each seed."""
 
     broken: str | None = None
     """A rule that all servers break."""
 
     def summary(self) -> SeedTotals:
-        """Return a summary of nothing yet."""
+        """Return empty totals."""
         return SeedTotals()
 
     def run(self, seed: int) -> SeedResult:
-        """Run one seed."""
         return run(planned(seed, self.broken))

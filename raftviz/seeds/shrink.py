@@ -1,6 +1,6 @@
-"""From a run that fails to the smallest one found that fails alike.
+"""Shrinks a failing plan to a smaller one that fails for the same reason.
 
-First goes whatever comes after the failure, then faults (Zeller's ddmin), then time, then clients.
+It removes, in order: everything after the failure, faults (Zeller's ddmin), time, and client load.
 """
 
 from __future__ import annotations
@@ -14,42 +14,42 @@ from raftviz.script.parser import ScriptError
 from raftviz.seeds.plan import Plan
 from raftviz.seeds.run import SeedResult, run
 
-MOST_RUNS, MOST_EVENTS = 150, 500_000
-"""Of all runs together. Then what has been reached is good enough."""
-SHORTEST = 50
-"""Milliseconds: a run is not made shorter by less."""
+MAX_RUNS, MAX_EVENTS = 150, 500_000
+"""The budget for all attempts together. When it is spent, the best plan so far is returned."""
+MIN_STEP_MS = 50
+"""The smallest amount by which a plan is shortened."""
 
 
-def shrink(outcome: SeedResult, again: Callable[[Plan], SeedResult] = run) -> SeedResult:
+def shrink(outcome: SeedResult, run_plan: Callable[[Plan], SeedResult] = run) -> SeedResult:
     """Return the outcome of a smaller plan that fails for the same reason."""
-    return _Shrinker(outcome, again).shrink()
+    return _Shrinker(outcome, run_plan).shrink()
 
 
 class _Shrinker:
-    def __init__(self, outcome: SeedResult, again: Callable[[Plan], SeedResult]) -> None:
+    def __init__(self, outcome: SeedResult, run_plan: Callable[[Plan], SeedResult]) -> None:
         assert outcome.failure is not None
         self._best = outcome
         self._what = outcome.failure.what
-        self._again = again
-        self._runs_left, self._events_left = MOST_RUNS, MOST_EVENTS
+        self._run_plan = run_plan
+        self._runs_left, self._events_left = MAX_RUNS, MAX_EVENTS
 
     def shrink(self) -> SeedResult:
         self._fails(replace(self._best.plan, recovers=False))
         self._shorten()
         self._drop_faults()
         self._shorten()
-        self._ask_less()
+        self._reduce_load()
         return self._best
 
     def _fails(self, plan: Plan) -> bool:
-        """Run a smaller plan; if it fails alike, it is the best one from now on."""
+        """Run a plan. If it fails for the same reason, keep it as the best and return True."""
         if self._runs_left <= 0 or self._events_left <= 0:
             return False
         self._runs_left -= 1
         try:
-            outcome = self._again(plan)
+            outcome = self._run_plan(plan)
         except ScriptError:
-            return False  # what is left of it names a server that is no longer added
+            return False  # the plan names a server whose ``add`` was removed
         self._events_left -= outcome.events
         if outcome.failure is None or outcome.failure.what != self._what:
             return False
@@ -57,9 +57,9 @@ class _Shrinker:
         return True
 
     def _shorten(self) -> None:
-        """End the faults sooner, by halves."""
+        """Move the plan's end earlier, halving the step each time the failure disappears."""
         step = self._best.plan.end // 2
-        while step >= SHORTEST:
+        while step >= MIN_STEP_MS:
             end = self._best.plan.end - step
             if end <= 0 or not self._fails(self._best.plan.until(end)):
                 step //= 2
@@ -70,14 +70,14 @@ class _Shrinker:
             lambda kept: self._fails(replace(self._best.plan, faults=tuple(kept))),
         )
 
-    def _ask_less(self) -> None:
-        """Let clients do less, as long as it is enough."""
+    def _reduce_load(self) -> None:
+        """Reduce the client load as far as the failure persists."""
         load = self._best.plan.load
         for smaller in (replace(load, sessions=0), replace(load, keys=1)):
-            self._loads(smaller)
+            self._fails_under(smaller)
         for clients in range(1, self._best.plan.load.clients):
-            if self._loads(replace(self._best.plan.load, clients=clients)):
+            if self._fails_under(replace(self._best.plan.load, clients=clients)):
                 return
 
-    def _loads(self, load: Load) -> bool:
+    def _fails_under(self, load: Load) -> bool:
         return load != self._best.plan.load and self._fails(replace(self._best.plan, load=load))

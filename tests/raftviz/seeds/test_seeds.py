@@ -1,4 +1,4 @@
-"""Whole clusters under faults and load: they keep their promises, and a broken one is noticed."""
+"""Whole clusters under faults and load: they keep their invariants, and a broken one is noticed."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def test_every_plan_and_its_first_part_is_a_scenario() -> None:
 
 
 @pytest.mark.parametrize("seed", range(1, 4))
-def test_a_cluster_keeps_its_promises_whatever_goes_wrong(seed: int) -> None:
+def test_a_cluster_keeps_its_invariants_under_faults(seed: int) -> None:
     outcome = SeedJob().run(seed)
     assert outcome.failure is None, outcome.scenario()
     assert outcome.undecided == 0
@@ -46,7 +46,7 @@ def test_a_cluster_keeps_its_promises_whatever_goes_wrong(seed: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("block", range(10))
-def test_many_clusters_keep_their_promises(block: int) -> None:
+def test_many_clusters_keep_their_invariants(block: int) -> None:
     for seed in range(1000 + 30 * block, 1030 + 30 * block):
         outcome = SeedJob().run(seed)
         assert outcome.failure is None, outcome.scenario()
