@@ -1,1 +1,4 @@
-"""The laboratory process: servers, network, clock (design §3). Knows no screen."""
+"""How does a cluster run, deterministically and under faults?
+
+A lab supervises the servers and owns their network and clock. It has no user interface.
+"""

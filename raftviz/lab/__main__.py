@@ -1,11 +1,11 @@
-"""The laboratory process: ``python -m raftviz.lab``, started by ``LabClient.spawn``.
+"""The lab process: ``python -m raftviz.lab``, started by ``LabClient.spawn``.
 
-Its options come as one JSON line on standard input, or from whoever forked it. An argument says how
-many bytes follow that line: a pickled ``Sequel``, from which it goes on. Its last line of output
-says where viewers attach.
+It reads its options as one line of JSON from standard input, unless ``run_forked`` passes them. An
+optional argument gives the size of a pickled ``ForkRequest`` that follows that line; the lab then
+starts at a moment of a recording. The last line of output names the socket for viewers.
 
-It ends when standard input does, so that it cannot outlive whoever started it, and on SIGTERM,
-SIGINT and SIGHUP; it stops every server before that.
+The process exits on SIGTERM, SIGINT and SIGHUP, and at the end of standard input, so it cannot
+outlive its parent. It stops every server first.
 """
 
 import gc
@@ -20,37 +20,36 @@ from raft.process import streams
 
 
 def main(options: bytes | None) -> int:
-    """Run a laboratory and return the exit status."""
-    gc.disable()  # what is loaded is no garbage: to look for some takes a tenth of the time
+    """Run a lab and return the exit status."""
+    gc.disable()  # imports create no garbage, and looking for it takes a tenth of their time
     size = 0
     if options is None:
         options = sys.stdin.buffer.readline()
         size = int(sys.argv[1]) if sys.argv[1:] else 0
     from raftviz.lab.backends.zygote import Zygote
 
-    forks = Zygote.start()  # before there is a thread: those do not go well with a fork
+    zygote = Zygote.start()  # before any thread exists: forking a threaded process is unsafe
     fork_request = sys.stdin.buffer.read(size) if size else b""
-    if len(fork_request) < size:  # whoever started us has gone
-        forks.close()
+    if len(fork_request) < size:  # the parent has exited
+        zygote.close()
         return 1
-    # Before the rest is loaded: whoever started us may be gone before it is there.
-    threading.Thread(target=_end_with_owner, name="owner", daemon=True).start()
+    # Start this before the slow import, during which the parent may exit.
+    threading.Thread(target=_exit_with_parent, name="owner", daemon=True).start()
     from raftviz.lab.launch.daemon import run
 
     gc.freeze()
     gc.enable()
-    return run(options, forks, fork_request)
+    return run(options, zygote, fork_request)
 
 
-def _end_with_owner() -> None:
-    """Wait until whoever started us lets go of our standard input, and end as by a signal."""
+def _exit_with_parent() -> None:
+    """Wait until the parent closes standard input, then send SIGTERM to the main thread."""
     while os.read(0, 4096):
         pass
     signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGTERM)
 
 
-def live(options: bytes | None = None) -> NoReturn:
-    """Run a laboratory, and end this process."""
+def run_and_exit(options: bytes | None = None) -> NoReturn:
     status = 1
     try:
         status = main(options)
@@ -58,22 +57,22 @@ def live(options: bytes | None = None) -> NoReturn:
         traceback.print_exc()
     finally:
         sys.stderr.flush()
-        # All is in order, and its owner waits. Python would need longer to take itself apart than
-        # all else took.
+        # The lab has cleaned up and the parent is waiting. Interpreter shutdown would take longer
+        # than the whole cleanup.
         os._exit(status)
 
 
 def run_forked(options: bytes) -> NoReturn:
-    """Be the laboratory in a process that was just forked to run another program.
+    """Run the lab in a child process that was just forked, in place of its ``exec``.
 
-    For ``preexec_fn``: so a viewer's laboratory has at once what the viewer has loaded, and asyncio
-    takes care of it as of any process. The viewer must not have a thread yet.
+    This is meant as a ``preexec_fn``: the lab inherits the modules that the viewer has imported,
+    and asyncio manages it like any subprocess. The viewer must not have started a thread.
     """
-    # Among these is the pipe by which the viewer waits until the other program runs.
+    # This also closes the pipe on which the viewer waits for the ``exec``.
     streams.close_others()
     signal.set_wakeup_fd(-1)
-    live(options)
+    run_and_exit(options)
 
 
 if __name__ == "__main__":
-    live()
+    run_and_exit()

@@ -1,516 +1,284 @@
-"""A laboratory: what viewers attach to, whichever cluster is in it at the moment."""
+"""The lab: runs one cluster at a time and reports all of them in a single event stream.
+
+``Laboratory.execute`` handles ``begin`` and ``fork``, which replace the cluster. Every other
+command goes through ``ClusterRun.submit`` to ``Dispatcher.execute``.
+"""
 
 from __future__ import annotations
 
 import asyncio
-import math
-from bisect import bisect_right
 from collections.abc import Callable, Coroutine
-from contextlib import AbstractAsyncContextManager, suppress
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
-from raft.clock import VirtualClock, host_time
-from raft.deterministic.loop import until_idle
+from raft.clock import VirtualClock
 from raftviz.api.lab import Answer, RecordingError
 from raftviz.api.options import LabOptions
 from raftviz.commands import language
 from raftviz.commands.language import Begin, BeginCommand, CommandError, Fork, ForkOff
 from raftviz.lab.backends.base import Backend, ServerStartError, first_error
-from raftviz.lab.clock.clock import ClusterTime
 from raftviz.lab.cluster.stream import Stream
-from raftviz.lab.run import ClusterRun
+from raftviz.lab.replayer import Replayer
+from raftviz.lab.run import REPLACED, ClusterRun, EventCounter
 from raftviz.model.events import Warned
 from raftviz.model.text.events import unused_programs
 from raftviz.recording.chapters import Recorder
-from raftviz.recording.replay_plan import (
-    OTHER_PROGRAMS,
-    LoggedCommand,
-    ReplayPlan,
-    as_it_was,
-    too_late,
-)
-from raftviz.recording.verification import Verifier
+from raftviz.recording.replay_plan import OTHER_PROGRAMS, ReplayPlan
 
-REPLACED = "another cluster has taken the place of this one"
-UNREPEATABLE = "not all servers can be held: time is real, and this run cannot be repeated"
-NO_CLUSTER = "no cluster is there; begin starts one"
-FORKING = "the servers of a past moment are being made; `fork off` stops that"
-MILESTONE_EVENTS = 500
-PROGRESS_EVENTS = 250
-"""How many events lie between two words on how far it is."""
-NOT_FORKING = "no servers of a past moment are being made"
+NOT_REPRODUCIBLE = "not all servers run in lockstep: time is real, and this run cannot be repeated"
+NO_CLUSTER = "there is no cluster; begin starts one"
+FORK_IN_PROGRESS = "a fork is in progress; `fork off` cancels it"
+NO_FORK = "no fork is in progress"
 
 
 @dataclass(frozen=True, slots=True)
 class LabHandle:
-    """What a laboratory offers to whoever lets viewers in."""
+    """The parts of a running lab that are needed to serve viewers."""
 
     execute: Callable[[str], Coroutine[Any, Any, Answer]]
-    """Carries out one command, or a script."""
+    """Executes a command or a script."""
     stream: Stream
     tasks: asyncio.TaskGroup
+    """Tasks in this group end with the lab."""
     slow_down: Callable[[], None]
-    """To be called when a viewer is seconds behind."""
+    """Call this when a viewer is seconds behind the stream."""
 
 
-class Successor(Protocol):
-    """Makes the cluster of a past moment aside, so that the present is there until it is done."""
+class Forker(Protocol):
+    """Builds a fork in a second lab. The first lab stays intact until the fork is complete."""
 
-    async def succeed(self, past: ReplayPlan, rest: str) -> Answer:
-        """Make it, let it take the place of the one that is there, and carry out ``rest`` there."""
+    async def fork(self, plan: ReplayPlan, script: str) -> Answer:
+        """Replay ``plan`` in a second lab, switch the viewers to it, and run ``script`` there."""
 
-    def give_up(self) -> bool:
-        """Stop making it; tell whether it was not there yet."""
-
-
-Reception = Callable[[LabHandle], AbstractAsyncContextManager[None]]
+    def cancel_fork(self) -> bool:
+        """Cancel the fork in progress. Return False if there is none."""
 
 
 class Laboratory:
-    """One cluster after the other, in one stream of events."""
+    """Starts, replaces and stops clusters, and routes commands to the current one."""
 
     def __init__(
         self,
         options: LabOptions,
         secret: bytes,
-        processes: Backend,
-        pace: Callable[[float], object],
+        backend: Backend,
+        set_speed: Callable[[float], object],
+        forker: Forker,
         recorder: Recorder | None = None,
-        *,
-        successor: Successor | None = None,
         after: int = 0,
     ) -> None:
-        """Prepare it; ``pace`` is told how much faster than real time this machine runs.
+        """``set_speed`` sets the speed of simulated time, as a multiple of real time.
 
-        Its stream goes on behind event ``after``. Without a ``successor`` the cluster of a past
-        moment is made in the place of the present one.
+        The first event gets the sequence number ``after + 1``.
         """
+        self.on_advance: Callable[[], object] = lambda: None
+        """Called at each progress mark, and when a new cluster has started."""
         self._options = options
         self._secret = secret
-        self._processes = processes
-        self._pace = pace
+        self._backend = backend
+        self._set_speed = set_speed
+        self._forker = forker
         self._stream = Stream(VirtualClock(rate=0.0))
         self._stream.recorder = recorder
         self._stream.sequence = after
-        self._successor = successor
-        self.progress: Callable[[float], object] = lambda share: None
-        """Called now and then while what was happens once more, with how much of it is done."""
-        processes.warn = self.warn
+        self._events = EventCounter(self._stream)
+        backend.warn = self.warn
         self._run: ClusterRun | None = None
-        self._verifier = Verifier()
-        self._life: asyncio.Task[None] | None = None
-        self._commands: set[asyncio.Task[Answer]] = set()
-        """Those that are being carried out on the cluster that is there."""
-        self._orders: list[LoggedCommand] = []
-        """All that was given since that cluster began: commands and whole scripts ..."""
-        self._lines: list[LoggedCommand] = []
-        """... and each command of it by itself."""
-        self._before = 0
-        """The number of the last event before that."""
-        self._uncounted: list[int] = []
-        """The events since then that are no part of its story."""
-        self.milestones: list[float] = []
-        """The machine's time after each ``MILESTONE_EVENTS`` of that cluster."""
-        self.passed: Callable[[], object] = lambda: None
-        """Called at each of them, and when another cluster has begun."""
-        self._stream.after_event.add(self._count)
-        self._beginning = asyncio.Lock()
-        self._forking = False
-        """The successor is at work."""
-        self._over = False
-        """No other cluster may begin."""
-        self._broken: asyncio.Future[None]
-        """Fails when a cluster does that ran."""
+        """The current cluster, once all its servers are up."""
+        self._run_task: asyncio.Task[None] | None = None
+        self._replayer: Replayer | None = None
+        self._replacing = asyncio.Lock()
+        """Held while ``begin`` or ``fork`` replaces the cluster."""
+        self._is_forking = False
+        self._is_closing = False
+        self._failed: asyncio.Future[None]
+        """Gets the exception of a cluster that crashes after its start."""
 
-    async def live(self, reception: Reception, past: ReplayPlan | None = None) -> None:
-        """Run until cancelled, and stop every server before returning.
+    async def run(self, options: LabOptions, on_ready: Callable[[LabHandle], object]) -> None:
+        """Start a cluster with ``options``, call ``on_ready``, and run until cancelled.
 
-        With a ``past`` the first cluster begins as that did; ``repeat`` leads it to its moment.
-        ``reception`` lets viewers in for as long as its context lasts. Raises ServerStartError if
-        a server of the first cluster does not come up, and what ``reception`` raises.
+        Stops every server before returning. Raises ServerStartError if a server of this first
+        cluster does not start.
         """
         loop = asyncio.get_running_loop()
-        self._broken = loop.create_future()
+        self._failed = loop.create_future()
         if self._stream.recorder is not None:
-            # After the event that is being told.
+            # The recorder warns while it stores an event; the warning must follow that event.
             self._stream.recorder.warn = lambda text: loop.call_soon(self.warn, text)
         async with asyncio.TaskGroup() as tasks:
             try:
-                await self._start(self._options if past is None else past.options)
-                async with reception(LabHandle(self.execute, self._stream, tasks, self.slow_down)):
-                    self._warn()
-                    await self._broken
+                await self._start_cluster(options)
+                on_ready(LabHandle(self.execute, self._stream, tasks, self.slow_down))
+                self._warn_about_options()
+                await self._failed
             finally:
-                self._over = True
-                self._give_up()  # a fork may have hours to repeat
-                async with self._beginning:  # or the cluster that begins would outlast this
-                    # How all of it is taken down is no part of what is recorded.
+                self._is_closing = True
+                self._cancel_commands()  # a replay may have hours left
+                async with self._replacing:  # or a cluster that is starting would outlive the lab
+                    # The shutdown is not recorded.
                     recorder, self._stream.recorder = self._stream.recorder, None
-                    await self._end()
+                    await self._stop_cluster()
                 if recorder is not None:
                     recorder.close()
 
+    @property
+    def replayer(self) -> Replayer | None:
+        """The current cluster's replayer, or None if no cluster is running."""
+        return None if self._run is None else self._replayer
+
     def slow_down(self) -> None:
-        """Let a viewer that is behind catch up."""
+        """Slow the cluster down so that a lagging viewer can catch up."""
         if self._run is not None:
-            self._outside_the_story(self._run.slow_down)
+            with self._events.excluding():
+                self._run.slow_down()
 
     def warn(self, text: str) -> None:
-        """Tell of something that befell the laboratory, and not its cluster."""
-        self._outside_the_story(lambda: self._stream.emit(Warned(text)))
+        """Emit a warning about the lab itself, which a replay will not repeat."""
+        with self._events.excluding():
+            self._stream.emit(Warned(text))
 
-    def _outside_the_story(self, do: Callable[[], None]) -> None:
-        """Do something whose events will not come again in a fork, and so do not count."""
-        first = self._stream.sequence + 1
-        self._stream.after_event.discard(self._count)
-        do()
-        self._stream.after_event.add(self._count)
-        self._uncounted += range(first, self._stream.sequence + 1)
+    def renumber(self, by: int) -> None:
+        """Add ``by`` to all sequence numbers so far, so that they continue another stream."""
+        self._events.renumber(by)
+        self._stream.renumber(by)
 
-    @property
-    def _events(self) -> int:
-        """How many there were in the story of this cluster."""
-        return self._stream.sequence - self._before - len(self._uncounted)
+    async def execute(self, text: str) -> Answer:
+        """Execute a command or a script. The first line may be ``begin`` or ``fork``."""
+        opening, script = _split_opening(text)
+        if isinstance(opening, ForkOff):
+            is_cancelled = self._is_forking and self._forker.cancel_fork()
+            return Answer(is_cancelled, "the fork is cancelled" if is_cancelled else NO_FORK)
+        if self._is_forking:
+            return Answer(False, FORK_IN_PROGRESS)
+        if opening is not None:
+            async with self._replacing:
+                if self._is_closing:
+                    return Answer(False, NO_CLUSTER)
+                if isinstance(opening, Fork):
+                    return await self._fork(opening, script)
+                answer = await self._begin(opening)
+            if not answer.ok or not script:
+                return answer
+        if self._replacing.locked():  # the command was meant for the previous cluster
+            return Answer(False, REPLACED)
+        return Answer(False, NO_CLUSTER) if self._run is None else await self._run.submit(script)
 
-    # --- One cluster after the other ---------------------------------------------------------
+    # --- Starting and stopping clusters ------------------------------------------------------
 
-    async def _start(self, options: LabOptions) -> None:
-        """Start a cluster. Raises ServerStartError."""
-        self._orders, self._lines, self._before = [], [], self._stream.sequence
-        self.milestones, self._uncounted = [], []
+    async def _start_cluster(self, options: LabOptions) -> None:
+        """Start a cluster and wait until its servers are up. Raises ServerStartError."""
         self._stream.before_event.clear()
-        self._verifier = Verifier()
-        self._stream.before_event.add(self._verifier.on_event)
+        self._events = EventCounter(self._stream)
         run = ClusterRun(
-            options, self._secret, self._processes, self._stream, self._pace, self._note
+            options, self._secret, self._backend, self._stream, self._set_speed, self._events
         )
-        self._life = life = asyncio.get_running_loop().create_task(run.live())
-        started: set[asyncio.Future[Any]] = {life, run.dispatcher}
+        if self._replayer is not None:
+            self._replayer.close()
+        self._replayer = Replayer(run, self._advanced)
+        self._run_task = task = asyncio.get_running_loop().create_task(run.run())
+        started: set[asyncio.Future[Any]] = {task, run.dispatcher}
         await asyncio.wait(started, return_when=asyncio.FIRST_COMPLETED)
-        if life.done() and (error := life.exception()) is not None:
+        if task.done() and (error := task.exception()) is not None:
             raise first_error(error)
-        life.add_done_callback(self._note_end)
+        task.add_done_callback(self._on_cluster_exit)
         self._run = run
-        self.passed()
+        self._advanced()
 
-    def _count(self) -> None:
-        if self._events >= (len(self.milestones) + 1) * MILESTONE_EVENTS:
-            self.milestones.append(host_time())
-            self.passed()
+    def _advanced(self) -> None:
+        self.on_advance()
 
-    def _warn(self) -> None:
-        """Say what viewers should know of this laboratory."""
+    def _warn_about_options(self) -> None:
         if self._options.real_time:
-            self._stream.emit(Warned(UNREPEATABLE))
+            self._stream.emit(Warned(NOT_REPRODUCIBLE))
         for text in unused_programs(self._stream.view):
             self.warn(text)
 
-    def _note_end(self, life: asyncio.Task[None]) -> None:
-        if not life.cancelled() and not self._broken.done():
-            self._broken.set_exception(life.exception() or RuntimeError("the cluster ended"))
+    def _on_cluster_exit(self, task: asyncio.Task[None]) -> None:
+        if not task.cancelled() and not self._failed.done():
+            self._failed.set_exception(task.exception() or RuntimeError("the cluster ended"))
 
-    async def _end(self) -> None:
-        """End the cluster that is there, and all that is being done on it."""
+    async def _stop_cluster(self) -> None:
+        """Stop the current cluster and its commands in flight."""
         if self._run is not None:
             self._run.time.resume_simulation()
-        ending: set[asyncio.Task[Any]] = self._give_up()
-        if self._life is not None:
-            self._life.cancel()
-            ending.add(self._life)
-        self._run = self._life = None
-        if ending:
-            await asyncio.wait(ending)
+        stopping = self._cancel_commands()
+        if self._run_task is not None:
+            self._run_task.cancel()
+            stopping.add(self._run_task)
+        self._run = self._run_task = None
+        if stopping:
+            await asyncio.wait(stopping)
 
-    def _give_up(self) -> set[asyncio.Task[Any]]:
-        """Cancel all that is being done on the cluster that is there; return it."""
-        for task in self._commands:
+    def _cancel_commands(self) -> set[asyncio.Task[Any]]:
+        """Cancel the commands in flight and return their tasks."""
+        tasks = set() if self._run is None else set(self._run.in_flight)
+        for task in tasks:
             task.cancel()
-        return {*self._commands}
-
-    async def _replace(self, options: LabOptions) -> Answer:
-        """Let another cluster take the place of the one that is there."""
-        if self._options.directory is not None:
-            return Answer(False, f"it would lose the data in {self._options.directory.value}")
-        with self._stream.discarding():
-            await self._end()
-        try:
-            self._processes.renew(options)
-            await self._start(options)
-        except (ServerStartError, OSError) as error:
-            return Answer(False, str(error))
-        self._warn()
-        return Answer(True, f"a new cluster of {options.servers}, seed {options.seed}")
+        return tasks
 
     async def _begin(self, begin: Begin) -> Answer:
         try:
-            return await self._replace(replace(self._options, **begin.settings))
-        except ValueError as error:
+            options = replace(self._options, **begin.settings)
+            self._check_data_is_temporary()
+            with self._stream.discarding():
+                await self._stop_cluster()
+            self._backend.renew(options)
+            await self._start_cluster(options)
+        except (ValueError, ServerStartError, OSError) as error:
             return Answer(False, str(error))
+        self._warn_about_options()
+        return Answer(True, f"a new cluster of {options.servers}, seed {options.seed}")
 
-    # --- What was, once more -----------------------------------------------------------------
-
-    async def _fork(self, fork: Fork, rest: str) -> Answer:
-        """Begin again, and let all happen once more that happened up to a moment."""
-        if self._run is None:
-            return Answer(False, NO_CLUSTER)
-        try:
-            past = self._past(self._run, fork)
-        except (ValueError, RecordingError) as error:
-            return Answer(False, str(error))
-        if self._successor is not None:
-            self._forking = True
-            try:
-                return await self._successor.succeed(past, rest)
-            finally:
-                self._forking = False
-        with self._stream.listener_muted():
-            answer = await self._replace(past.options)
-            return await self.repeat(past) if answer.ok else answer
-
-    def _past(self, run: ClusterRun, fork: Fork) -> ReplayPlan:
-        """Return what led to the moment that is meant. Raises ValueError and RecordingError."""
-        if self._options.real_time:
-            raise ValueError(UNREPEATABLE)
+    def _check_data_is_temporary(self) -> None:
+        """Raise ValueError if the user asked to keep the servers' data."""
         if self._options.directory is not None:
             raise ValueError(f"it would lose the data in {self._options.directory.value}")
-        if 0 < fork.event <= self._before and (recorder := self._stream.recorder) is not None:
-            return self._earlier(recorder, fork)
-        event = (
-            fork.event - self._before - bisect_right(self._uncounted, fork.event)
-            if fork.event
-            else None
-        )
-        if event is not None and not 0 < event <= self._events:
-            raise ValueError(f"event {fork.event} is not one of this cluster's")
-        return self._known(run).up_to(fork.time, event).changed(fork)
 
-    def _earlier(self, recorder: Recorder, fork: Fork) -> ReplayPlan:
-        """Return what led to a moment of a cluster before this one, for servers such as ours."""
-        past, ours = ReplayPlan.recorded(recorder.chapters, fork), self._options
-        if past.programs != ours.own_programs:
+    # --- Forks -------------------------------------------------------------------------------
+
+    async def _fork(self, fork: Fork, script: str) -> Answer:
+        try:
+            plan = self._plan_for(fork)
+        except (ValueError, RecordingError) as error:
+            return Answer(False, str(error))
+        self._is_forking = True
+        try:
+            return await self._forker.fork(plan, script)
+        finally:
+            self._is_forking = False
+
+    def _plan_for(self, fork: Fork) -> ReplayPlan:
+        """Return the plan that ``fork`` asks for. Raises ValueError and RecordingError."""
+        if self.replayer is None:
+            raise ValueError(NO_CLUSTER)
+        if self._options.real_time:
+            raise ValueError(NOT_REPRODUCIBLE)
+        self._check_data_is_temporary()
+        if 0 < fork.event <= self._events.start and (recorder := self._stream.recorder) is not None:
+            return self._recorded_plan_for(fork, recorder)
+        event = self._events.count_at(fork.event) if fork.event else None
+        if event is not None and not 0 < event <= self._events.count:
+            raise ValueError(f"event {fork.event} is not one of this cluster's")
+        return self.replayer.plan.up_to(fork.time, event).changed(fork)
+
+    def _recorded_plan_for(self, fork: Fork, recorder: Recorder) -> ReplayPlan:
+        """Return the plan for a fork of an earlier cluster, adapted to this lab's backend."""
+        plan, own = ReplayPlan.recorded(recorder.chapters, fork), self._options
+        if plan.programs != own.own_programs:
             raise ValueError(OTHER_PROGRAMS)
         options = replace(
-            past.options, in_process=ours.in_process, record=ours.record, programs=ours.programs
+            plan.options, in_process=own.in_process, record=own.record, programs=own.programs
         )
-        return replace(past, options=options).changed(fork)
-
-    def _known(self, run: ClusterRun) -> ReplayPlan:
-        return ReplayPlan(
-            run.options, tuple(self._orders), tuple(self._lines), run.time.clock.now()
-        )
-
-    @property
-    def past(self) -> ReplayPlan | None:
-        """What led to the present; None if that cannot happen once more."""
-        if self._run is None or self._options.real_time or self._options.directory is not None:
-            return None
-        return self._known(self._run)
-
-    def is_before(self, past: ReplayPlan) -> bool:
-        """Tell whether all that happened here is the beginning of a past, so that it can go on."""
-        run, recorder, given = self._run, self._stream.recorder, len(self._orders)
-        if run is None or run.options != past.options:
-            return False
-        if past.options.record is not None and recorder is not None and recorder.has_forgotten:
-            return False  # the file must get all of it
-        mine, wanted = (
-            [(order.simulated_time, order.text) for order in orders[:given]]
-            for orders in (self._orders, past.submissions)
-        )
-        clock, events = run.time.clock, self._events
-        return (
-            mine == wanted
-            and all(order.simulated_time >= clock.host_time() for order in past.submissions[given:])
-            and (clock.now() <= past.time if past.event is None else events < past.event)
-            and (past.added is None or clock.now() < past.added[0])
-            and (past.trace is None or self._verifier.is_prefix_of(past.trace))
-        )
-
-    def renumber(self, by: int) -> None:
-        """Raise the numbers of all events so far: they will follow those of another stream."""
-        self._before += by
-        self._uncounted = [number + by for number in self._uncounted]
-        self._stream.renumber(by)
-
-    async def approach(self, past: ReplayPlan, moment: float) -> None:
-        """Let a past happen up to a moment of the machine's time, but not the commands of it."""
-        assert self._run is not None
-        with self._run.time.full_speed():
-            await self._give_again(past, moment)
-            await _machine_reaches(moment)
-            await until_idle(last=True)
-
-    async def _give_again(self, past: ReplayPlan, before: float = math.inf) -> None:
-        """Give the commands of a past that were not given yet, each at its moment."""
-        for order in past.submissions[len(self._orders) :]:
-            if order.simulated_time < before:
-                await _machine_reaches(order.simulated_time)
-                await until_idle(last=True)
-                self._give(order.text)
-
-    async def repeat(self, past: ReplayPlan) -> Answer:
-        """Lead a cluster that is before a moment of the past there, and let time stand still.
-
-        A replay of a recording fails as soon as it diverges from the recorded trace.
-        """
-        assert self._run is not None
-        replay = self._do(self._repeat(self._run, past))
-        if past.trace is None:
-            return await _answer(replay)
-        diverged: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        with self._verifier.checking(past.trace, diverged) as check:
-            await asyncio.wait((replay, diverged), return_when=asyncio.FIRST_COMPLETED)
-        if diverged.done():
-            replay.cancel()
-        answer = await _answer(replay)
-        if (answer.ok or diverged.done()) and (divergence := check.finish()):
-            return Answer(False, past.trace.explain(divergence))
-        return answer
-
-    async def _repeat(self, run: ClusterRun, past: ReplayPlan) -> Answer:
-        loop, time = asyncio.get_running_loop(), run.time
-        reached: asyncio.Future[None] = loop.create_future()
-        if past.event is None:
-            reached = loop.create_task(time.until(past.time))
-
-        def look() -> None:
-            events = self._events
-            if not reached.done() and past.event is not None and events >= past.event:
-                reached.set_result(None)
-            if events % PROGRESS_EVENTS == 0:
-                self.progress(past.share(events, time.clock.now()))
-
-        self._stream.after_event.add(look)
-        look()  # no moment is earlier than when all servers have started
-        added = loop.create_task(self._add(run, past))
-        try:
-            with time.full_speed():
-                await self._give_again(past)
-                await self._go_on_until(reached, time)
-        finally:
-            self._stream.after_event.discard(look)
-            reached.cancel()
-            added.cancel()
-        if past.added is not None and not time.clock.has_reached(past.added[0]):
-            return Answer(False, too_late(past.added[0], time.clock.now()))
-        if added.done() and not added.cancelled() and (refused := added.result()):
-            return Answer(False, refused)
-        return Answer(True, as_it_was(time.clock.now()))
-
-    async def _go_on_until(self, reached: asyncio.Future[None], time: ClusterTime) -> None:
-        """Let time, and the commands that are under way, go on; then let time stand still."""
-        while True:
-            await until_idle(last=True)  # what else there is at a moment belongs to it
-            under_way = self._commands - {asyncio.current_task()}
-            if time.frozen and not under_way:
-                return
-            if time.frozen:  # a script may let it run again
-                runs = asyncio.create_task(time.until_running())
-                try:
-                    await asyncio.wait({runs, *under_way}, return_when=asyncio.FIRST_COMPLETED)
-                finally:
-                    runs.cancel()
-            elif reached.done():
-                # As an order, so that another fork repeats it; as a script it ends any other.
-                await _answer(self._give("freeze\n" if under_way else "freeze"))
-                return
-            else:
-                await time.wait_while_running(reached)
-
-    async def _add(self, run: ClusterRun, past: ReplayPlan) -> str:
-        """Give the command that was not given then; return why it was refused, if it was."""
-        if past.added is None:
-            return ""
-        moment, text = past.added
-        await run.time.until(moment)
-        answer = await self._carry_out(text)
-        return "" if answer.ok else f"{text}: {answer.text}"
-
-    # --- Commands ----------------------------------------------------------------------------
-
-    async def execute(self, text: str) -> Answer:
-        """Carry out a command, or a script; either may begin with another cluster."""
-        opening, rest = _opening(text)
-        if isinstance(opening, ForkOff):
-            return self._stop_fork()
-        if self._forking:
-            return Answer(False, FORKING)
-        if opening is not None:
-            async with self._beginning:
-                if self._over:
-                    return Answer(False, NO_CLUSTER)
-                if isinstance(opening, Begin):
-                    answer = await self._begin(opening)
-                else:
-                    answer = await self._fork(opening, rest)
-            if not answer.ok or not rest or (isinstance(opening, Fork) and self._successor):
-                return answer
-        if self._beginning.locked():  # it was meant for the cluster that was there
-            return Answer(False, REPLACED)
-        return await self._carry_out(rest)
-
-    def _stop_fork(self) -> Answer:
-        """Stop making the cluster of a past moment: whoever wanted it hears of it, too."""
-        if self._successor is None or not self._forking or not self._successor.give_up():
-            return Answer(False, NOT_FORKING)
-        return Answer(True, "all is as it was")
-
-    async def _carry_out(self, text: str) -> Answer:
-        """Carry out a command, or a script, on the cluster that is there."""
-        if self._run is None:
-            return Answer(False, NO_CLUSTER)
-        return await _answer(self._do(self._give_at_rest(text)))
-
-    async def _give_at_rest(self, text: str) -> Answer:
-        await until_idle(last=True)  # at no other point of a moment could it be given again
-        return await _answer(self._give(text))
-
-    def _give(self, text: str) -> asyncio.Task[Answer]:
-        assert self._run is not None
-        self._orders.append(self._order(0, text))
-        return self._do(self._run.dispatcher.result().execute(text))
-
-    def _note(self, number: int, text: str) -> None:
-        """Take note of a command that is about to be carried out."""
-        self._lines.append(self._order(number, text))
-
-    def _order(self, number: int, text: str) -> LoggedCommand:
-        after = self._events
-        leader = self._stream.view.leader or 0
-        return LoggedCommand(host_time(), self._stream.now, after, number, text, leader)
-
-    def _do(self, work: Coroutine[Any, Any, Answer]) -> asyncio.Task[Answer]:
-        """Do something for as long as the cluster is there."""
-        doing = asyncio.get_running_loop().create_task(work)
-        self._commands.add(doing)
-        doing.add_done_callback(self._commands.discard)
-        return doing
+        return replace(plan, options=options).changed(fork)
 
 
-async def _answer(doing: asyncio.Task[Answer]) -> Answer:
-    """Return how a command went. Whoever no longer waits for it does not stop it in the middle."""
-    await asyncio.wait({doing})
-    return Answer(False, REPLACED) if doing.cancelled() else doing.result()
-
-
-async def _machine_reaches(moment: float) -> None:
-    """Wait until a moment of the machine's time: exactly, which ``sleep`` is not."""
-    loop = asyncio.get_running_loop()
-    reached = loop.create_future()
-    alarm = loop.call_at(moment, reached.set_result, None)
-    try:
-        await reached
-    finally:
-        alarm.cancel()
-
-
-def _opening(text: str) -> tuple[BeginCommand | None, str]:
-    """Return the command for another cluster that a script opens with, and what is left of it."""
+def _split_opening(text: str) -> tuple[BeginCommand | None, str]:
+    """Split a script into its opening ``begin`` or ``fork``, if it has one, and the rest."""
     lines = text.split("\n")
-    opening = next((place for place, line in enumerate(lines) if not language.is_blank(line)), 0)
+    first = next((index for index, line in enumerate(lines) if not language.is_blank(line)), 0)
     with suppress(CommandError):
-        command = language.parse(lines[opening])
+        command = language.parse(lines[first])
         if isinstance(command, BeginCommand):
-            return command, "\n".join(lines[opening + 1 :])
+            return command, "\n".join(lines[first + 1 :])
     return None, text

@@ -1,15 +1,20 @@
-"""One cluster of a laboratory, from its first server's start to its last one's end."""
+"""One cluster of a lab, from the start of its servers to their exit, and the commands run on it."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from bisect import bisect_right
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import contextmanager
+from typing import Any
 
 from raft.client.handle import Raft
-from raft.clock import VirtualClock
+from raft.clock import VirtualClock, host_time
 from raft.core.messages import ServerId
+from raft.deterministic.loop import until_idle
 from raft.transport import Identity
 from raft.wire.frames import SetClock
+from raftviz.api.lab import Answer
 from raftviz.api.options import CLUSTER, LabOptions, started_event
 from raftviz.lab.backends.base import Backend
 from raftviz.lab.clock.clock import ClusterTime
@@ -21,56 +26,99 @@ from raftviz.lab.cluster.supervisor import Cluster
 from raftviz.lab.commands.dispatch import Dispatcher
 from raftviz.lab.network.fabric import Fabric
 from raftviz.model.events import ClockChanged, LinkChanged, RuleBroken, Warned
+from raftviz.recording.replay_plan import LoggedCommand
+
+REPLACED = "the cluster was replaced by another one"
+
+
+class EventCounter:
+    """Counts those events of one cluster that a replay will emit again.
+
+    Sequence numbers continue across clusters and include the lab's own warnings, so they differ
+    between a run and its replay. The count is the same in both.
+    """
+
+    def __init__(self, stream: Stream) -> None:
+        self.start = stream.sequence
+        """The sequence number of the last event before this cluster."""
+        self._stream = stream
+        self._excluded: list[int] = []
+        self._excluding_after: int | None = None
+
+    @property
+    def count(self) -> int:
+        """The number of events counted so far."""
+        last = self._stream.sequence if self._excluding_after is None else self._excluding_after
+        return last - self.start - len(self._excluded)
+
+    def count_at(self, sequence: int) -> int:
+        """Return the count right after the event with this sequence number."""
+        return sequence - self.start - bisect_right(self._excluded, sequence)
+
+    @contextmanager
+    def excluding(self) -> Iterator[None]:
+        """Do not count the events emitted in this context: a replay will not emit them."""
+        self._excluding_after = last = self._stream.sequence
+        try:
+            yield
+        finally:
+            self._excluding_after = None
+            self._excluded += range(last + 1, self._stream.sequence + 1)
+
+    def renumber(self, by: int) -> None:
+        """Account for ``Stream.renumber``."""
+        self.start += by
+        self._excluded = [sequence + by for sequence in self._excluded]
 
 
 class ClusterRun:
-    """The parts that a laboratory has for one cluster, put together."""
+    """Assembles the clock, network, servers and clients of one cluster, and logs its commands."""
 
     def __init__(
         self,
         options: LabOptions,
         secret: bytes,
-        processes: Backend,
+        backend: Backend,
         stream: Stream,
-        pace: Callable[[float], object],
-        note: Callable[[int, str], object],
+        set_speed: Callable[[float], object],
+        events: EventCounter,
     ) -> None:
-        """Put them together; ``pace`` is told how much faster than real time this machine runs.
-
-        ``note`` gets the number and the text of each command before it is carried out.
-        """
-        assert options.seed is not None, "chance is decided before anything begins"
+        """``set_speed`` sets the speed of simulated time, as a multiple of real time."""
+        assert options.seed is not None, "the seed is chosen before a cluster starts"
         self.dispatcher: asyncio.Future[Dispatcher] = asyncio.get_running_loop().create_future()
-        """Carries out commands, once all servers are up."""
+        """Resolved when all servers are up."""
         self.options = options
-        self._note = note
+        self.stream = stream
+        self.events = events
+        self.submissions: list[LoggedCommand] = []
+        """Every command and script, as it was submitted."""
+        self.lines: list[LoggedCommand] = []
+        """Every single command, including the lines of scripts."""
+        self.in_flight: set[asyncio.Task[Answer]] = set()
+        """The tasks of unfinished commands and replays. The lab cancels them with the cluster."""
         self._secret = secret
-        self._processes = processes
+        self._backend = backend
         self._servers = tuple(map(ServerId, range(1, options.servers + 1)))
-        self._seed = options.seed
         clock = VirtualClock(rate=0.0)
         clock.bind_to_host()
-        self.time = ClusterTime(clock, pace)
-        self._stream = stream
+        self.time = ClusterTime(clock, set_speed)
         stream.clock = clock
-        self._fabric = Fabric(self._servers, options.delay, clock, self._stream.emit, self._seed)
+        self._fabric = Fabric(self._servers, options.delay, clock, stream.emit, options.seed)
 
-    async def live(self) -> None:
+    async def run(self) -> None:
         """Run until cancelled, and stop every server before returning.
 
-        Raises ServerStartError if a server does not come up.
+        Raises ServerStartError if a server does not start.
         """
         async with asyncio.TaskGroup() as tasks:
             identity = Identity(CLUSTER, None, self._secret)
-            cluster = Cluster(
-                self._processes, self._fabric, self._stream, self.time, identity, tasks
-            )
+            cluster = Cluster(self._backend, self._fabric, self.stream, self.time, identity, tasks)
             try:
                 await self._start(cluster)
                 async with self._client(sessions=False) as raft, self._client() as session:
-                    operations = Operations(raft, session, self.time, self._stream, tasks)
+                    operations = Operations(raft, session, self.time, self.stream, tasks)
                     context = self._context(cluster, raft, operations, tasks)
-                    self.dispatcher.set_result(Dispatcher(context, self._note))
+                    self.dispatcher.set_result(Dispatcher(context, self._log_line))
                     await asyncio.get_running_loop().create_future()
             finally:
                 await cluster.close()
@@ -86,18 +134,18 @@ class ClusterRun:
         return Raft(ports, CLUSTER, self._secret, sessions=sessions, clock=clock)
 
     async def _start(self, cluster: Cluster) -> None:
-        """Start all servers, and let time run once they are connected to each other.
+        """Start all servers, and start the clock once they are connected to each other.
 
-        Time begins for all of them at 0 together: what follows from a seed is the same
-        however fast the processes came up.
+        All servers start at time 0, so the events of a seed do not depend on how fast their
+        processes come up.
         """
-        self.time.on_set = lambda setting: self._clock_set(setting, cluster)
-        self._tell_beginning()
+        self.time.on_set = lambda setting: self._on_clock_set(setting, cluster)
+        self._emit_initial_state()
         await self._fabric.open()
         for server in self._servers if self.options.broken else ():
             cluster.host(server).broken = self.options.broken
             for rule in self.options.broken:
-                self._stream.emit(RuleBroken(server, rule))
+                self.stream.emit(RuleBroken(server, rule))
         foreign = list(filter(self.options.program_of, self._servers))
         await cluster.start_all(self._servers, may_fail=foreign)
         self.time.run(self.options.rate)
@@ -106,33 +154,72 @@ class ClusterRun:
         self, cluster: Cluster, raft: Raft, operations: Operations, tasks: asyncio.TaskGroup
     ) -> Context:
         return Context(
-            self._stream,
+            self.stream,
             self.time,
             self._fabric,
             cluster,
             raft,
             operations,
-            Stepper(self.time, self._fabric, cluster, self._stream),
+            Stepper(self.time, self._fabric, cluster, self.stream),
             tasks,
             connect=self._client,
         )
 
-    def _tell_beginning(self) -> None:
+    def _emit_initial_state(self) -> None:
         options, setting = self.options, self.time.setting
-        self._stream.emit(started_event(options))
-        self._stream.emit(ClockChanged(setting.virtual, setting.monotonic, self.time.rate))
+        self.stream.emit(started_event(options))
+        self.stream.emit(ClockChanged(setting.virtual, setting.monotonic, self.time.rate))
         for link in self._fabric.server_links:
-            self._stream.emit(LinkChanged(*link, cut=False, delay=options.delay))
+            self.stream.emit(LinkChanged(*link, cut=False, delay=options.delay))
 
     def slow_down(self) -> None:
-        """Let a viewer that is behind catch up, for the answers to its commands are late, too."""
-        text = "a viewer is seconds behind what happens"
+        """Limit the rate to ×1 for a lagging viewer, whose commands are answered late too."""
+        text = "a viewer is seconds behind the cluster"
         if self.time.slow_down():
             text += "; time runs no faster than ×1 from now on"
-        self._stream.emit(Warned(text))
+        self.stream.emit(Warned(text))
 
-    def _clock_set(self, setting: SetClock, cluster: Cluster) -> None:
+    def _on_clock_set(self, setting: SetClock, cluster: Cluster) -> None:
         cluster.set_clocks(setting)
         self._fabric.traffic.clock_changed()
         clock = self.time.clock
-        self._stream.emit(ClockChanged(clock.now(), clock.host_time(), self.time.rate))
+        self.stream.emit(ClockChanged(clock.now(), clock.host_time(), self.time.rate))
+
+    # --- Commands ----------------------------------------------------------------------------
+
+    async def submit(self, text: str) -> Answer:
+        """Log a command or script and pass it to the dispatcher, as soon as the lab is idle.
+
+        Idleness is the only point within an instant at which a replay can submit it again.
+        """
+
+        async def when_idle() -> Answer:
+            await until_idle(last=True)
+            return await answer_of(self.submit_now(text))
+
+        return await answer_of(self.spawn(when_idle()))
+
+    def submit_now(self, text: str) -> asyncio.Task[Answer]:
+        """Like ``submit``, for a caller that has itself waited until the lab is idle."""
+        self.submissions.append(self._logged(0, text))
+        return self.spawn(self.dispatcher.result().execute(text))
+
+    def spawn(self, work: Coroutine[Any, Any, Answer]) -> asyncio.Task[Answer]:
+        """Start a task and keep it in ``in_flight`` until it is done."""
+        task = asyncio.get_running_loop().create_task(work)
+        self.in_flight.add(task)
+        task.add_done_callback(self.in_flight.discard)
+        return task
+
+    def _log_line(self, number: int, text: str) -> None:
+        self.lines.append(self._logged(number, text))
+
+    def _logged(self, number: int, text: str) -> LoggedCommand:
+        leader = self.stream.view.leader or 0
+        return LoggedCommand(host_time(), self.stream.now, self.events.count, number, text, leader)
+
+
+async def answer_of(command: asyncio.Task[Answer]) -> Answer:
+    """Wait for a command's answer. Cancelling the caller does not interrupt the command."""
+    await asyncio.wait({command})
+    return Answer(False, REPLACED) if command.cancelled() else command.result()

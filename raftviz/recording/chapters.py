@@ -1,13 +1,13 @@
-"""What a laboratory remembers: its stream of events, in chapters that each begin with all there is.
+"""Stores a lab's event stream in chapters, each of which starts with the cluster's full state.
 
-So any moment is a chapter and a fold of a few thousand events away. Long logs are kept apart
-(``raftviz.recording.log_parts``). A recording in a file is the same chapters, one after the other::
+Restoring any moment therefore takes one chapter and a fold over a few thousand events. Long logs
+are stored separately (``raftviz.recording.log_parts``). A file is a sequence of chapters::
 
     MAGIC   [logs]  piece  piece  …  marks   [logs]  piece  piece  …  marks   …
 
-Each of these is a record: a head with checksums, and frames such as viewers get
-(``schemas/lab.capnp``). Those of a piece are packed by zlib; it is written as soon as it is full,
-or ``PIECE_SECONDS`` old. A file that is cut off is good up to its last whole event.
+Each item is a record: a header with checksums, followed by viewer frames (``schemas/lab.capnp``).
+The frames of a piece are compressed with zlib. A piece is written as soon as it is full or
+``PIECE_SECONDS`` old. A truncated file can be read up to its last complete event.
 """
 
 from __future__ import annotations
@@ -47,24 +47,25 @@ from raftviz.model.text.events import clock_text
 from raftviz.model.validation import InvalidEventError, check_number
 from raftviz.model.view import ClusterView
 from raftviz.recording.limits import MAX_CHAPTER_EVENTS, check_logs, checked_events
-from raftviz.recording.log_parts import LogPacker, abridged, completed
+from raftviz.recording.log_parts import LogPacker, deduplicated, resolved
 
 NAME = b"raftviz recording "
 VERSION = 2
 MAGIC, WITHOUT_CHECKSUMS = NAME + b"%d\n" % VERSION, NAME + b"1\n"
 HEAD = struct.Struct("<BIQd")
-"""What follows, its bytes, and the number and time of the first event."""
+"""A record's kind and payload size, and ``first`` and ``time`` of its chapter."""
 CHECKSUMS = struct.Struct("<II")
-"""The CRC-32 of that head, and of what follows."""
+"""The CRC-32 of the header, and that of the payload."""
 BEGINS, GOES_ON, MARKS, LOGS = 1, 2, 3, 4
+"""The kinds of record: a chapter's first piece, a later piece, its marks, its long logs."""
 CHAPTER_EVENTS = 2000
-"""A chapter has at least this many events after its beginning ..."""
+"""A chapter has at least this many events after its initial state ..."""
 CHAPTER_SHARE = 4
-"""... and this many times the bytes of that: to tell everything again is a small part of all."""
+"""... and this many times the bytes of that state, so repeating the state costs little."""
 PIECE_BYTES = 64 * 1024
 PIECE_SECONDS = 0.5
 MAX_BYTES = 32 * 1024 * 1024
-"""What a laboratory keeps of the past in its memory; the oldest chapters go first."""
+"""Bytes of history that a lab keeps in memory. The oldest chapters are dropped first."""
 MAX_FILE = 512 * 1024 * 1024
 """Bytes of a recording, which is read into memory whole: more than 20 million events."""
 MAX_RECORDS = 2_000_000
@@ -73,33 +74,33 @@ MAX_RECORDS = 2_000_000
 
 @dataclass(slots=True)
 class Chapter:
-    """The state right after event ``first`` (0: before all), and what happened next."""
+    """The state right after event ``first`` (0 before the first event), and the events after it."""
 
     first: int
     time: float
-    """Virtual seconds of its beginning."""
+    """The cluster time at which it starts, in seconds."""
     pieces: list[bytes] = field(default_factory=list)
-    """Together one stream of zlib."""
+    """Concatenated, they form one zlib stream."""
     marks: list[Mark] = field(default_factory=list)
     logs: tuple[LogPart, ...] = ()
-    """The long logs of that state."""
+    """The long logs of the initial state."""
     logs_size: int = 0
-    """The bytes of those parts that the chapter before does not have."""
+    """The bytes of the log parts that it does not share with the previous chapter."""
     from_file: bool = False
     """Its content is untrusted: it is measured and validated when it is unpacked."""
 
     @property
     def size(self) -> int:
-        """Its bytes."""
+        """The compressed size in bytes."""
         return self.logs_size + sum(map(len, self.pieces))
 
     @property
     def is_beginning(self) -> bool:
-        """Whether a cluster begins with it."""
+        """Whether a new cluster starts with this chapter."""
         return any(mark.kind is MarkKind.BEGINNING for mark in self.marks)
 
     def events(self) -> Iterator[Event]:
-        """Yield how things stood, and what happened. Raises RecordingError."""
+        """Yield the initial state as events, then the events after it. Raises RecordingError."""
         if self.from_file:
             check_logs(self.logs)
         return with_logs(self.events_without_logs(), self.logs)
@@ -110,9 +111,9 @@ class Chapter:
 
 
 class Recorder:
-    """Takes in the stream of a laboratory; ``file`` gets all of it, memory the newest part.
+    """Records a lab's stream: all of it in ``file``, and the newest chapters in memory.
 
-    When the disk is full, say, the file ends there, and the laboratory goes on.
+    If a write fails, for example on a full disk, the file ends there and the lab keeps running.
     """
 
     def __init__(
@@ -121,98 +122,103 @@ class Recorder:
         limit: float = MAX_BYTES,
         chapters: Iterable[Chapter] = (),
     ) -> None:
-        """Begin the file; ``limit`` is for the bytes in memory. Raises OSError.
+        """Write the start of the file. Raises OSError.
 
-        ``chapters`` are known already.
+        ``limit`` bounds the bytes in memory. ``chapters`` is the history before the first event.
         """
         self.chapters = deque(chapters)
         self.warn: Callable[[str], object] = lambda text: None
-        """Called with why the file has ended."""
+        """Called with the reason if the file ends early."""
         self._file = file
         self._limit = limit
         self._size = sum(chapter.size for chapter in self.chapters)
         self._packer = zlib.compressobj(1)
         self._log_packer = LogPacker()
         self._unpacked: list[bytes] = []
-        self._waiting = self._opening = self._since = self._events = 0
-        self._piece_begun = 0.0
+        self._unpacked_bytes = self._state_bytes = self._event_bytes = self._events = 0
+        self._piece_started = 0.0
         self._file_size, self._file_records = len(MAGIC), 0
         if file is not None:
             file.write(MAGIC)
             file.flush()
 
     def add(self, event: Event, view: ClusterView) -> None:
-        """Take in the next event. ``view`` has seen it already."""
+        """Record the next event, which the caller has already applied to ``view``."""
         mark = mark_of(event)
         if isinstance(event.what, LabStarted):
-            self._begin(event.sequence - 1, event.virtual_time, (event,), mark)
+            self._start_chapter(event.sequence - 1, event.virtual_time, (event,), mark)
             return
         if mark is not None and self.chapters:
             self.chapters[-1].marks.append(mark)
         self._events += 1
-        self._since += self._add(event)
-        is_due = self._events >= CHAPTER_EVENTS and self._since > CHAPTER_SHARE * self._opening
+        self._event_bytes += self._buffer(event)
+        is_due = (
+            self._events >= CHAPTER_EVENTS and self._event_bytes > CHAPTER_SHARE * self._state_bytes
+        )
         if is_due or self._events >= MAX_CHAPTER_EVENTS // 2:
-            self._begin(event.sequence, event.virtual_time, view.as_events())
-        elif self._waiting > PIECE_BYTES or time.monotonic() - self._piece_begun > PIECE_SECONDS:
+            self._start_chapter(event.sequence, event.virtual_time, view.as_events())
+        elif (
+            self._unpacked_bytes > PIECE_BYTES
+            or time.monotonic() - self._piece_started > PIECE_SECONDS
+        ):
             self._write_piece()
 
-    def _begin(
+    def _start_chapter(
         self, first: int, at: float, state: Iterable[Event], mark: Mark | None = None
     ) -> None:
         self._write_piece()
         self._write_marks()
         state, logs, encoded = self._log_packer.extract(state)
-        self._open(Chapter(first, at, marks=[] if mark is None else [mark], logs=logs))
+        self._append(Chapter(first, at, marks=[] if mark is None else [mark], logs=logs))
         self._packer = zlib.compressobj(1)
-        self._opening = encoded + sum(map(self._add, state))
-        self._since = self._events = 0
+        self._state_bytes = encoded + sum(map(self._buffer, state))
+        self._event_bytes = self._events = 0
         self._write_piece()
-        self._forget()
+        self._evict()
 
-    def _open(self, chapter: Chapter) -> None:
-        """Let a chapter follow the others, and write its logs."""
-        logs = abridged(chapter.logs, self.chapters[-1].logs if self.chapters else ())
+    def _append(self, chapter: Chapter) -> None:
+        """Append a chapter and write its logs."""
+        logs = deduplicated(chapter.logs, self.chapters[-1].logs if self.chapters else ())
         chapter.logs_size = sum(len(part.packed) for part in logs)
         self.chapters.append(chapter)
         self._size += chapter.size
         if logs and self._file is not None:
             self._write(chapter, LOGS, encode_frame(Recalled(0, 0, b"", logs=logs)))
 
-    def _forget(self) -> None:
-        """Drop the oldest chapters if there are too many."""
+    def _evict(self) -> None:
+        """Drop the oldest chapters until the rest fit into the memory limit."""
         while self._size > self._limit and len(self.chapters) > 1:
             self._size -= self.chapters.popleft().size
 
-    def _add(self, event: Event) -> int:
+    def _buffer(self, event: Event) -> int:
         raw = encode_event(event)
         self._unpacked.append(raw)
-        self._waiting += len(raw)
+        self._unpacked_bytes += len(raw)
         return len(raw)
 
     def _write_piece(self) -> None:
-        """Pack what has come, so that it can be read as far as it goes."""
-        self._piece_begun = time.monotonic()
+        """Compress and flush the buffered events, so that a reader can decode all of them."""
+        self._piece_started = time.monotonic()
         if not self._unpacked:
             return
         chapter = self.chapters[-1]
         raw = self._packer.compress(b"".join(self._unpacked))
         raw += self._packer.flush(zlib.Z_SYNC_FLUSH)
-        self._unpacked, self._waiting = [], 0
-        begins = GOES_ON if chapter.pieces else BEGINS
+        self._unpacked, self._unpacked_bytes = [], 0
+        kind = GOES_ON if chapter.pieces else BEGINS
         chapter.pieces.append(raw)
         self._size += len(raw)
-        self._write(chapter, begins, raw)
+        self._write(chapter, kind, raw)
 
     def _write_marks(self) -> None:
-        """Write the marks of a chapter that is over: so whoever opens the file need not read it."""
+        """Write the marks of a finished chapter, so that a reader need not decode its events."""
         if self._file is not None and self.chapters:
             chapter = self.chapters[-1]
             marks = Recalled(0, 0, b"", tuple(chapter.marks))
             self._write(chapter, MARKS, encode_frame(marks))
 
     def _write(self, chapter: Chapter, kind: int, raw: bytes) -> None:
-        """Write something of a chapter into the file, if there still is one."""
+        """Write one record of a chapter, if the file is still open."""
         if self._file is None:
             return
         data = record(kind, chapter.first, chapter.time, raw)
@@ -232,16 +238,16 @@ class Recorder:
     def _close_file(self) -> None:
         file, self._file = self._file, None
         if file is not None:
-            with suppress(OSError):  # it still has what could not be written
+            with suppress(OSError):  # closing retries the buffered data that could not be written
                 file.close()
 
     def chapter(self, event: int) -> Chapter | None:
-        """Return the chapter of an event, or else the oldest one; None: nothing is recorded."""
+        """Flush the newest events, then return ``chapter_of`` the event."""
         self._write_piece()
         return chapter_of(self.chapters, event)
 
     def recall(self, event: int, number: int = 0) -> Recalled:
-        """Return the answer to the request of this number to see the past."""
+        """Return the reply to the ``Recall`` request ``number``, which asks for an event."""
         chapter = self.chapter(event)
         if chapter is None:
             return Recalled(number, 0, b"")
@@ -249,22 +255,22 @@ class Recorder:
         return Recalled(number, first, packed, marks_of(self.chapters), self._size, chapter.logs)
 
     @property
-    def has_forgotten(self) -> bool:
-        """Whether the first events of its stream are no longer there."""
+    def is_truncated(self) -> bool:
+        """Whether the first events of the stream are no longer in memory."""
         return bool(self.chapters and self.chapters[0].first)
 
     def renumber(self, by: int, view: ClusterView) -> None:
-        """Raise the numbers of all events in memory, to ``follow`` another recorder with them.
+        """Add ``by`` to all sequence numbers in memory, in preparation for ``take_over``.
 
-        Until then nothing more is forgotten. ``view`` has its new number already.
+        No chapter is dropped until then. The caller must have renumbered ``view`` already.
         """
         self._write_piece()
         self.chapters = deque(_renumbered(chapter, by) for chapter in self.chapters)
         self._limit = math.inf
-        self._begin(view.sequence, view.time, view.as_events())
+        self._start_chapter(view.sequence, view.time, view.as_events())
 
-    def follow(self, other: Recorder) -> None:
-        """Go on where another recorder ends, as if it had taken in all of this, too."""
+    def take_over(self, other: Recorder) -> None:
+        """Take the file and the chapters of ``other``, and append this recorder's chapters."""
         self._write_piece()
         other._write_piece()
         recorded, self.chapters, self._size = self.chapters, other.chapters, other._size
@@ -272,23 +278,23 @@ class Recorder:
         self._file_size, self._file_records = other._file_size, other._file_records
         for chapter in recorded:
             self._write_marks()
-            self._open(chapter)
-            for place, piece in enumerate(chapter.pieces):
-                self._write(chapter, GOES_ON if place else BEGINS, piece)
-        self._forget()
+            self._append(chapter)
+            for index, piece in enumerate(chapter.pieces):
+                self._write(chapter, GOES_ON if index else BEGINS, piece)
+        self._evict()
 
     def close(self) -> None:
-        """Write out the rest."""
+        """Flush the last chapter and close the file."""
         self._write_piece()
         self._write_marks()
         self._close_file()
 
 
 def _renumbered(chapter: Chapter, by: int) -> Chapter:
-    """Return a chapter of our own with higher numbers, without the time to decode it."""
+    """Add ``by`` to a trusted chapter's sequence numbers, by patching frames without decoding."""
     frames, at = bytearray(zlib.decompressobj().decompress(b"".join(chapter.pieces))), 0
     while at < len(frames):
-        _NUMBER.pack_into(frames, at + _PLACE, _NUMBER.unpack_from(frames, at + _PLACE)[0] + by)
+        _NUMBER.pack_into(frames, at + _OFFSET, _NUMBER.unpack_from(frames, at + _OFFSET)[0] + by)
         at += frame_size(frames[at : at + HEADER_SIZE])
     marks = [replace(mark, event=mark.event + by) for mark in chapter.marks]
     pieces = [zlib.compress(frames, 1)]
@@ -296,40 +302,40 @@ def _renumbered(chapter: Chapter, by: int) -> Chapter:
 
 
 _NUMBER = struct.Struct("<Q")
-_PLACE = encode_frame(Event(2**64 - 1, 0.0, 0.0, ServerId(0), Warned(""))).index(b"\xff" * 8)
-"""Where the number of an event stands in its frame."""
+_OFFSET = encode_frame(Event(2**64 - 1, 0.0, 0.0, ServerId(0), Warned(""))).index(b"\xff" * 8)
+"""The offset of the sequence number in an event's frame."""
 
 
-def recorder_for(options: LabOptions) -> Recorder:
-    """Return what records a laboratory that people watch. Raises OSError."""
+def recorder_for(options: LabOptions, chapters: Iterable[Chapter] = ()) -> Recorder:
+    """Return a lab's recorder, with ``chapters`` as its history. Raises OSError."""
     if options.record is None:
-        return Recorder()
+        return Recorder(chapters=chapters)
     try:
-        return Recorder(options.record.value.open("wb"))
-    except OSError as error:  # not each of them knows of what file
+        return Recorder(options.record.value.open("wb"), chapters=chapters)
+    except OSError as error:  # an error from a write lacks the file name
         raise OSError(error.errno, error.strerror, str(options.record.value)) from None
 
 
 def chapter_of(chapters: Iterable[Chapter], event: int) -> Chapter | None:
-    """Return the chapter that tells of an event, or else the oldest; None if there is none."""
+    """Return the chapter that contains an event, or else the oldest; None if there is none."""
     known = list(chapters)
-    place = bisect_left(known, event, key=lambda chapter: chapter.first) - 1
-    return known[max(place, 0)] if known else None
+    index = bisect_left(known, event, key=lambda chapter: chapter.first) - 1
+    return known[max(index, 0)] if known else None
 
 
 def marks_of(chapters: Iterable[Chapter]) -> tuple[Mark, ...]:
-    """Return the newest marks of all these chapters."""
+    """Return the newest ``MAX_MARKS`` marks of these chapters."""
     return tuple([mark for chapter in chapters for mark in chapter.marks][-MAX_MARKS:])
 
 
 def last_cluster(chapters: list[Chapter]) -> list[Chapter]:
-    """Return those of the cluster that was there at the end: others may have been before it."""
-    begun = (place for place, chapter in enumerate(chapters) if chapter.is_beginning)
-    return chapters[max(begun, default=0) :]
+    """Return the chapters of the last cluster. A recording may hold several clusters."""
+    starts = (index for index, chapter in enumerate(chapters) if chapter.is_beginning)
+    return chapters[max(starts, default=0) :]
 
 
 def recorded_events(chapters: Iterable[Chapter]) -> Iterator[Event]:
-    """Yield all that happened, once, without how things stood then. Raises RecordingError."""
+    """Yield each event once, skipping the chapters' initial states. Raises RecordingError."""
     for chapter in chapters:
         for event in chapter.events_without_logs():
             if event.sequence > chapter.first:
@@ -337,7 +343,7 @@ def recorded_events(chapters: Iterable[Chapter]) -> Iterator[Event]:
 
 
 def past_at(chapters: list[Chapter], at: float | None = None) -> tuple[Past, float]:
-    """Return what led to a time of the last cluster (None: its end), and that time.
+    """Return the last cluster's history up to time ``at`` (default: its end), and that time.
 
     Raises RecordingError.
     """
@@ -347,8 +353,8 @@ def past_at(chapters: list[Chapter], at: float | None = None) -> tuple[Past, flo
         at = end
     elif at > end:
         raise RecordingError(f"it ends at {clock_text(end)}")
-    place = max(bisect_right(known, at, key=lambda chapter: chapter.time) - 1, 0)
-    events = tuple(event for event in known[place].events() if event.virtual_time <= at)
+    index = max(bisect_right(known, at, key=lambda chapter: chapter.time) - 1, 0)
+    events = tuple(event for event in known[index].events() if event.virtual_time <= at)
     if not events:
         raise RecordingError(f"it has no events up to {clock_text(at)}")
     marks = (mark for mark in marks_of(known) if mark.time <= at)
@@ -356,7 +362,7 @@ def past_at(chapters: list[Chapter], at: float | None = None) -> tuple[Past, flo
 
 
 def open_recording(path: Path) -> list[Chapter]:
-    """Return the chapters of a file. Raises LabError, which names it."""
+    """Return the chapters of a file. Raises LabError with the file's name."""
     try:
         with path.open("rb") as file:
             return read(file)
@@ -375,14 +381,14 @@ def read(file: BinaryIO) -> list[Chapter]:
     for kind, first, at, raw, is_whole in _records(file):
         if kind == GOES_ON:
             chapters[-1].pieces.append(raw)
-        elif not is_whole:  # of these, a part says nothing
+        elif not is_whole:  # only a later piece is usable when it is truncated
             break
         elif kind == MARKS:
             chapters[-1].marks = _marks(raw)
         elif kind == LOGS:
             logs = _recalled(raw).logs
         else:
-            whole = completed(logs, chapters[-1].logs if chapters else ())
+            whole = resolved(logs, chapters[-1].logs if chapters else ())
             size, logs = sum(len(part.packed) for part in logs), ()
             chapters.append(Chapter(first, at, [raw], logs=whole, logs_size=size, from_file=True))
     # The last one may have been cut off before its first event, or before its marks.
@@ -399,33 +405,33 @@ def read(file: BinaryIO) -> list[Chapter]:
 
 
 def record(kind: int, first: int, at: float, raw: bytes) -> bytes:
-    """Return something of the chapter that begins at this event and time, as it is in a file."""
+    """Encode a record of the chapter that starts at event ``first`` and time ``at``."""
     head = HEAD.pack(kind, len(raw), first, at)
     return head + CHECKSUMS.pack(zlib.crc32(head), zlib.crc32(raw)) + raw
 
 
 def _records(file: BinaryIO) -> Iterator[tuple[int, int, float, bytes, bool]]:
-    """Yield what ``record`` was given, and whether all of it is there. Raises RecordingError."""
+    """Yield each record's fields and whether its payload is complete. Raises RecordingError."""
     magic = _magic(file)
     head_size = HEAD.size + CHECKSUMS.size * (magic == MAGIC)
-    place, possible = len(magic), {BEGINS, LOGS}
+    offset, possible = len(magic), {BEGINS, LOGS}
     count = 0
     while len(head := file.read(head_size)) == head_size:
         kind, size, first, at = HEAD.unpack_from(head)
-        is_sound = kind in possible and size <= MAX_CHAPTER and math.isfinite(at)
+        is_valid = kind in possible and size <= MAX_CHAPTER and math.isfinite(at)
         if (count := count + 1) > MAX_RECORDS:
             raise RecordingError(f"it has more than the limit of {MAX_RECORDS:,} records")
-        if place > MAX_FILE:  # a pipe, whose size was not known
+        if offset > MAX_FILE:  # a pipe, whose size was not known
             raise _too_large()
-        raw = file.read(size) if is_sound else b""
+        raw = file.read(size) if is_valid else b""
         if magic == MAGIC:
             of_head, of_rest = CHECKSUMS.unpack_from(head, HEAD.size)
-            is_sound &= of_head == zlib.crc32(head[: HEAD.size])
-            is_sound &= of_rest == zlib.crc32(raw) or len(raw) < size
-        if not is_sound:
-            raise RecordingError(f"it is damaged at byte {place}")
+            is_valid &= of_head == zlib.crc32(head[: HEAD.size])
+            is_valid &= of_rest == zlib.crc32(raw) or len(raw) < size
+        if not is_valid:
+            raise RecordingError(f"it is damaged at byte {offset}")
         yield kind, first, at, raw, len(raw) == size
-        place += head_size + size
+        offset += head_size + size
         possible = {BEGINS} if kind == LOGS else {BEGINS, GOES_ON, MARKS, LOGS}
 
 

@@ -23,9 +23,9 @@ MAX_CHAPTER_ENTRIES = 5_000_000
 """Log entries in the events of a chapter, and as many again in its long logs."""
 MAX_LOG_PARTS = MAX_CHAPTER_ENTRIES // PART_ENTRIES
 SMALL_LOGS = 16 * 1024 * 1024
-"""Bytes of frames that cannot hold that many entries."""
+"""Frames of at most this many bytes cannot hold ``MAX_CHAPTER_ENTRIES`` entries."""
 STEP = 4096
-"""Packed bytes that are unpacked at once."""
+"""Compressed bytes that are unpacked at once."""
 
 
 def checked_events(pieces: Sequence[bytes]) -> Iterator[Event]:

@@ -1,7 +1,7 @@
-"""Keeps long logs once in a recording, and not for each server at the start of each chapter.
+"""Stores long logs once per recording, rather than once per server and chapter.
 
-Logs are cut at the same indexes, so most parts are equal at all servers, and stay as they are from
-one chapter to the next. A chapter then costs little however long the logs are, and can be short.
+All logs are split at the same indexes, so most parts are equal across servers and unchanged from
+one chapter to the next. A chapter is then cheap however long the logs are, and can be short.
 """
 
 from __future__ import annotations
@@ -29,17 +29,17 @@ class _Part:
 
 
 _Parts = dict[Index, list[_Part]]
-"""By their first index. There are several where logs differ."""
+"""Parts by their first index. An index has several parts where the servers' logs differ."""
 
 
 class LogPacker:
-    """Takes the long logs out of one state after the other, and packs what is new in them."""
+    """Extracts the long logs from successive states, and compresses only the new parts."""
 
     def __init__(self) -> None:
         self._before: _Parts = {}
 
     def extract(self, state: Iterable[Event]) -> tuple[list[Event], tuple[LogPart, ...], int]:
-        """Return these events without long logs, the logs, and how many bytes were encoded."""
+        """Return the events without their long logs, those logs, and the bytes newly encoded."""
         events, encoded = [], 0
         parts: _Parts = {}
         for event in state:
@@ -58,7 +58,7 @@ class LogPacker:
         return events, tuple(LogPart(tuple(part.servers), part.packed) for part in ordered), encoded
 
     def _part_of(self, entries: EntriesAppended) -> tuple[_Part, int]:
-        """Return a part of no server yet, and the bytes that had to be encoded for it."""
+        """Return a part with no servers yet, and the bytes that had to be encoded for it."""
         if (old := _find(entries, self._before)) is not None:
             return _Part(entries, old.packed), 0
         frame = encode_frame(Event(0, 0.0, 0.0, ServerId(0), entries))
@@ -75,21 +75,21 @@ def _cut(state: ServerState) -> Iterator[EntriesAppended]:
 
 
 def _find(entries: EntriesAppended, parts: _Parts) -> _Part | None:
-    there = parts.get(entries.first_index, ())
-    return next((part for part in there if part.entries == entries), None)
+    candidates = parts.get(entries.first_index, ())
+    return next((part for part in candidates if part.entries == entries), None)
 
 
-def abridged(parts: Iterable[LogPart], before: Iterable[LogPart]) -> tuple[LogPart, ...]:
-    """Return parts as they are in a file: those of the chapter before only by their places."""
-    places = {part.packed: place for place, part in enumerate(before, 1)}
+def deduplicated(parts: Iterable[LogPart], before: Iterable[LogPart]) -> tuple[LogPart, ...]:
+    """Replace each part that the previous chapter also has with a reference to it."""
+    numbers = {part.packed: number for number, part in enumerate(before, 1)}
     return tuple(
-        LogPart(part.servers, b"", places[part.packed]) if part.packed in places else part
+        LogPart(part.servers, b"", numbers[part.packed]) if part.packed in numbers else part
         for part in parts
     )
 
 
-def completed(parts: Iterable[LogPart], before: tuple[LogPart, ...]) -> tuple[LogPart, ...]:
-    """Return the parts of which ``abridged`` has made these. Raises RecordingError."""
+def resolved(parts: Iterable[LogPart], before: tuple[LogPart, ...]) -> tuple[LogPart, ...]:
+    """Resolve the references made by ``deduplicated``. Raises RecordingError."""
     try:
         return tuple(
             LogPart(part.servers, before[part.same_as - 1].packed) if part.same_as else part

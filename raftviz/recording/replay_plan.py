@@ -1,6 +1,6 @@
-"""A run as what led to each of its moments: if that happens once more, the run is there again.
+"""The options and timed commands that reproduce a run up to a given moment.
 
-Or another one is: with one thing changed, people see what came of it.
+A plan can also carry one change to the run, so that its replay answers a what-if question.
 """
 
 from __future__ import annotations
@@ -34,48 +34,48 @@ from raftviz.recording.legacy_commands import with_current_commands
 from raftviz.recording.verification import RecordedTrace
 
 MAX_LISTED = 8
-"""Commands that are named if the one that is meant is not among them."""
+"""How many commands an error message lists when the requested one is not found."""
 OTHER_PROGRAMS = "it ran with --program, and no recording starts programs: export a scenario"
+FORK_CANCELLED = "the fork was cancelled; nothing has changed"
 
 
 class LoggedCommand(NamedTuple):
-    """A command as it was given."""
+    """A command or script, with the moment at which it was submitted."""
 
     simulated_time: float
-    """When, by the machine's clock ..."""
     time: float
-    """... and by the cluster's, in seconds."""
+    """The cluster time, in seconds."""
     after: int
-    """How many events there had been since the cluster began."""
+    """The number of events between the cluster's start and this command."""
     number: int
-    """Its place among all commands, from 1; 0: it may be a script of several."""
+    """Its position among all commands, from 1. It is 0 for a submission, which may be a script."""
     text: str
     leader: int = 0
-    """Who led then, or had led last; 0: nobody yet."""
+    """The most recent leader at that moment; 0 before the first election."""
 
-    def is_meant(self, wanted: str) -> bool:
-        """Tell whether it has this number or says this; its server may be called the leader."""
+    def matches(self, wanted: str) -> bool:
+        """Return whether ``wanted`` is its number or its text, where ``leader`` names a server."""
         named = re.sub(r"\bleader\b", str(self.leader), wanted)
         return wanted == str(self.number) or any(
-            _says_the_same(self.text, one) for one in (wanted, named)
+            _is_same_command(self.text, one) for one in (wanted, named)
         )
 
 
 @dataclass(frozen=True, slots=True)
 class ReplayPlan:
-    """What led to a moment of a cluster."""
+    """The inputs that reproduce a cluster up to a target moment."""
 
     options: LabOptions
     submissions: tuple[LoggedCommand, ...]
-    """All that was given. If it is given again just like this, each event is the same."""
+    """Commands and whole scripts. Submitting them at the same times reproduces every event."""
     lines: tuple[LoggedCommand, ...]
-    """Each command of it by itself."""
+    """The single commands, including the lines of scripts."""
     time: float
-    """The moment, by the cluster's clock ..."""
+    """The target, in cluster time."""
     event: int | None = None
-    """... or right after this many events."""
+    """If set, the target is right after this many events instead."""
     added: tuple[float, str] | None = None
-    """A command that was not given then, and when it is, by the cluster's clock."""
+    """A command that the original run did not have, with the cluster time at which to add it."""
     trace: RecordedTrace | None = None
     """What the replay must reproduce, if the plan comes unchanged from a recording."""
     baseline: ReplayPlan | None = None
@@ -86,8 +86,8 @@ class ReplayPlan:
 
     @classmethod
     def of(cls, events: Iterable[ev.Event]) -> ReplayPlan:
-        """Return what led to the end of a recorded cluster. Raises RecordingError."""
-        orders: list[LoggedCommand] = []
+        """Return the plan that reproduces a recorded cluster. Raises RecordingError."""
+        submissions: list[LoggedCommand] = []
         changes: list[TraceEntry] = []
         options, now, leader, release = LabOptions(), 0.0, 0, ""
         programs: tuple[ev.Program, ...] = ()
@@ -103,66 +103,71 @@ class ReplayPlan:
             elif isinstance(event.what, ev.CommandBegun):
                 number, text = event.what.number, event.what.text
                 if not isinstance(_recorded_command(text), ScriptCommand):
-                    orders.append(
+                    submissions.append(
                         LoggedCommand(event.monotonic_time, now, count, number, text, leader)
                     )
         trace = RecordedTrace(tuple(changes), now, release)
-        return cls(options, tuple(orders), tuple(orders), now, trace=trace, programs=programs)
+        return cls(
+            options, tuple(submissions), tuple(submissions), now, trace=trace, programs=programs
+        )
 
     @classmethod
     def recorded(cls, chapters: Iterable[Chapter], fork: Fork) -> ReplayPlan:
-        """Return what led to the moment of a fork, in whichever recorded cluster that is.
+        """Return the plan up to the moment of ``fork``, in the recorded cluster that contains it.
 
-        Nothing is ``changed`` yet. Raises RecordingError and ValueError.
+        The fork's change is not applied yet. Raises RecordingError and ValueError.
         """
         end = fork.event or math.inf
         cluster = last_cluster([chapter for chapter in chapters if chapter.first < end])
         if not cluster or not cluster[0].is_beginning:
-            raise ValueError("the beginning of that cluster is no longer remembered")
-        # By its time, not by counting events: what scripts waited for is not given again.
+            raise ValueError("the start of that cluster is no longer in memory")
+        # Target a time, not an event count: the replay omits the waits of scripts and their events.
         known = cls.of(takewhile(lambda event: event.sequence <= end, recorded_events(cluster)))
         return known.up_to(fork.time)
 
-    def share(self, events: int, now: float) -> float:
-        """Return how much of it is done after these events, at this time of the cluster."""
-        done, all_of_it = (now, self.time) if self.event is None else (events, self.event)
-        return min(done / all_of_it, 1.0) if all_of_it else 1.0
+    def fraction_done(self, events: int, now: float) -> float:
+        """Return the progress of a replay after this many events, at cluster time ``now``."""
+        done, total = (now, self.time) if self.event is None else (events, self.event)
+        return min(done / total, 1.0) if total else 1.0
 
     def up_to(self, time: float, event: int | None = None) -> ReplayPlan:
-        """Return what led to an earlier moment, or right behind an event. Raises ValueError."""
+        """Return the plan up to an earlier time, or up to an event count. Raises ValueError."""
         if event is not None:
-            return replace(self._given(lambda one: one.after < event), event=event)
+            return replace(self._truncated(lambda one: one.after < event), event=event)
         if time == NOW:
             return self
-        if round(time - self.time, 3) > 0:  # people are shown milliseconds
+        if round(time - self.time, 3) > 0:  # users see times rounded to milliseconds
             raise ValueError(f"it is only {clock_text(self.time)}")
-        time, earlier = min(time, self.time), self._given(lambda one: one.time <= time)
+        time, earlier = min(time, self.time), self._truncated(lambda one: one.time <= time)
         return replace(earlier, time=time, trace=self.trace and self.trace.before(time))
 
-    def _given(self, is_early: Callable[[LoggedCommand], bool]) -> ReplayPlan:
-        orders, lines = [*filter(is_early, self.submissions)], tuple(filter(is_early, self.lines))
+    def _truncated(self, is_early: Callable[[LoggedCommand], bool]) -> ReplayPlan:
+        submissions, lines = (
+            [*filter(is_early, self.submissions)],
+            tuple(filter(is_early, self.lines)),
+        )
         last, late = lines[-1:], self.lines[len(lines) :]
-        # The lines of a script follow each other at once: no freezing could come between two.
-        if orders and last and late and last[0].simulated_time == late[0].simulated_time:
-            orders[-1] = _cut(orders[-1], lines, late[0])
-        return replace(self, submissions=tuple(orders), lines=lines)
+        # The lines of a script can share one instant, and a replay cannot freeze between them.
+        if submissions and last and late and last[0].simulated_time == late[0].simulated_time:
+            submissions[-1] = _cut(submissions[-1], lines, late[0])
+        return replace(self, submissions=tuple(submissions), lines=lines)
 
     def changed(self, fork: Fork) -> ReplayPlan:
-        """Return it with what is otherwise in a fork. Raises ValueError."""
-        options, orders = replace(self.options, **fork.changed.settings), self.submissions
+        """Return the plan with the change that ``fork`` asks for. Raises ValueError."""
+        options, submissions = replace(self.options, **fork.changed.settings), self.submissions
         if fork.without:
-            orders = _without(self._line(fork.without), self.lines, orders)
+            submissions = _without(self._line(fork.without), self.lines, submissions)
         if fork.added is not None:
-            _check(*fork.added, self.time)
-        changed = replace(self, options=options, submissions=orders, added=fork.added)
+            _check_added(*fork.added, self.time)
+        changed = replace(self, options=options, submissions=submissions, added=fork.added)
         if self.trace is None or changed == self:
             return changed
         return replace(changed, trace=None, baseline=self)
 
     def _line(self, wanted: str) -> LoggedCommand:
-        """Return the last command with this number, or that says this. Raises ValueError."""
+        """Return the last command that matches ``wanted``. Raises ValueError."""
         for one in reversed(self.lines):
-            if one.is_meant(wanted):
+            if one.matches(wanted):
                 return one
         given = ", ".join(f"{one.number} {one.text}" for one in self.lines[-MAX_LISTED:])
         raise ValueError(f"no such command was given up to there; the last ones: {given or 'none'}")
@@ -170,22 +175,22 @@ class ReplayPlan:
 
 @dataclass(frozen=True, slots=True)
 class ForkRequest:
-    """What a laboratory needs to go on from a moment of a recording."""
+    """The input of a lab that starts at a moment of a recording."""
 
     plan: ReplayPlan
     chapters: list[Chapter]
-    """All that is recorded: the new laboratory remembers it."""
+    """The whole recording, which becomes the new lab's history."""
     after: int
-    """The number of the last event of that."""
+    """The last sequence number in ``chapters``."""
 
 
-def as_it_was(time: float) -> str:
-    """Say that a fork has reached its moment, in seconds of the cluster's time."""
-    return f"as it was at {clock_text(time)}; time stands still"
+def forked_message(time: float) -> str:
+    """Return the answer to a fork that has reached this cluster time."""
+    return f"forked at {clock_text(time)}; time is frozen"
 
 
-def too_late(moment: float, end: float) -> str:
-    """Say that a command cannot be added at a moment, since the fork ends before."""
+def too_late_message(moment: float, end: float) -> str:
+    """Return the error for a command added at ``moment`` to a fork that stops at ``end``."""
     return f"{clock_text(moment)} is after the moment of the fork, {clock_text(end)}"
 
 
@@ -200,7 +205,7 @@ def _recorded_command(text: str) -> Command:
 def _cut(
     script: LoggedCommand, given: tuple[LoggedCommand, ...], late: LoggedCommand
 ) -> LoggedCommand:
-    """Return a script up to a line that comes too late; before it those were ``given``."""
+    """Truncate a script that contains the line ``late`` to its lines in ``given``."""
     rows, done = script.text.split("\n"), 0
     for line in given:
         if line.after >= script.after and line.text in rows[done:]:
@@ -211,31 +216,32 @@ def _cut(
 
 
 def _without(
-    line: LoggedCommand, given: tuple[LoggedCommand, ...], orders: tuple[LoggedCommand, ...]
+    line: LoggedCommand, given: tuple[LoggedCommand, ...], submissions: tuple[LoggedCommand, ...]
 ) -> tuple[LoggedCommand, ...]:
-    """Leave out one of the commands that were ``given``: alone, or as a line of a script."""
-    for place, order in reversed(list(enumerate(orders))):
-        lines = order.text.split("\n")
+    """Remove ``line``, one of ``given``, from the submission that contains it."""
+    for index, submission in reversed(list(enumerate(submissions))):
+        lines = submission.text.split("\n")
         equal = [row for row, text in enumerate(lines) if text == line.text]
-        if order.after <= line.after and equal:
+        if submission.after <= line.after and equal:
             before = sum(
-                one.text == line.text and order.after <= one.after < line.after for one in given
+                one.text == line.text and submission.after <= one.after < line.after
+                for one in given
             )
             del lines[equal[min(before, len(equal) - 1)]]
-            text = "\n".join([*lines, ""])  # what is left of a script is still one
-            rest = (order._replace(text=text),) if text.strip() else ()
-            return (*orders[:place], *rest, *orders[place + 1 :])
-    return orders
+            text = "\n".join([*lines, ""])  # the newline keeps a single remaining line a script
+            rest = (submission._replace(text=text),) if text.strip() else ()
+            return (*submissions[:index], *rest, *submissions[index + 1 :])
+    return submissions
 
 
-def _says_the_same(one: str, other: str) -> bool:
+def _is_same_command(one: str, other: str) -> bool:
     try:
         return parse(one) == parse(other)
     except CommandError:
         return False
 
 
-def _check(moment: float, text: str, end: float) -> None:
+def _check_added(moment: float, text: str, end: float) -> None:
     """Raise ValueError for a command that cannot be added at this moment."""
     try:
         command = parse(text)
@@ -244,4 +250,4 @@ def _check(moment: float, text: str, end: float) -> None:
     if not isinstance(command, LabCommand) or isinstance(command, BeginCommand):
         raise ValueError(f"{text.split()[0]} does nothing to the cluster")
     if moment > end:
-        raise ValueError(too_late(moment, end))
+        raise ValueError(too_late_message(moment, end))

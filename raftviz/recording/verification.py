@@ -49,7 +49,6 @@ class Verifier:
         self._checking: tuple[TraceCheck, asyncio.Future[None]] | None = None
 
     def on_event(self, event: Event) -> None:
-        """Take the next event of the cluster."""
         if (change := change_of(event)) is None:
             return
         self._count += 1

@@ -1,4 +1,4 @@
-"""The laboratory of a page, and the address that leads to its present moment."""
+"""The lab of the web page, and links that reproduce its state."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from raftviz.script.parser import options as options_of
 
 
 class PageLab(EmbeddedLab):
-    """Can say how to get to any moment that it remembers."""
+    """An embedded lab that can make a link to any moment that it has recorded."""
 
     async def open(self, options: LabOptions, commands: str) -> PageLab:
-        """Start, and be where these commands lead. Raises LabError."""
+        """Start the lab and run ``commands``. Raises LabError."""
         await self.start(options)
-        # Time has run since the start, and how far depends on the machine: so begin once more.
+        # How far time has advanced since the start depends on the host, so start a new cluster.
         script = commands if commands.lower().split()[:1] == ["begin"] else f"begin\n{commands}"
         if commands and not (answer := await self.command(script)).ok:
             await self.close()
@@ -28,28 +28,28 @@ class PageLab(EmbeddedLab):
         return self
 
     def address(self, until: int | None = None) -> str:
-        """Return what leads to the present when it stands behind a page's address.
+        """Return the query string that reproduces the present. Raises LabError.
 
-        Or to the moment of the event ``until``, where time then stands still. Raises LabError.
+        With ``until``, it reproduces the run up to that event and freezes time there.
         """
         recorder = self._current.handle.stream.recorder
         assert recorder is not None
         last = until or self._current.handle.stream.sequence
-        recorder.chapter(last)  # so that it has the newest events
+        recorder.chapter(last)  # flushes the newest events
         chapters = last_cluster([one for one in recorder.chapters if one.first < last])
         events = [event for event in recorded_events(chapters) if event.sequence <= last]
         if not events or not isinstance(events[0].what, LabStarted):
-            raise LabError("no link leads here: the beginning is no longer remembered")
+            raise LabError("no link leads here: the start of the run is no longer in memory")
         first, *rest = *scenario(events), "freeze" if until else ""
         commands = [line for line in rest if line and not line.startswith("#")]
-        asked = [pair for pair in _pairs(options_of(first.encode())) if pair[0] != "in-process"]
+        query = [pair for pair in _pairs(options_of(first.encode())) if pair[0] != "in-process"]
         if events[0].what.rate == 1:  # a script's default, but not a page's
-            asked.append(("rate", "1"))
-        return "?" + urlencode([*asked, ("do", "\n".join(commands))], quote_via=quote)
+            query.append(("rate", "1"))
+        return "?" + urlencode([*query, ("do", "\n".join(commands))], quote_via=quote)
 
 
 def _pairs(words: Sequence[str]) -> list[tuple[str, str]]:
-    """Return options of a command line as they stand in an address."""
+    """Convert command-line options to query parameters."""
     pairs: list[tuple[str, str]] = []
     for word in words:
         if word.startswith("--"):

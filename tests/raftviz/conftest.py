@@ -1,4 +1,4 @@
-"""Real laboratories for tests: started on demand, watched all the time, closed at the end."""
+"""Real labs for tests: started on demand, watched all the time, closed at the end."""
 
 import asyncio
 
@@ -16,14 +16,14 @@ PATIENCE = 30.0
 
 
 class WatchedLab:
-    """A laboratory, and the fold of all that it told."""
+    """A lab, and the fold of its events."""
 
     def __init__(self, client):
         self.client = client
         self.view = ClusterView()
         self.events = []
         self.ended = False
-        self._news = asyncio.Event()
+        self._arrived = asyncio.Event()
         self._pump = asyncio.ensure_future(self._fold())
 
     async def _fold(self):
@@ -31,16 +31,16 @@ class WatchedLab:
             for event in events:
                 self.view.apply(event)
             self.events += events
-            self._news.set()
+            self._arrived.set()
         self.ended = True
-        self._news.set()
+        self._arrived.set()
 
     @property
     def process(self):
         return psutil.Process(self.client._process.process.pid)
 
     async def ask(self, text):
-        """Give a command and return its answer once all that it caused is folded."""
+        """Give a command and return its answer once its events are folded."""
         async with asyncio.timeout(PATIENCE):
             answer = await self.client.command(text)
         await self.until(lambda view: view.sequence >= answer.sequence)
@@ -63,22 +63,22 @@ class WatchedLab:
         """Wait until something holds of the view."""
         async with asyncio.timeout(PATIENCE):
             while not condition(self.view):
-                assert not self.ended, "the laboratory ended"
-                self._news.clear()
-                await self._news.wait()
+                assert not self.ended, "the lab ended"
+                self._arrived.clear()
+                await self._arrived.wait()
 
     async def until_ended(self):
-        """Wait until the laboratory has ended by itself."""
+        """Wait until the lab has ended by itself."""
         async with asyncio.timeout(PATIENCE):
             await asyncio.shield(self._pump)
 
     async def leader(self, among=None):
-        """Wait until somebody leads and a majority of the live servers follow; return who."""
+        """Wait for a leader that a majority of the servers follow, and return it."""
         await self.until(lambda view: _settled(view, among))
         return self.view.leader
 
     def events_of(self, kind):
-        """Return all that was told of one kind, in order."""
+        """Return the payloads of all events of one type, in order."""
         return [event.what for event in self.events if isinstance(event.what, kind)]
 
     async def close(self):
@@ -103,7 +103,7 @@ async def _start(options, request):
 
 @pytest.fixture
 async def start_lab(request):
-    """Return a function that starts a watched laboratory; all are closed at the end.
+    """Return a function that starts a watched lab; all are closed at the end.
 
     Its servers run within this process, unless the test is marked ``processes``.
     """
@@ -121,7 +121,7 @@ async def start_lab(request):
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
 async def shared_lab(request):
-    """A laboratory of three for all tests of a module; they use it through ``orderly``."""
+    """A lab of three for all tests of a module; they use it through ``reset_lab``."""
     lab = WatchedLab(await _start(LabOptions(seed=1, servers=3), request))
     yield lab
     await lab.close()
@@ -129,7 +129,7 @@ async def shared_lab(request):
 
 @pytest_asyncio.fixture(loop_scope="module")
 async def reset_lab(shared_lab):
-    """The module's laboratory with everything in order again, and nothing told yet.
+    """The module's lab with all faults healed and ``events`` cleared.
 
     A test that uses it runs in the module's loop: ``pytest.mark.asyncio(loop_scope="module")``.
     """

@@ -1,4 +1,4 @@
-"""A timer by the cluster's clock, which may stand still or be moved."""
+"""A timer on the cluster's clock, which can be frozen or advanced."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from raft.clock import VirtualClock
 
 
 class Alarm:
-    """Calls ``ring`` once when running time reaches ``deadline``."""
+    """Calls ``ring`` once, when the clock reaches ``deadline`` while it is running."""
 
     def __init__(self, clock: VirtualClock, deadline: float, ring: Callable[[], object]) -> None:
         self.deadline = deadline
@@ -20,10 +20,10 @@ class Alarm:
         self.reschedule()
 
     def reschedule(self) -> None:
-        """Take note that the clock runs otherwise.
+        """Adjust the loop's timer after the clock was set.
 
-        A timer that is still right stays, and keeps its place among those for the same moment. So
-        to freeze time and let it go on changes the order of nothing.
+        A timer that is still correct is kept, and with it its position among the timers of the same
+        instant. Freezing and thawing therefore never reorders events.
         """
         if (delay := self._clock.real_delay(self.deadline)) is None:
             return
@@ -33,7 +33,6 @@ class Alarm:
             self._timer = self._loop.call_at(when, self._fire)
 
     def cancel(self) -> None:
-        """Do not ring."""
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None

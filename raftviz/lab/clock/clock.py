@@ -1,11 +1,11 @@
-"""The cluster's time: one clock for the fabric and every server (design §6).
+"""Cluster time: the one clock of the network and of every server.
 
-It runs with the clock of the laboratory's machine, or stands still. How fast people see it run is a
-matter of the machine: nothing that happens depends on it.
+Cluster time either advances with the lab's simulated time or is frozen. The rate only sets how fast
+simulated time passes in real time, so no event depends on it.
 
-Clients that try again, and connections that are opened anew, go by the machine's clock, so that
-they also work between single steps. But from the moment of freezing until the next command the
-machine stands still, too: how long somebody looks at a frozen cluster changes nothing of its story.
+Client retries and reconnections use simulated time, so they also work between single steps. But
+from a freeze until the next command, simulated time stops too. How long a user looks at a frozen
+cluster therefore does not affect the run.
 """
 
 from __future__ import annotations
@@ -22,103 +22,104 @@ from raftviz.lab.clock.alarm import Alarm
 
 
 class ClusterTime:
-    """The clock that a person sets. It stands still at 0 until it is first set."""
+    """The clock that the user controls. It is frozen at 0 until it is first set."""
 
-    def __init__(self, clock: VirtualClock, pace: Callable[[float], object]) -> None:
+    def __init__(self, clock: VirtualClock, set_speed: Callable[[float], object]) -> None:
         self.clock = clock
         self.rate = 0.0
-        """How much faster than real time it runs; 0: not at all, infinite: as fast as it can."""
+        """The speed as a multiple of real time: 0 is frozen, infinity is full speed."""
         self.on_set: Callable[[SetClock], None] = lambda setting: None
-        """Called with the new setting after each change, to pass it on."""
-        self._pace = pace
-        self._hurries: set[object] = set()
-        """All who want it to run as fast as it can."""
+        """Called with the new setting after each change."""
+        self._set_speed = set_speed
+        self._full_speed_requests: set[object] = set()
+        """One token for each open ``full_speed`` context."""
         self._just_frozen = False
-        """No command has begun since it was frozen."""
-        self._commands = 0
-        """How many are under way."""
-        self._ran = self.setting
-        """How the clock was set when it last ran."""
+        """No command has started since the freeze."""
+        self._commands_in_flight = 0
+        self._last_running = self.setting
+        """The clock's setting when it last ran."""
         self._alarms: dict[Alarm, asyncio.Event] = {}
         self._thawed_rate = 1.0
         self._changed = asyncio.Event()
 
     @property
     def frozen(self) -> bool:
-        """Nothing arrives and no timer fires, even if it is due."""
+        """Whether time is frozen: no message arrives and no timer fires, even if it is due."""
         return self.clock.rate == 0
 
     @property
     def setting(self) -> SetClock:
-        """The three numbers by which the clock runs."""
+        """The clock's offset and rate, as a frame for the servers."""
         return SetClock(self.clock.virtual, self.clock.monotonic, self.clock.rate)
 
     def run(self, rate: float) -> None:
-        """Let time run on from now at this rate; 0 freezes it."""
+        """Run at this rate from now on. Rate 0 freezes time."""
         if rate:
             self._thawed_rate = rate
         self._just_frozen = not rate and not self.frozen
         self.rate = rate
-        self._set_pace()
+        self._update_speed()
         self._set(self.clock.now(), 1.0 if rate else 0.0)
 
-    def _set_pace(self) -> None:
-        stands = self._just_frozen and not self._commands
-        self._pace(math.inf if self._hurries else 0.0 if stands else self.rate or 1.0)
+    def _update_speed(self) -> None:
+        is_stopped = self._just_frozen and not self._commands_in_flight
+        speed = 0.0 if is_stopped else self.rate or 1.0
+        self._set_speed(math.inf if self._full_speed_requests else speed)
 
     def resume_simulation(self) -> None:
-        """Let the machine's time run, also if the cluster's has just been frozen."""
+        """Let simulated time advance, even if cluster time has just been frozen."""
         if self._just_frozen:
             self._just_frozen = False
-            self._set_pace()
+            self._update_speed()
 
     @contextmanager
     def command_in_flight(self) -> Iterator[None]:
-        """Let the machine's time run at least as long as a command is under way."""
+        """Keep simulated time advancing for the duration of a command."""
         self.resume_simulation()
-        self._commands += 1
+        self._commands_in_flight += 1
         try:
             yield
         finally:
-            self._commands -= 1
+            self._commands_in_flight -= 1
             if self._just_frozen:
-                self._set_pace()
+                self._update_speed()
 
     def thaw(self) -> None:
-        """Let time run at the rate that it had before it was frozen."""
+        """Resume at the rate that applied before the freeze."""
         self.run(self._thawed_rate)
 
     @contextmanager
     def full_speed(self) -> Iterator[None]:
-        """Let time run as fast as it can for a while, whatever rate people ask for."""
-        self._hurries.add(reason := object())
-        self._set_pace()
+        """Run at full speed within this context, regardless of ``rate``."""
+        self._full_speed_requests.add(token := object())
+        self._update_speed()
         try:
             yield
         finally:
-            self._hurries.discard(reason)
-            self._set_pace()
+            self._full_speed_requests.discard(token)
+            self._update_speed()
 
     def slow_down(self) -> bool:
-        """Let time run no faster than real time; tell whether it did."""
-        was_fast = bool(self._hurries) or self.rate > 1
-        self._hurries.clear()
+        """Limit the speed to real time. Return whether it was faster."""
+        was_fast = bool(self._full_speed_requests) or self.rate > 1
+        self._full_speed_requests.clear()
         if self.rate > 1:
             self.run(1.0)
         elif was_fast:
-            self._set_pace()
+            self._update_speed()
         return was_fast
 
     def advance(self, virtual: float) -> None:
-        """Move frozen time on to a moment; never back."""
+        """Move frozen time forward to ``virtual``. An earlier time has no effect."""
         self._set(max(virtual, self.clock.now()), 0.0)
 
     def _set(self, virtual: float, rate: float) -> None:
-        now, ran = host_time(), self._ran
-        if rate and virtual == ran.virtual + (now - ran.monotonic):
-            virtual, now = ran.virtual, ran.monotonic  # as if nothing had been, to the last bit
+        now, last = host_time(), self._last_running
+        if rate and virtual == last.virtual + (now - last.monotonic):
+            # Reuse the old setting, so that a freeze does not even change rounding errors.
+            virtual, now = last.virtual, last.monotonic
         self.clock.set(virtual, now, rate)
-        self._ran = self.setting if rate else ran
+        self._last_running = self.setting if rate else last
         for alarm, reached in self._alarms.items():
             alarm.reschedule()
             if self.clock.has_reached(alarm.deadline):
@@ -128,7 +129,7 @@ class ClusterTime:
         self.on_set(self.setting)
 
     async def until(self, deadline: float) -> None:
-        """Wait until a moment of the cluster's time, however that runs meanwhile."""
+        """Wait until cluster time reaches ``deadline``, across freezes and changes of rate."""
         if self.clock.has_reached(deadline):
             return
         reached = asyncio.Event()
@@ -141,7 +142,7 @@ class ClusterTime:
             del self._alarms[alarm]
 
     async def wait_while_running(self, done: asyncio.Future[Any]) -> bool:
-        """Wait for something that needs time to run; False: time stands still before it is done."""
+        """Wait for ``done``. Return False if time is frozen before it completes."""
         frozen = asyncio.ensure_future(self.until_frozen())
         try:
             await asyncio.wait({done, frozen}, return_when=asyncio.FIRST_COMPLETED)
@@ -150,11 +151,9 @@ class ClusterTime:
         return done.done()
 
     async def until_running(self) -> None:
-        """Wait while time stands still."""
         while self.frozen:
             await self._changed.wait()
 
     async def until_frozen(self) -> None:
-        """Wait until time stands still."""
         while not self.frozen:
             await self._changed.wait()

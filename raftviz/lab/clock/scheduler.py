@@ -1,9 +1,9 @@
-"""Lets a simulated machine run beside an event loop, with the processes that it holds (design §6).
+"""Runs a lab's deterministic loop and its lockstep servers inside an ordinary event loop.
 
-The machine's time stands still while it, or a process, has anything to do. Then it moves on to
-what is due next: not before that is due by the clock on the wall, too, of which people choose how
-much faster the machine's runs. Whoever cannot keep up makes time wait, and changes nothing of what
-happens.
+The deterministic loop is the *inner* loop, and the ordinary one the *outer* loop. Simulated time
+does not advance while the inner loop or a server has work. Then it jumps to the next due time, but
+no earlier than the chosen speed allows in real time. A slow host or server therefore delays
+simulated time and never changes the events.
 """
 
 from __future__ import annotations
@@ -19,68 +19,70 @@ from raft.clock import CLOCK_RESOLUTION
 from raft.core.messages import ServerId
 from raft.deterministic.loop import DeterministicLoop
 from raftviz.api.frames import MachineClock
+from raftviz.lab.clock.viewer_loop import ViewerLoop
 
 SLICE = 0.010
-"""Real seconds of work after which the other loop has its turn."""
+"""Real seconds of work after which the scheduler yields to the outer loop."""
 
 _Result = TypeVar("_Result")
-_WORKS, _HAS_NEWS = attrgetter("works"), attrgetter("news")
+_IS_BUSY, _HAS_OUTPUT = attrgetter("works"), attrgetter("news")
 
 
 class LockstepParticipant(Protocol):
-    """A server that goes by the machine's time."""
+    """A server that runs outside the inner loop, in turns of simulated time."""
 
     server: ServerId
 
     @property
     def works(self) -> bool:
-        """It has a turn, or is about to end: time stands until that is over."""
+        """Whether it is in a turn or about to exit. Time does not advance until that is over."""
 
     @property
     def due(self) -> float:
-        """When it wants its next turn (the machine's time); infinite: not by itself."""
+        """The simulated time of its next turn; infinite if it only waits for input."""
 
     @property
     def news(self) -> bool:
-        """There is something to settle."""
+        """Whether ``settle`` has anything to deliver."""
 
     def turn(self, now: float) -> None:
-        """Let it work off what has reached it."""
+        """Start a turn, in which it processes its input and its due timers."""
 
     def settle(self) -> None:
-        """Let the machine have what the process said in its last turn, or that it is gone."""
+        """Deliver the output of its last turn, or its exit, to the inner loop."""
 
 
 class SimulatedTask(Generic[_Result]):
-    """A coroutine that runs on a machine, as the outer loop knows it."""
+    """The outer loop's handle on a task of the inner loop."""
 
     def __init__(self, task: asyncio.Task[_Result], scheduler: Scheduler) -> None:
         self.task = task
-        self.over: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        """Done when the coroutine has ended, however it did."""
+        self.finished: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        """Resolved when the task has returned, failed or been cancelled."""
+        self.is_cancelled = False
         self._scheduler = scheduler
-        task.add_done_callback(self._end)
+        task.add_done_callback(self._on_done)
 
-    def _end(self, task: asyncio.Task[_Result]) -> None:
-        if not self.over.done():
-            self.over.set_result(None)
+    def _on_done(self, task: asyncio.Task[_Result]) -> None:
+        if not self.finished.done():
+            self.finished.set_result(None)
 
     def cancel(self) -> None:
-        """Cancel it."""
-        self.task.cancel()
-        self._scheduler.horizon = math.inf  # to clean up may take time
-        self._scheduler.wake()
+        if not self.is_cancelled:  # a second cancellation would interrupt the cleanup
+            self.is_cancelled = True
+            self.task.cancel()
+        self._scheduler.release()  # the cleanup may need time to advance
 
 
 class SimulatedTaskGroup:
-    """A group of tasks on a machine, to which the outer loop may add."""
+    """Lets the outer loop add tasks to a task group of the inner loop."""
 
     def __init__(self, scheduler: Scheduler, tasks: asyncio.TaskGroup) -> None:
         self._scheduler = scheduler
         self._tasks = tasks
 
     def create_task(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Begin a task now."""
+        """Start a task at the current simulated time."""
         self._scheduler.catch_up()
         task = self._tasks.create_task(work)
         self._scheduler.wake()
@@ -88,182 +90,213 @@ class SimulatedTaskGroup:
 
 
 class Scheduler:
-    """Runs a machine in the running event loop, as fast as both can until ``run`` says otherwise.
+    """Drives ``inner_loop`` from the running event loop, at full speed until ``run`` is called.
 
-    Not ``paced`` it stays like that: nobody watches.
+    A scheduler that is not ``paced`` ignores ``run`` and stays at full speed.
     """
 
-    def __init__(self, machine: DeterministicLoop, *, paced: bool = True) -> None:
-        self.inner_loop = machine
+    def __init__(self, inner_loop: DeterministicLoop, *, paced: bool = True) -> None:
+        self.inner_loop = inner_loop
         self.participants: list[LockstepParticipant] = []
-        """In the order in which they are served."""
+        """In the order in which they get their turns."""
+        self.is_suspended = False
+        """While this is set, no server gets a turn and time does not advance."""
+        self._viewer: ViewerLoop | None = None
         self._paced = paced
         self.outer_loop = asyncio.get_running_loop()
         self._handle: asyncio.Handle | None = None
-        self.clock = MachineClock(machine.time(), time.monotonic(), math.inf)
-        """By what the machine's time follows from the clock on the wall."""
+        self.clock = MachineClock(inner_loop.time(), time.monotonic(), math.inf)
+        """Maps real time to simulated time."""
         self.on_clock_change: Callable[[], None] = lambda: None
-        """Called when ``clock`` is another: somebody chose a speed, or time had to wait."""
-        self.horizon = math.inf
-        """The machine's time goes no further than this."""
+        """Called when ``clock`` changes: at a new speed, a reset, or when the lab fell behind."""
+        self._horizon = math.inf
+        """Simulated time does not advance beyond this."""
         self.rounds = 0
-        """How often all that was due has been worked off."""
-        self._outside: list[tuple[asyncio.Task[Any], asyncio.Future[Any]]] = []
-        """What is being done in the outer loop, with those in the machine who wait for it."""
-        self._rests = False
-        """All is worked off, and time passes until the next thing is due."""
-        self._stands = self._closed = False
+        """How many times the scheduler has finished all due work."""
+        self._outer_calls: list[tuple[asyncio.Task[Any], asyncio.Future[Any]]] = []
+        """The tasks of ``call_outer``, each with the inner loop's future for its result."""
+        self._is_sleeping = False
+        """All work is done, and real time is passing until the next due time."""
+        self._is_stopped = self._is_closed = False
 
     def now(self) -> float:
-        """Return the machine's time as a person sees it pass: between two moments, too."""
-        if self._stands:
+        """Return the simulated time that viewers see, interpolated between two events."""
+        if self._is_stopped:
             return self.clock.now()
         return max(self.inner_loop.time(), min(self.clock.now(), self._due()))
 
     @property
     def speed(self) -> float:
-        """What ``run`` was last told."""
-        return 0.0 if self._stands else self.clock.speed
+        """The argument of the last call of ``run``."""
+        return 0.0 if self._is_stopped else self.clock.speed
 
     def run(self, speed: float) -> None:
-        """Let the machine's time run so much faster than real time; infinite: as fast as it can.
+        """Set the speed of simulated time, as a multiple of real time. Infinity is full speed.
 
-        At 0 it stands still. For viewers it goes on then, so that what they show can fade.
+        Speed 0 stops simulated time. The viewers' clock then runs at ×1, so that animations finish.
         """
         if self._paced:
-            now = self.inner_loop.time() if self._stands else self.now()
-            self._stands = not speed
+            now = self.inner_loop.time() if self._is_stopped else self.now()
+            self._is_stopped = not speed
             self._set_clock(now, speed or 1.0)
             self.wake()
+
+    def hold(self) -> None:
+        """Finish the work of the current instant, but do not advance time until ``release``."""
+        self._horizon = self.inner_loop.time()
+
+    def release(self, until: float = math.inf) -> None:
+        """Let simulated time advance, but not beyond ``until``."""
+        self._horizon = until
+        self.wake()
+
+    def attach(self, viewer: ViewerLoop | None) -> None:
+        """Drive a viewer's loop in this scheduler's time from now on. None detaches it."""
+        self._viewer = viewer
+        if viewer is not None:
+            viewer.wake_scheduler = self.wake
+            viewer.reset(None)  # its previous lab may have been further ahead
 
     def _set_clock(self, now: float, speed: float) -> None:
         self.clock = MachineClock(now, time.monotonic(), speed)
         self.on_clock_change()
 
     def reset(self, seed: int | None) -> None:
-        """Let the machine be as a new one with this seed, at time 0."""
+        """Reset the inner loop to time 0 with this seed."""
         self.inner_loop.reset(seed)
+        if self._viewer is not None:
+            self._viewer.reset(None)
         self._set_clock(0.0, self.clock.speed)
 
     def call(self, work: Coroutine[Any, Any, _Result]) -> asyncio.Future[_Result]:
-        """Run a coroutine on the machine; return its outcome as a future of the outer loop."""
-        outcome: asyncio.Future[_Result] = self.outer_loop.create_future()
+        """Run a coroutine on the inner loop. Return a future of the caller's loop."""
+        outcome: asyncio.Future[_Result] = asyncio.get_running_loop().create_future()
         self.catch_up()
-        self.inner_loop.create_task(work).add_done_callback(lambda task: _hand_on(task, outcome))
+        task = self.inner_loop.create_task(work)
+        task.add_done_callback(lambda task: _copy_outcome(task, outcome))
         self.wake()
         return outcome
 
     def spawn(self, work: Coroutine[Any, Any, _Result]) -> SimulatedTask[_Result]:
-        """Begin to run a coroutine on the machine that may be cancelled."""
+        """Start a coroutine on the inner loop, as a task that the outer loop can cancel."""
         self.wake()
         return SimulatedTask(self.inner_loop.create_task(work), self)
 
     def call_outer(self, work: Coroutine[Any, Any, _Result]) -> asyncio.Future[_Result]:
-        """Run a coroutine in the outer loop, while time stands; return its outcome in the machine.
+        """Run a coroutine on the outer loop. Return a future of the inner loop.
 
-        To be called on the machine.
+        Simulated time does not advance until the coroutine has finished.
         """
         outcome: asyncio.Future[_Result] = self.inner_loop.create_future()
         task = self.outer_loop.create_task(work)
-        self._outside.append((task, outcome))
+        self._outer_calls.append((task, outcome))
         task.add_done_callback(lambda _: self.wake())
         return outcome
 
-    def _come_back(self) -> bool:
-        """Let those go on who wait for something outside; False: some of it is not done.
+    def _finish_outer_calls(self) -> bool:
+        """Resume the tasks that wait for the outer loop. Return False if any call is unfinished.
 
-        All at once, when all else is worked off, and in the order in which they began to wait:
-        what is done first outside is a matter of chance.
+        They resume together and in the order of their calls, because the order in which the outer
+        loop finishes them is not deterministic.
         """
-        if not all(task.done() for task, _ in self._outside):
+        if not all(task.done() for task, _ in self._outer_calls):
             return False
-        back, self._outside = self._outside, []
-        for task, outcome in back:
-            _hand_on(task, outcome)
+        finished, self._outer_calls = self._outer_calls, []
+        for task, outcome in finished:
+            _copy_outcome(task, outcome)
         return True
 
     def catch_up(self) -> None:
-        """Move the machine's time to the present, before something comes in from outside.
+        """Advance the inner loop to ``now()``. Call this before passing it external input.
 
-        Otherwise it would be done at the moment of the last event, which may be long ago.
+        Otherwise the input would arrive at the time of the last event, which may be long ago.
         """
-        if self._rests:
+        if self._is_sleeping:
             self.inner_loop.advance_to(min(round(self.now(), 9), self._due()))
 
     def wake(self) -> None:
-        """Look at once whether there is something to do."""
-        self._soon(0.0)
+        """Check for work in the next iteration of the outer loop."""
+        self._schedule(0.0)
 
     def close(self) -> None:
-        """Let the machine stand still for good."""
-        self._closed = True
+        """Stop driving the inner loop, permanently."""
+        self._is_closed = True
         if self._handle is not None:
             self._handle.cancel()
 
-    def _soon(self, delay: float) -> None:
+    def _schedule(self, delay: float) -> None:
         if self._handle is not None:
             self._handle.cancel()
-        if not self._closed:
-            loop = self.outer_loop
-            self._handle = loop.call_later(delay, self._go) if delay else loop.call_soon(self._go)
+        if not self._is_closed:
+            loop, run = self.outer_loop, self._run_slice
+            self._handle = loop.call_later(delay, run) if delay else loop.call_soon(run)
 
     def _due(self) -> float:
-        """Return when the next thing is due; infinite: nothing is."""
+        """Return the simulated time of the next timer or turn; infinite if there is none."""
         timer = self.inner_loop.next_timer()
-        moments = [held.due for held in self.participants]
-        return min(moments if timer is None else [timer, *moments], default=math.inf)
+        turns = [participant.due for participant in self.participants]
+        if self._viewer is not None:
+            turns.append(self._viewer.due)
+        return min(turns if timer is None else [timer, *turns], default=math.inf)
 
-    def _go(self) -> None:
-        """Do what is due, for a while."""
+    def _run_slice(self) -> None:
+        """Run due work and advance simulated time, for at most about ``SLICE`` real seconds."""
         end = time.monotonic() + SLICE
-        self._rests = False
-        while not self._busy():
+        self._is_sleeping = False
+        while self._run_instant():
             due = self._due()
-            if due < self.inner_loop.time() + CLOCK_RESOLUTION:  # it belongs to this moment
+            if due < self.inner_loop.time() + CLOCK_RESOLUTION:  # part of the current instant
                 self.inner_loop.advance_to(due)
                 continue
             if self.inner_loop.wake_idle_waiters():
                 continue
-            if due > self.horizon or self._stands:
+            if due > self._horizon or self._is_stopped:
                 return
             wait = self.clock.seconds_until(due)
             if due == math.inf or wait > 0 or time.monotonic() > end:
-                self._rests = self._paced and (due == math.inf or wait > 0)
+                self._is_sleeping = self._paced and (due == math.inf or wait > 0)
                 if due < math.inf:
-                    self._soon(wait)
+                    self._schedule(wait)
                 return
             if self.clock.is_lagging(due):
                 self._set_clock(due, self.clock.speed)
             self.inner_loop.advance_to(due)
 
-    def _busy(self) -> bool:
-        """Do all that is due at this moment.
+    def _run_instant(self) -> bool:
+        """Run all work that is due at the current instant.
 
-        True: a server, or something outside, is still at work, and will wake us when it is done.
+        Return False if some of it must wait for a server, an outer call, or the end of a
+        suspension. Each of these calls ``wake``.
         """
         while True:
-            if any(map(_WORKS, self.participants)):
-                return True
-            for held in list(filter(_HAS_NEWS, self.participants)):
-                held.settle()
+            if any(map(_IS_BUSY, self.participants)):
+                return False
+            for participant in list(filter(_HAS_OUTPUT, self.participants)):
+                participant.settle()
             self.inner_loop.run_ready()
-            if any(map(_WORKS, self.participants)):
-                return True  # a signal is on its way: nobody has a turn before it is there
-            if any(map(_HAS_NEWS, self.participants)):
+            if any(map(_IS_BUSY, self.participants)):
+                return False  # a signal is in flight, and must arrive before the next turn
+            if any(map(_HAS_OUTPUT, self.participants)):
                 continue
             now = self.inner_loop.time()
-            reached = [held for held in self.participants if held.due < now + CLOCK_RESOLUTION]
-            if not reached:
-                if not self._outside:
+            if self._viewer is not None and self._viewer.due < now + CLOCK_RESOLUTION:
+                self._viewer.advance_to(now)
+                self._viewer.run_ready()
+                continue
+            if self.is_suspended:
+                return False
+            due = [one for one in self.participants if one.due < now + CLOCK_RESOLUTION]
+            if not due:
+                if not self._outer_calls:
                     self.rounds += 1
-                    return False
-                if not self._come_back():
                     return True
-            for held in reached:
-                held.turn(now)
+                if not self._finish_outer_calls():
+                    return False
+            for participant in due:
+                participant.turn(now)
 
 
-def _hand_on(task: asyncio.Task[_Result], outcome: asyncio.Future[_Result]) -> None:
+def _copy_outcome(task: asyncio.Task[_Result], outcome: asyncio.Future[_Result]) -> None:
     if outcome.done():
         return
     if task.cancelled():

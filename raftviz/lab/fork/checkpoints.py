@@ -1,14 +1,14 @@
-"""States to begin again from: laboratories that follow the present at a distance, and wait there.
+"""Checkpoint clusters: labs that replay the current run at a distance, so that forks are fast.
 
-A running server cannot be copied: its state is also in its coroutines and connections. But the
-same commands lead another one to the same state. So while people watch, a few more clusters go the
-same way behind them, a little at a time. A fork takes the last one before its moment, and only the
-rest has to happen once more::
+A running server cannot be copied, because part of its state is in coroutines and connections. But
+the same commands bring another server to the same state. So a few extra clusters replay the current
+run in the background, in small steps. A fork takes the last checkpoint before its moment and
+replays only the rest::
 
-    0 ──────────── standby ──────────── standby ──────────── the present
-                                            ╰───▶ the moment of a fork
+    0 ─────────── checkpoint ─────────── checkpoint ─────────── current lab
+                                             ╰───▶ moment of the fork
 
-Distances are counted in events, for the work goes by them.
+Distances are measured in events, because the cost of a replay is proportional to them.
 """
 
 from __future__ import annotations
@@ -21,145 +21,147 @@ from dataclasses import dataclass
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import ServerStartError
 from raftviz.lab.fork.instance import LabInstance
+from raftviz.lab.replayer import Replayer
 from raftviz.recording.replay_plan import ReplayPlan
 
 DISTANCE = 20
-"""Milestones between two states: 10,000 events, which five idle servers have in 24 seconds."""
-MAX_STANDBYS = 2
-"""Of a cluster of processes: each standby has as many processes again."""
+"""Progress marks between checkpoints: 10,000 events, or 24 seconds of five idle servers."""
+MAX_WITH_PROCESSES = 2
+"""Checkpoints of a cluster of processes. Each one needs as many processes as the cluster."""
 MAX_IN_PROCESS, STRIDE = 6, 4
-"""Without processes there are more, and they are quicker: so many distances lie between two. With
-the beginning, one is near each moment of ten minutes of five idle servers."""
+"""In-process checkpoints are cheaper and replay faster, so there are more of them, ``STRIDE``
+distances apart. Together with the start they cover ten minutes of five idle servers."""
 MAX_SERVERS = 9
-"""Larger clusters have none: they would take too many processes."""
-SHARE = 0.1
-"""Of real time, in which they may work. If that is too little, they fall behind."""
+"""Larger clusters get no checkpoints, which would need too many processes."""
+DUTY_CYCLE = 0.1
+"""The fraction of real time that checkpoints may use. If they need more, they fall behind."""
 
 
 @dataclass(slots=True, eq=False)
 class _Checkpoint:
-    generation: LabInstance
-    milestone: int = 0
-    """How many milestones of the present it was led to."""
-    events: int = 0
-    """How many there had been then. If there are more, somebody has killed one of its servers."""
+    lab: LabInstance
+    marks: int = 0
+    """How many of the current run's progress marks it has reached."""
+    sequence: int = 0
+    """Its last sequence number then. A later event means that one of its servers was killed."""
 
-    @property
-    def is_sound(self) -> bool:
-        there = self.generation
-        return not there.life.over.done() and there.handle.stream.sequence == self.events
+    def is_usable_for(self, plan: ReplayPlan) -> bool:
+        lab = self.lab
+        is_intact = not lab.main.finished.done() and lab.handle.stream.sequence == self.sequence
+        return is_intact and lab.is_prefix_of(plan)
 
 
 class Checkpoints:
-    """Keeps them behind the present. ``start`` starts one, as a past began."""
+    """Keeps checkpoints behind the current lab. ``start`` starts a lab with a plan's options."""
 
     def __init__(self, start: Callable[[ReplayPlan], Awaitable[LabInstance]]) -> None:
         self._start = start
         self._all: list[_Checkpoint] = []
-        """The one that is nearest to the present first."""
-        self._present: LabInstance | None = None
-        self._moved = asyncio.Event()
+        """The most advanced checkpoint comes first."""
+        self._current: LabInstance | None = None
+        self._has_work = asyncio.Event()
         self._working = asyncio.Lock()
-        self._keeping: asyncio.Task[None] | None = None
-        self._hopeless: list[float] | None = None
-        """The milestones of a cluster that cannot be followed: more befell it than commands, or
-        its recording is too long."""
-        self.rested = asyncio.Event()
-        """All of them are where they should be."""
+        self._maintainer: asyncio.Task[None] | None = None
+        self._abandoned: Replayer | None = None
+        """The replayer of a run that checkpoints cannot follow: something other than commands
+        affected it, or its recording is too long."""
+        self.caught_up = asyncio.Event()
+        """Set while every checkpoint is at its intended distance."""
 
-    def follow(self, present: LabInstance) -> None:
-        """Follow this laboratory from now on, with those who have come the same way so far."""
-        self._present = present
-        present.laboratory.passed = self._wake
+    def follow(self, current: LabInstance) -> None:
+        """Follow this lab from now on. Checkpoints that are a prefix of its run are kept."""
+        self._current = current
+        current.laboratory.on_advance = self._wake
         self._wake()
-        self._keeping = self._keeping or asyncio.create_task(self._keep())
+        self._maintainer = self._maintainer or asyncio.create_task(self._maintain())
 
     def _wake(self) -> None:
-        self.rested.clear()
-        self._moved.set()
+        self.caught_up.clear()
+        self._has_work.set()
 
-    async def take(self, past: ReplayPlan) -> LabInstance | None:
-        """Give away the one that is nearest before a moment; None: all have gone beyond it."""
+    async def take(self, plan: ReplayPlan) -> LabInstance | None:
+        """Remove and return the most advanced checkpoint that is a prefix of ``plan``, if any."""
         async with self._working:
-            for one in self._all:
-                if one.is_sound and one.generation.laboratory.is_before(past):
-                    self._all.remove(one)
-                    return one.generation
+            for checkpoint in self._all:
+                if checkpoint.is_usable_for(plan):
+                    self._all.remove(checkpoint)
+                    return checkpoint.lab
         return None
 
     async def close(self) -> None:
-        """End all of them."""
         async with self._working:
             while self._all:
-                await self._all.pop().generation.end()
-            keeping, self._keeping = self._keeping, None
-            if keeping is not None and not keeping.cancel():
-                keeping.result()  # it has failed, which must not go unnoticed
+                await self._all.pop().lab.close()
+            maintainer, self._maintainer = self._maintainer, None
+            if maintainer is not None and not maintainer.cancel():
+                maintainer.result()  # it has crashed: raise its exception
 
-    async def _keep(self) -> None:
-        while await self._moved.wait():
-            self._moved.clear()
-            if (took := await self._work()) is None:
-                self.rested.set()
+    async def _maintain(self) -> None:
+        while await self._has_work.wait():
+            self._has_work.clear()
+            if (seconds := await self._timed_step()) is None:
+                self.caught_up.set()
             else:
-                await asyncio.sleep(took * (1 / SHARE - 1))
-                self._moved.set()
+                await asyncio.sleep(seconds * (1 / DUTY_CYCLE - 1))
+                self._has_work.set()
 
-    async def _work(self) -> float | None:
-        """Do one small thing; return how many seconds that took, None if nothing is to do."""
+    async def _timed_step(self) -> float | None:
+        """Return the real seconds that one step took, or None if there was nothing to do."""
         async with self._working:
-            begun = time.monotonic()
-            return time.monotonic() - begun if await self._step() else None
+            start = time.monotonic()
+            return time.monotonic() - start if await self._step() else None
 
     async def _step(self) -> bool:
-        assert self._present is not None
-        past, milestones = self._present.laboratory.past, self._present.laboratory.milestones
-        if milestones is self._hopeless or (past and not _can_be_followed(past)):
-            past = None
-        for one in self._all:
-            if past is None or not one.is_sound or not one.generation.laboratory.is_before(past):
-                self._all.remove(one)
-                await one.generation.end()
+        """Close, start or advance one checkpoint. Return False if there is nothing to do."""
+        assert self._current is not None
+        run = self._current.laboratory.replayer
+        plan = None if run is None or run is self._abandoned else run.plan
+        if plan is not None and not _gets_checkpoints(plan.options):
+            plan = None
+        for checkpoint in self._all:
+            if plan is None or not checkpoint.is_usable_for(plan):
+                self._all.remove(checkpoint)
+                await checkpoint.lab.close()
                 return True
-        if past is None:
+        if run is None or plan is None:
             return False
-        for place, distance in enumerate(_distances(past.options)):
-            if (wanted := len(milestones) - distance) <= 0:
+        for index, distance in enumerate(_distances(plan.options)):
+            if (wanted := len(run.progress_marks) - distance) <= 0:
                 break
-            if place == len(self._all):
-                await self._add(past, milestones)
+            if index == len(self._all):
+                await self._add(plan, run)
                 return True
-            if self._all[place].milestone < wanted:
-                await self._lead(self._all[place], past, milestones)
+            if self._all[index].marks < wanted:
+                await self._advance(self._all[index], plan, run)
                 return True
         return False
 
-    async def _add(self, past: ReplayPlan, milestones: list[float]) -> None:
+    async def _add(self, plan: ReplayPlan, run: Replayer) -> None:
         try:
-            made = await self._start(past)
-        except (ServerStartError, OSError):  # a fork will say why, if it fails, too
-            self._hopeless = milestones
+            lab = await self._start(plan)
+        except (ServerStartError, OSError):  # a fork reports the error if it fails the same way
+            self._abandoned = run
         else:
-            self._all.append(_Checkpoint(made, events=made.handle.stream.sequence))
+            self._all.append(_Checkpoint(lab, sequence=lab.handle.stream.sequence))
 
-    async def _lead(self, one: _Checkpoint, past: ReplayPlan, milestones: list[float]) -> None:
-        """Lead it to its next milestone, and see that it got there as the present did."""
-        there = one.generation
-        await there.approach(past, milestones[one.milestone])
-        one.milestone += 1
-        own = there.laboratory.milestones
-        if own == milestones[: len(own)] and there.laboratory.is_before(past):
-            one.events = there.handle.stream.sequence
+    async def _advance(self, checkpoint: _Checkpoint, plan: ReplayPlan, run: Replayer) -> None:
+        """Advance a checkpoint to its next progress mark, and check that it matches ``run``."""
+        lab = checkpoint.lab
+        marks = lab.replayer.progress_marks
+        await lab.advance(plan, run.progress_marks[checkpoint.marks])
+        checkpoint.marks += 1
+        if marks == run.progress_marks[: len(marks)] and lab.is_prefix_of(plan):
+            checkpoint.sequence = lab.handle.stream.sequence
         else:
-            self._hopeless = milestones
+            self._abandoned = run
 
 
 def _distances(options: LabOptions) -> list[int]:
-    """Return how many milestones each standby stays behind the present."""
-    count, stride = (MAX_IN_PROCESS, STRIDE) if options.in_process else (MAX_STANDBYS, 1)
-    return [(1 + place * stride) * DISTANCE for place in range(count)]
+    """Return how many progress marks each checkpoint stays behind the current lab."""
+    count, stride = (MAX_IN_PROCESS, STRIDE) if options.in_process else (MAX_WITH_PROCESSES, 1)
+    return [(1 + index * stride) * DISTANCE for index in range(count)]
 
 
-def _can_be_followed(past: ReplayPlan) -> bool:
-    """Tell whether a cluster gets standbys. Nobody's own program is started without being asked."""
-    return past.options.servers <= MAX_SERVERS and not past.options.programs
+def _gets_checkpoints(options: LabOptions) -> bool:
+    # A user's own program (``--program``) is never started unless the user asks for it.
+    return options.servers <= MAX_SERVERS and not options.programs

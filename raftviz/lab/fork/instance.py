@@ -1,70 +1,109 @@
-"""One of the laboratories that take each other's place, as it is handled from outside."""
+"""A running lab with its own deterministic loop, as the outer event loop controls it."""
 
 from __future__ import annotations
 
 import asyncio
-import math
-from collections.abc import Callable
+from collections.abc import Callable, Coroutine
 from dataclasses import dataclass
+from typing import Any
 
-from raft.deterministic.loop import DeterministicLoop
+from raft.deterministic.loop import DeterministicLoop, until_idle
 from raftviz.api.lab import Answer
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import Backend
 from raftviz.lab.backends.in_process import InProcessBackend
 from raftviz.lab.clock.scheduler import Scheduler, SimulatedTask
 from raftviz.lab.laboratory import LabHandle, Laboratory
+from raftviz.lab.replayer import Replayer
 from raftviz.recording.replay_plan import ReplayPlan
+
+SECRET = b"in-process cluster"
+"""The secret of in-process clusters. It may be public: their connections are in memory."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class LabEnvironment:
-    """Where a laboratory can be: a machine, and what starts its servers."""
+    """What a lab needs to run: a scheduler, a backend, and the secret of the backend's servers."""
 
     scheduler: Scheduler
-    processes: Backend
-    clear: Callable[[], None] = lambda: None
-    """Removes what the servers left behind, once they have ended."""
+    backend: Backend
+    secret: bytes
+    clean_up: Callable[[], None] = lambda: None
+    """Removes the files and processes that remain after the servers have exited."""
 
     @classmethod
-    def in_process(cls, options: LabOptions, secret: bytes) -> LabEnvironment:
-        """Return an environment for the in-process backend. ``options`` have a seed."""
+    def in_process(cls, options: LabOptions, *, paced: bool = True) -> LabEnvironment:
+        """Return an environment with the in-process backend. ``options`` must have a seed."""
         assert options.seed is not None
-        scheduler = Scheduler(DeterministicLoop(options.seed))
-        return cls(
-            scheduler, InProcessBackend(options, secret, scheduler), scheduler.inner_loop.close
-        )
+        scheduler = Scheduler(DeterministicLoop(options.seed), paced=paced)
+        return cls(scheduler, InProcessBackend(options, SECRET, scheduler), SECRET)
 
-    async def vacate(self, life: SimulatedTask[None]) -> None:
-        """End the laboratory that is here and leave nothing behind, also if this is cancelled."""
-        life.cancel()
+    async def close(self, main: SimulatedTask[None]) -> None:
+        """Stop the lab's ``main`` task and release all resources, even if this is cancelled."""
+        main.cancel()
         try:
-            await asyncio.shield(life.over)
+            await asyncio.shield(main.finished)
         finally:
-            await life.over
+            await main.finished
             self.scheduler.close()
-            self.clear()
+            self.scheduler.inner_loop.close()
+            self.clean_up()
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class LabInstance:
-    """A laboratory that runs."""
+    """A started lab. Call its methods on the outer loop.
+
+    Simulated time is on hold when they return. It advances again after ``scheduler.release()``.
+    """
 
     environment: LabEnvironment
     laboratory: Laboratory
-    life: SimulatedTask[None]
+    main: SimulatedTask[None]
+    """The task of ``Laboratory.run``."""
     handle: LabHandle
 
-    async def approach(self, past: ReplayPlan, moment: float) -> None:
-        """Let a past happen up to a moment of the machine's time, and wait there."""
-        self.environment.scheduler.horizon = moment
-        await self.environment.scheduler.call(self.laboratory.approach(past, moment))
+    @property
+    def scheduler(self) -> Scheduler:
+        return self.environment.scheduler
 
-    async def repeat(self, past: ReplayPlan) -> Answer:
-        """Let the rest of a past happen; then the cluster's time stands still."""
-        self.environment.scheduler.horizon = math.inf
-        return await self.environment.scheduler.call(self.laboratory.repeat(past))
+    def is_prefix_of(self, plan: ReplayPlan) -> bool:
+        """Return whether this lab can reach the end of ``plan`` from its current state."""
+        replayer = self.laboratory.replayer
+        return replayer is not None and replayer.is_prefix_of(plan)
 
-    async def end(self) -> None:
-        """Stop all its servers; return when nothing is left of it."""
-        await self.environment.vacate(self.life)
+    @property
+    def replayer(self) -> Replayer:
+        """The replayer of the lab's cluster, which must be running."""
+        assert self.laboratory.replayer is not None
+        return self.laboratory.replayer
+
+    async def advance(self, plan: ReplayPlan, until: float) -> None:
+        """Replay ``plan`` up to the simulated time ``until``."""
+        self.scheduler.release(until)
+        await self.scheduler.call(self.replayer.advance(plan, until))
+
+    async def replay(self, plan: ReplayPlan, on_progress: Callable[[float], object]) -> Answer:
+        """Replay the rest of ``plan`` and freeze the cluster."""
+        return await self._run_then_hold(self.replayer.replay(plan, on_progress))
+
+    async def run_script(self, script: str) -> Answer:
+        return await self._run_then_hold(self.handle.execute(script))
+
+    async def _run_then_hold(self, work: Coroutine[Any, Any, Answer]) -> Answer:
+        async def run() -> Answer:
+            answer = await work
+            if not self.main.is_cancelled:  # a shutdown may need time to advance
+                self.scheduler.hold()
+            return answer
+
+        self.scheduler.release()
+        return await self.scheduler.call(run())
+
+    async def until_idle(self) -> None:
+        """Wait until the lab has finished all work of the current instant."""
+        await self.scheduler.call(until_idle())
+
+    async def close(self) -> None:
+        """Stop all servers and release the environment."""
+        await self.environment.close(self.main)

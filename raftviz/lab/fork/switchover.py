@@ -1,24 +1,21 @@
-"""Laboratories that take each other's place: one is there, and the next is made aside.
+"""Builds a fork in a second lab, then switches the viewers over to it.
 
-To begin again from a past moment, all that led there has to happen once more; or the rest of it,
-where a standby has done most (``raftviz.lab.fork.checkpoints``). That goes on aside, on a machine
-of its
-own, and time stands still on the one that is there::
+A fork replays the run up to the chosen moment: from the start, or from the nearest checkpoint
+(``raftviz.lab.fork.checkpoints``). The second lab has its own deterministic loop, and the current
+lab is suspended meanwhile::
 
-    the present   ───────────────┤ stands still … ├── goes on, if somebody stops the other
-    aside                         ├── the past, once more ──┤ takes its place
+    current lab   ───────────────┤ suspended … ├── resumes if the fork fails or is cancelled
+    second lab                    ├── replay ──┤ becomes the current lab
 
-Viewers stay: they are shown another laboratory, in the same stream of events.
+Viewers stay attached. The second lab continues the sequence numbers and the recording.
 """
 
 from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from collections.abc import Callable
 
-from raft.deterministic.loop import until_idle
 from raftviz.api.lab import NOT_FORKING, Answer, LabError
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import ServerStartError, first_error
@@ -26,229 +23,245 @@ from raftviz.lab.fork.checkpoints import Checkpoints
 from raftviz.lab.fork.instance import LabEnvironment, LabInstance
 from raftviz.lab.laboratory import LabHandle, Laboratory
 from raftviz.recording.chapters import Recorder
-from raftviz.recording.replay_plan import ForkRequest, ReplayPlan
+from raftviz.recording.replay_plan import FORK_CANCELLED, ForkRequest, ReplayPlan
 
-STANDING = 1e-9
-"""How much faster than real time a machine runs that waits for its successor."""
+SUSPENDED_SPEED = 1e-9
+"""The speed of a suspended lab. At 0 the viewers' clock would keep running (``Scheduler.run``)."""
 
 
 class Switchover:
-    """The laboratory that is there, and whoever takes its place.
+    """Owns the current lab, and replaces it with a new one at each fork.
 
-    ``find_place`` makes room for another one, ``entered`` is called when one is there.
+    ``new_environment`` is called for every lab that starts. ``on_switch`` is called with each lab
+    just before it becomes ``current``, and must subscribe the viewers to its stream.
     """
 
     def __init__(
         self,
-        secret: bytes,
-        find_place: Callable[[LabOptions], LabEnvironment],
-        entered: Callable[[LabInstance], None],
+        new_environment: Callable[[LabOptions], LabEnvironment],
+        on_switch: Callable[[LabInstance], None],
+        *,
+        keeps_checkpoints: bool = True,
     ) -> None:
         self.current: LabInstance | None = None
-        self.forked: Callable[[float], object] = lambda share: None
-        """Called now and then with how much is done, and with ``NOT_FORKING`` at the end."""
-        self.checkpoints = Checkpoints(lambda past: self._start(Recorder(), past))
-        self._secret = secret
-        self._find_place = find_place
-        self._entered = entered
+        self.on_progress: Callable[[float], object] = lambda fraction: None
+        """Called during a fork with the fraction done, and with ``NOT_FORKING`` at its end."""
+        self.checkpoints = Checkpoints(lambda plan: self._start_lab(plan.options, Recorder()))
+        self._keeps_checkpoints = keeps_checkpoints
+        self._new_environment = new_environment
+        self._on_switch = on_switch
         self._options = LabOptions()
-        self._making: asyncio.Task[Answer] | None = None
-        self._leaving: set[asyncio.Task[None]] = set()
+        self._building: asyncio.Task[Answer] | None = None
+        self._unanswered = 0
+        """The number of replaced labs that have not yet answered their ``fork`` command."""
+        self._retiring: set[asyncio.Task[None]] = set()
 
-    async def start(self, options: LabOptions, recorder: Recorder) -> None:
-        """Start the first one; ``options`` have a seed. Raises ServerStartError."""
-        self._options = options
-        self._enter(await self._start(recorder))
+    async def start(
+        self,
+        options: LabOptions,
+        recorder: Recorder | None,
+        origin: ForkRequest | None = None,
+        on_progress: Callable[[float], object] = lambda fraction: None,
+    ) -> None:
+        """Start the first lab, at time 0 or by replaying ``origin``. ``options`` must have a seed.
 
-    def _enter(self, there: LabInstance) -> None:
-        self.current = there
-        self._entered(there)
-        self.checkpoints.follow(there)
-
-    async def go_on(self, fork_request: ForkRequest, progress: Callable[[float], object]) -> None:
-        """Start the first one at a moment of a recording; ``progress`` hears how much is done.
-
-        Raises ServerStartError, and LabError if it does not get there. Then ``close`` is due.
+        Raises ServerStartError, and LabError if the replay fails.
         """
-        past, recorder = fork_request.plan, Recorder(chapters=fork_request.chapters)
-        self._options = past.options
-        progress = await self._verify_baseline(past, progress)
-        self.current = there = await self._start(recorder, past, fork_request.after)
-        there.laboratory.progress = progress
-        if not (answer := await there.repeat(past)).ok:
-            raise LabError(answer.text)
-        self._enter(there)
+        self._options = options
+        if origin is None:
+            lab = await self._start_lab(options, recorder, on_ready=self._on_switch)
+        else:
+            on_progress = await self._verify_baseline(origin.plan, on_progress)
+            lab = await self._start_lab(origin.plan.options, recorder, origin.after)
+            await _replay_or_close(lab, origin.plan, on_progress)
+            self._on_switch(lab)
+        self._make_current(lab)
+        lab.scheduler.release()
+
+    def _make_current(self, lab: LabInstance) -> None:
+        self.current = lab
+        can_fork = not self._options.real_time and self._options.directory is None
+        if self._keeps_checkpoints and can_fork:
+            self.checkpoints.follow(lab)
+
+    async def _start_lab(
+        self,
+        options: LabOptions,
+        recorder: Recorder | None,
+        after: int = 0,
+        environment: LabEnvironment | None = None,
+        on_ready: Callable[[LabInstance], None] = lambda lab: None,
+    ) -> LabInstance:
+        """Start a lab and return it idle, with simulated time on hold.
+
+        ``on_ready`` runs on the lab's loop as soon as all servers are up. Raises ServerStartError,
+        after releasing the environment.
+        """
+        environment = environment or self._new_environment(options)
+        scheduler = environment.scheduler
+        ready: asyncio.Future[LabInstance] = asyncio.get_running_loop().create_future()
+        laboratory = Laboratory(
+            self._options,
+            environment.secret,
+            environment.backend,
+            scheduler.run,
+            self,
+            recorder,
+            after,
+        )
+
+        def announce(handle: LabHandle) -> None:
+            scheduler.hold()  # the first command may be due at this very instant
+            ready.set_result(LabInstance(environment, laboratory, main, handle))
+            on_ready(ready.result())
+
+        main = scheduler.spawn(laboratory.run(options, announce))
+        try:
+            await asyncio.wait((main.finished, ready), return_when=asyncio.FIRST_COMPLETED)
+            if not ready.done():
+                error = main.task.exception()
+                assert error is not None
+                raise first_error(error)
+            await ready.result().until_idle()
+        except BaseException:
+            await environment.close(main)
+            raise
+        return ready.result()
+
+    # --- Called by the current lab, on its deterministic loop --------------------------------
+
+    async def fork(self, plan: ReplayPlan, script: str) -> Answer:
+        """Replay ``plan`` in a second lab, switch the viewers to it, and run ``script`` there."""
+        assert self.current is not None
+        old = self.current
+        old.scheduler.is_suspended = True
+        # Create the task now, so that a ``fork off`` in the same instant finds it.
+        self._building = building = old.scheduler.outer_loop.create_task(self._build(old, plan))
+        return await old.scheduler.call_outer(self._suspend(old, building, script))
+
+    def cancel_fork(self) -> bool:
+        """Cancel the fork in progress. Return False if there is none."""
+        if self._building is None or self._building.done():
+            return False
+        if not self._building.cancelling():  # a second cancellation would interrupt the cleanup
+            self._building.cancel()
+        return True
+
+    # --- On the outer loop -------------------------------------------------------------------
+
+    async def _suspend(
+        self, old: LabInstance, building: asyncio.Task[Answer], script: str
+    ) -> Answer:
+        """Suspend ``old`` until ``building`` ends, then run ``script`` if the fork succeeded."""
+        speed = old.scheduler.speed
+        old.scheduler.run(SUSPENDED_SPEED if speed else 0.0)
+        try:
+            await asyncio.wait({building})
+            answer = Answer(False, FORK_CANCELLED) if building.cancelled() else building.result()
+        finally:
+            self._building = None
+            self.on_progress(NOT_FORKING)
+            old.scheduler.is_suspended = False
+            old.scheduler.wake()
+            if self.current is old:
+                old.scheduler.run(speed)
+        if answer.ok and script and self.current is not None:
+            answer = await self.current.run_script(script)
+        return answer
+
+    async def _build(self, old: LabInstance, plan: ReplayPlan) -> Answer:
+        """Replay ``plan`` in a second lab and, if that succeeds, make it the current one."""
+        stream = old.handle.stream
+        after = stream.sequence
+        try:
+            on_progress = await self._verify_baseline(plan, self.on_progress)
+            if (new := await self.checkpoints.take(plan)) is not None:
+                new.laboratory.renumber(after)
+            else:
+                recorder = None if stream.recorder is None else Recorder(limit=math.inf)
+                new = await self._start_lab(plan.options, recorder, after)
+            answer = await _replay_or_close(new, plan, on_progress)
+        except (ServerStartError, LabError, OSError) as error:
+            return Answer(False, str(error))
+        if late := stream.sequence - after:  # servers of the old lab were in the middle of a turn
+            new.laboratory.renumber(late)
+        if stream.recorder is not None and new.handle.stream.recorder is not None:
+            new.handle.stream.recorder.take_over(stream.recorder)
+            stream.recorder = None  # the old lab's shutdown is not recorded
+        stream.listener = lambda event: None
+        self._on_switch(new)
+        self._make_current(new)
+        self._unanswered += 1
+        retiring = asyncio.create_task(self._retire(old))
+        self._retiring.add(retiring)
+        retiring.add_done_callback(self._retiring.discard)
+        return answer
 
     async def _verify_baseline(
-        self, past: ReplayPlan, progress: Callable[[float], object]
+        self, plan: ReplayPlan, on_progress: Callable[[float], object]
     ) -> Callable[[float], object]:
         """Replay the recorded run that a what-if changes, in a lab that is then discarded.
 
         Return the callback for the remaining progress. Raises ServerStartError, and LabError if the
         replay diverges from the recording.
         """
-        if (baseline := past.baseline) is None:
-            return progress
-        lab = await self.checkpoints.take(baseline) or await self._start_baseline(baseline)
-        try:
-            lab.laboratory.progress = lambda share: progress(share / 2)
-            answer = await lab.repeat(baseline)
-        finally:
-            await lab.end()
-        if not answer.ok:
-            raise LabError(answer.text)
-        return lambda share: progress((1 + share) / 2)
+        if (baseline := plan.baseline) is None:
+            return on_progress
+        if (lab := await self.checkpoints.take(baseline)) is None:
+            options = baseline.options
+            # The in-process backend is faster, but cannot run other programs.
+            environment = None if options.programs else LabEnvironment.in_process(options)
+            lab = await self._start_lab(options, None, environment=environment)
+        await _replay_or_close(lab, baseline, lambda fraction: on_progress(fraction / 2))
+        await lab.close()
+        return lambda fraction: on_progress((1 + fraction) / 2)
 
-    async def _start_baseline(self, baseline: ReplayPlan) -> LabInstance:
-        """Start a lab without a recorder, on the faster backend if the servers can run there."""
-        if baseline.options.programs:
-            return await self._start(None, baseline)
-        return await self._start(
-            None, baseline, place=LabEnvironment.in_process(baseline.options, self._secret)
-        )
+    async def _retire(self, old: LabInstance) -> None:
+        """Close a replaced lab, once it has answered the ``fork`` command.
 
-    async def _start(
-        self,
-        recorder: Recorder | None,
-        past: ReplayPlan | None = None,
-        after: int = 0,
-        place: LabEnvironment | None = None,
-    ) -> LabInstance:
-        """Start a laboratory, or leave nothing behind. Raises ServerStartError."""
-        place = place or self._find_place(self._options if past is None else past.options)
-        scheduler, loop = place.scheduler, asyncio.get_running_loop()
-        ready: asyncio.Future[LabHandle] = loop.create_future()
-
-        @asynccontextmanager
-        async def reception(handle: LabHandle) -> AsyncIterator[None]:
-            if past is not None:  # its first command may be due at this very moment
-                scheduler.horizon = scheduler.inner_loop.time()
-            await until_idle()
-            ready.set_result(handle)
-            yield
-
-        laboratory = Laboratory(
-            self._options,
-            self._secret,
-            place.processes,
-            scheduler.run,
-            recorder,
-            successor=self,
-            after=after,
-        )
-        life = scheduler.spawn(laboratory.live(reception, past))
-        try:
-            await asyncio.wait((life.over, ready), return_when=asyncio.FIRST_COMPLETED)
-            if not ready.done():
-                error = life.task.exception()
-                assert error is not None
-                raise first_error(error)
-        except BaseException:
-            await place.vacate(life)
-            raise
-        return LabInstance(place, laboratory, life, ready.result())
-
-    # --- What a laboratory asks, on its machine ----------------------------------------------
-
-    async def succeed(self, past: ReplayPlan, rest: str) -> Answer:
-        """Make the cluster of a past moment, and let it take the place of the one that is there."""
-        assert self.current is not None
-        before, scheduler = self.current, self.current.environment.scheduler
-        # At once: whoever wants to stop it may ask for that already.
-        self._making = making = scheduler.outer_loop.create_task(self._make(before, past))
-        return await scheduler.call_outer(self._succeed(before, making, rest))
-
-    def give_up(self) -> bool:
-        """Stop making it; tell whether it was not there yet."""
-        if self._making is None or self._making.done():
-            return False
-        if not self._making.cancelling():  # a second time would disturb the cleaning up
-            self._making.cancel()
-        return True
-
-    # --- Beside the machines -----------------------------------------------------------------
-
-    async def _succeed(
-        self, before: LabInstance, making: asyncio.Task[Answer], rest: str
-    ) -> Answer:
-        scheduler = before.environment.scheduler
-        speed = scheduler.speed
-        scheduler.run(STANDING if speed else 0.0)
-        try:
-            await asyncio.wait({making})
-            if making.cancelled():
-                return Answer(False, "it was stopped: all is as it was")
-            answer = making.result()
-        finally:
-            self._making = None
-            self.forked(NOT_FORKING)
-            if self.current is before:
-                scheduler.run(speed)
-        if answer.ok and rest and self.current is not None:
-            answer = await self.current.environment.scheduler.call(
-                self.current.handle.execute(rest)
-            )
-        return answer
-
-    async def _make(self, before: LabInstance, past: ReplayPlan) -> Answer:
-        after = before.handle.stream.sequence
-        try:
-            progress = await self._verify_baseline(past, self.forked)
-            made = await self._nearest(past, after)
-        except (ServerStartError, LabError, OSError) as error:
-            return Answer(False, str(error))
-        try:
-            made.laboratory.progress = progress
-            answer = await made.repeat(past)
-        except BaseException:
-            await made.end()
-            raise
-        if not answer.ok:
-            await made.end()
-            return answer
-        if more := before.handle.stream.sequence - after:  # servers were in the middle of a turn
-            made.laboratory.renumber(more)
-        old, recorder = before.handle.stream.recorder, made.handle.stream.recorder
-        if old is not None and recorder is not None:
-            before.handle.stream.recorder = None  # how it ends is no part of what is recorded
-            recorder.follow(old)
-        before.handle.stream.listener = lambda event: None
-        self._enter(made)
-        leaving = asyncio.create_task(self._leave(before))
-        self._leaving.add(leaving)
-        leaving.add_done_callback(self._leaving.discard)
-        return answer
-
-    async def _nearest(self, past: ReplayPlan, after: int) -> LabInstance:
-        """Return a laboratory on its way to a moment, with events numbered from ``after`` on."""
-        if (standby := await self.checkpoints.take(past)) is None:
-            return await self._start(Recorder(limit=math.inf), past, after)
-        standby.laboratory.renumber(after)
-        return standby
-
-    async def _leave(self, before: LabInstance) -> None:
-        """End the one whose place was taken, once it has answered whoever wanted that."""
-        await before.environment.scheduler.call(until_idle())
-        await before.end()
+        The new lab's time is on hold until then. Otherwise the simulated time at which an unpaced
+        viewer gets the answer would depend on the speed of the host.
+        """
+        await old.until_idle()
+        self._unanswered -= 1
+        if not self._unanswered and self.current is not None:
+            self.current.scheduler.release()
+        await old.close()
 
     async def ended(self) -> None:
-        """Wait until the laboratory that is there ends by itself; raise why it did."""
-        while (there := self.current) is not None:
-            await asyncio.shield(there.life.over)
-            if there is self.current and not there.life.task.cancelled():
-                there.life.task.result()
+        """Wait until the current lab ends. If it crashed, raise its exception."""
+        while (lab := self.current) is not None:
+            await asyncio.shield(lab.main.finished)
+            if lab is self.current:
+                if not lab.main.task.cancelled():
+                    lab.main.task.result()
                 return
 
     async def close(self) -> None:
-        """End all of them."""
-        self.give_up()
-        if self._making is not None:
-            await asyncio.wait({self._making})
+        """Close the current lab, the checkpoints, and any fork in progress."""
+        self.cancel_fork()
+        if self._building is not None:
+            await asyncio.wait({self._building})
         try:
             await self.checkpoints.close()
         finally:
-            there, self.current = self.current, None
-            if there is not None:
-                await there.end()
-        if self._leaving:  # they may have waited for a script on the one that has just ended
-            await asyncio.wait(self._leaving)
+            lab, self.current = self.current, None
+            if lab is not None:
+                await lab.close()
+        if self._retiring:  # they may have been waiting for a script on the lab just closed
+            await asyncio.wait(self._retiring)
+
+
+async def _replay_or_close(
+    lab: LabInstance, plan: ReplayPlan, on_progress: Callable[[float], object]
+) -> Answer:
+    """Replay ``plan``. If that fails, close the lab and raise LabError."""
+    try:
+        answer = await lab.replay(plan, on_progress)
+    except BaseException:
+        await lab.close()
+        raise
+    if not answer.ok:
+        await lab.close()
+        raise LabError(answer.text)
+    return answer

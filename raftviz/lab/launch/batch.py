@@ -1,29 +1,25 @@
-"""A laboratory in this very process, with its servers in processes of their own or not."""
+"""Runs an embedded lab at full speed, together with a coroutine that drives it."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import closing, contextmanager
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
 from raftviz.api.lab import NOT_STARTED, Lab, LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
-from raftviz.lab.backends.base import Backend, ServerStartError, first_error
-from raftviz.lab.backends.in_process import InProcessBackend
-from raftviz.lab.backends.real_time import scheduler_for
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.spawner import ProcessBackend
 from raftviz.lab.backends.zygote import Zygote
-from raftviz.lab.clock.scheduler import SimulatedTask
-from raftviz.lab.launch.embedded import LocalLab
-from raftviz.recording.chapters import recorder_for
-from raftviz.recording.replay_plan import ReplayPlan
-
-SECRET = b"nobody else has it"
-"""Of a cluster whose connections never leave this process."""
+from raftviz.lab.clock.viewer_loop import ViewerLoop
+from raftviz.lab.fork.instance import LabEnvironment
+from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.lab.launch.processes import ProcessEnvironments
+from raftviz.recording.replay_plan import ForkRequest, ReplayPlan
 
 _Result = TypeVar("_Result")
 
@@ -31,51 +27,36 @@ _Result = TypeVar("_Result")
 async def run_batch(
     options: LabOptions,
     main: Callable[[Lab], Coroutine[Any, Any, _Result]],
-    forks: Zygote | None = None,
+    zygote: Zygote | None = None,
     *,
     past: ReplayPlan | None = None,
-    progress: Callable[[float], object] = lambda share: None,
+    progress: Callable[[float], object] = lambda fraction: None,
 ) -> _Result:
-    """Run a laboratory, and on its machine what uses it, as fast as both can.
+    """Start a lab, run ``main`` in its simulated time, and return the result of ``main``.
 
-    Time stands while ``main`` works, and passes while it waits. ``forks`` is where its servers'
-    processes come from, if that is there already. With a ``past`` all that happens once more first;
-    ``progress`` is called now and then with how much of it is done. Raises LabError.
+    Simulated time advances only while ``main`` waits. Server processes are forked from ``zygote``,
+    or from a new one. The plan ``past`` is replayed first, and ``progress`` gets the fraction done;
+    the caller verifies the plan's baseline. Raises LabError.
     """
-    options = options.with_seed()
-    scheduler = scheduler_for(options, paced=False)
-    failures: list[BaseException] = []
-    try:
-        if options.in_process:
-            servers = InProcessBackend(options, SECRET, scheduler)
-            return await _ended(
-                scheduler.spawn(_run(past, progress, options, SECRET, servers, main))
-            )
-        try:
-            run = RunDirectory(options.directory)
-        except OSError as error:
-            raise LabError(f"{NOT_STARTED}{error}") from error
-        try:
-            processes = ProcessBackend(options, run, scheduler, forks)
+    origin = None if past is None else ForkRequest(replace(past, baseline=None), [], 0)
+    with _environments(options, zygote) as new_environment, closing(ViewerLoop()) as viewer_loop:
+        lab = await EmbeddedLab(new_environment, viewer_loop).start(options, origin, progress)
+
+        async def drive() -> _Result:
             try:
-                return await _ended(
-                    scheduler.spawn(_run(past, progress, options, run.secret, processes, main))
-                )
+                return await main(lab)
             finally:
-                processes.close()
+                await lab.close()  # at this instant, so that the recording ends with ``main``
+
+        try:
+            return await viewer_loop.run(drive())
         finally:
-            run.remove()
-    except* ServerStartError as errors:
-        failures.append(first_error(errors))
-    finally:
-        scheduler.close()
-        scheduler.inner_loop.close()
-    raise LabError(f"{NOT_STARTED}{failures[0]}")
+            await lab.close()
 
 
 async def verify(
     past: ReplayPlan,
-    progress: Callable[[float], object] = lambda share: None,
+    progress: Callable[[float], object] = lambda fraction: None,
     record: Trusted[Path] | None = None,
 ) -> None:
     """Replay a recorded run. Raises LabError if it diverges from the recording."""
@@ -83,30 +64,20 @@ async def verify(
     await run_batch(options, lambda lab: asyncio.sleep(0), past=past, progress=progress)
 
 
-async def _ended(life: SimulatedTask[_Result]) -> _Result:
-    """Return its result. If this is cancelled, wait first until everything is cleaned up."""
+@contextmanager
+def _environments(
+    options: LabOptions, zygote: Zygote | None
+) -> Iterator[Callable[[LabOptions], LabEnvironment]]:
+    """Yield a factory of unpaced environments for the backend that ``options`` select."""
+    if options.in_process:
+        yield partial(LabEnvironment.in_process, paced=False)
+        return
     try:
-        await asyncio.shield(life.over)
-    except asyncio.CancelledError:
-        life.cancel()
-        await life.over
-        raise
-    return life.task.result()
-
-
-async def _run(
-    past: ReplayPlan | None,
-    progress: Callable[[float], object],
-    options: LabOptions,
-    secret: bytes,
-    processes: Backend,
-    main: Callable[[Lab], Coroutine[Any, Any, _Result]],
-) -> _Result:
-    recorder = None if options.record is None else recorder_for(options)
-    lab = await LocalLab.start(
-        options, secret, processes, lambda speed: None, recorder, past, progress
-    )
+        directory = RunDirectory(options.directory)
+    except OSError as error:
+        raise LabError(f"{NOT_STARTED}{error}") from error
     try:
-        return await main(lab)
+        with closing(zygote or Zygote.start()) as parent:
+            yield ProcessEnvironments(directory, parent, paced=False).create
     finally:
-        await lab.close()
+        directory.remove()

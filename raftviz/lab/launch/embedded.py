@@ -1,189 +1,106 @@
-"""A laboratory whose servers have no processes of their own, in this very process.
+"""A lab that runs in the viewer's own process.
 
-What is imported here works in a web page, too: there are no threads, processes or sockets.
+This module must load in a web page, so it imports nothing that needs threads, processes or sockets.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Iterable
-from contextlib import asynccontextmanager
+from collections.abc import Callable
 from dataclasses import replace
 
-from raft.clock import host_time
 from raftviz.api.frames import past_of
 from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.base import Backend, ServerStartError, first_error
-from raftviz.lab.cluster.stream import Stream
+from raftviz.lab.backends.base import ServerStartError
+from raftviz.lab.clock.viewer_loop import ViewerLoop
 from raftviz.lab.fork.instance import LabEnvironment, LabInstance
 from raftviz.lab.fork.switchover import Switchover
-from raftviz.lab.laboratory import LabHandle, Laboratory
 from raftviz.model.events import Event
-from raftviz.recording.chapters import Recorder, recorder_for
-from raftviz.recording.replay_plan import ForkRequest, ReplayPlan
-
-SECRET = b"known to nobody else"
+from raftviz.recording.chapters import recorder_for
+from raftviz.recording.replay_plan import ForkRequest
 
 
 class _Inbox:
-    """The events that nobody has asked for yet."""
+    """The events that the viewer has not read yet."""
 
-    def __init__(self, events: Iterable[Event] = ()) -> None:
-        self._events = list(events)
+    def __init__(self) -> None:
+        self._events: list[Event] = []
         self._arrived = asyncio.Event()
-        self._ended = False
+        self._is_closed = False
 
     def add(self, *events: Event) -> None:
         self._events += events
         self._arrived.set()
 
-    def end(self) -> None:
-        self._ended = True
+    def close(self) -> None:
+        self._is_closed = True
         self._arrived.set()
 
     async def next_events(self) -> list[Event]:
-        """Return all events since the last call, at least one; none: there will be no more."""
-        while not self._events and not self._ended:
+        while not self._events and not self._is_closed:
             self._arrived.clear()
             await self._arrived.wait()
         events, self._events = self._events, []
         return events
 
 
-def recalled(stream: Stream, event: int) -> Past:
-    """Return the chapter of a stream's past that tells of an event."""
-    return past_of(stream.recorder.recall(event)) if stream.recorder else Past(0, ())
-
-
-class LocalLab:
-    """A ``Lab`` for a viewer that runs on the same simulated machine as the laboratory."""
-
-    name = ""
-    watching = recorded = False
-    forking = NOT_FORKING
-
-    def __init__(self, handle: LabHandle) -> None:
-        self._desk = handle
-        self._inbox = _Inbox(handle.stream.view.as_events())
-        self._life: asyncio.Task[None] | None = None
-        handle.stream.listener = self._inbox.add
-
-    @classmethod
-    async def start(
-        cls,
-        options: LabOptions,
-        secret: bytes,
-        processes: Backend,
-        pace: Callable[[float], object],
-        recorder: Recorder | None = None,
-        past: ReplayPlan | None = None,
-        progress: Callable[[float], object] = lambda share: None,
-    ) -> LocalLab:
-        """Start a laboratory, and lead it to a moment of the past.
-
-        Raises ServerStartError, and LabError if it does not get there.
-        ``options`` have a seed; ``progress`` hears now and then how much is done of that past.
-        """
-        loop = asyncio.get_running_loop()
-        ready: asyncio.Future[LocalLab] = loop.create_future()
-
-        @asynccontextmanager
-        async def reception(handle: LabHandle) -> AsyncIterator[None]:
-            ready.set_result(cls(handle))
-            yield
-
-        laboratory = Laboratory(options, secret, processes, pace, recorder)
-        laboratory.progress = progress
-        life = loop.create_task(laboratory.live(reception, past))
-        try:
-            await asyncio.wait((life, ready), return_when=asyncio.FIRST_COMPLETED)
-            if not ready.done() and (error := life.exception()) is not None:
-                raise first_error(error)
-            lab = ready.result()
-            lab._life = life
-            life.add_done_callback(lambda _: lab._inbox.end())
-            if past is not None and not (answer := await laboratory.repeat(past)).ok:
-                raise LabError(answer.text)
-        except BaseException:
-            life.cancel()
-            await asyncio.wait({life})
-            raise
-        return lab
-
-    def now(self) -> float:
-        """Return the machine's time, by which the events go."""
-        return host_time()
-
-    async def recall(self, event: int) -> Past:
-        """Return the chapter of the past that tells of an event."""
-        return recalled(self._desk.stream, event)
-
-    async def command(self, text: str) -> Answer:
-        """Carry out one command; return when its effect and its events are there."""
-        answer = await self._desk.execute(text)
-        return replace(answer, sequence=self._desk.stream.view.sequence)
-
-    async def next_events(self) -> list[Event]:
-        """Return all events since the last call, at least one; none: the laboratory ended."""
-        return await self._inbox.next_events()
-
-    async def close(self) -> None:
-        """End the laboratory with all its servers."""
-        if self._life is not None:
-            self._life.cancel()
-            await asyncio.wait({self._life})
-
-
 class EmbeddedLab:
-    """A laboratory within this process that runs no faster than real time: for a screen."""
+    """A ``Lab`` in this process. By default it has in-process servers and is paced for a screen.
+
+    With a ``viewer_loop``, the viewer runs on that loop in simulated time. Such a batch lab saves
+    the cost of checkpoints, and records only if the options name a file.
+    """
 
     name = ""
     watching = recorded = False
 
-    def __init__(self) -> None:
+    def __init__(
+        self,
+        new_environment: Callable[[LabOptions], LabEnvironment] = LabEnvironment.in_process,
+        viewer_loop: ViewerLoop | None = None,
+    ) -> None:
         self.forking = NOT_FORKING
-        self._switchover = Switchover(SECRET, _place, self._show)
-        self._switchover.forked = self._forked
+        self._viewer_loop = viewer_loop
+        self._switchover = Switchover(
+            new_environment, self._subscribe, keeps_checkpoints=viewer_loop is None
+        )
+        self._switchover.on_progress = self._set_forking
         self._inbox = _Inbox()
-        self._ending: asyncio.Task[None] | None = None
 
-    async def start(self, options: LabOptions) -> EmbeddedLab:
-        """Start the laboratory. Raises LabError."""
-        options = options.with_seed()
+    async def start(
+        self,
+        options: LabOptions,
+        origin: ForkRequest | None = None,
+        on_progress: Callable[[float], object] = lambda fraction: None,
+    ) -> EmbeddedLab:
+        """Start at time 0, or replay ``origin`` and report the fraction done to ``on_progress``.
+
+        Raises LabError, and OSError if the recording cannot be created.
+        """
+        options, recorder = options.with_seed(), None
+        if self._viewer_loop is None or options.record is not None:
+            recorder = recorder_for(options, origin.chapters if origin else ())
         try:
-            await self._switchover.start(options, recorder_for(options))
+            await self._switchover.start(options, recorder, origin, on_progress)
         except ServerStartError as error:
             raise LabError(f"{NOT_STARTED}{error}") from error
-        self._ending = asyncio.create_task(self._wait_for_end())
         return self
 
-    async def go_on(
-        self, fork_request: ForkRequest, progress: Callable[[float], object]
-    ) -> EmbeddedLab:
-        """Start at a moment of a recording, or leave nothing behind. Raises LabError."""
-        try:
-            await self._switchover.go_on(fork_request, progress)
-        except BaseException as error:
-            await self.close()
-            if isinstance(error, ServerStartError):
-                raise LabError(f"{NOT_STARTED}{error}") from error
-            raise
-        self._ending = asyncio.create_task(self._wait_for_end())
-        return self
+    def _subscribe(self, lab: LabInstance) -> None:
+        def on_exit(task: asyncio.Task[None]) -> None:
+            if self._switchover.current in (lab, None):  # it was not replaced by a fork
+                self._inbox.close()
 
-    def _show(self, there: LabInstance) -> None:
-        self._inbox.add(*there.handle.stream.view.as_events())
-        there.handle.stream.listener = self._inbox.add
+        lab.main.task.add_done_callback(on_exit)
+        self._inbox.add(*lab.handle.stream.view.as_events())
+        lab.handle.stream.listener = self._inbox.add
+        if self._switchover.current is not None:
+            self._switchover.current.scheduler.attach(None)
+        lab.scheduler.attach(self._viewer_loop)
 
-    def _forked(self, share: float) -> None:
-        self.forking = share
-
-    async def _wait_for_end(self) -> None:
-        try:
-            await self._switchover.ended()
-        finally:
-            self._inbox.end()
+    def _set_forking(self, fraction: float) -> None:
+        self.forking = fraction
 
     @property
     def _current(self) -> LabInstance:
@@ -191,31 +108,37 @@ class EmbeddedLab:
         return self._switchover.current
 
     def now(self) -> float:
-        """Return the machine's time, by which the events go."""
-        there = self._switchover.current
-        return 0.0 if there is None else there.environment.scheduler.now()
+        """Return the simulated time, which is the clock of ``Event.monotonic_time``."""
+        if self._viewer_loop is not None:
+            return self._viewer_loop.time()
+        lab = self._switchover.current
+        return 0.0 if lab is None else lab.scheduler.now()
 
     async def recall(self, event: int) -> Past:
-        """Return the chapter of the past that tells of an event."""
-        return recalled(self._current.handle.stream, event)
+        """Return the recorded chapter that contains an event."""
+        recorder = self._current.handle.stream.recorder
+        return Past(0, ()) if recorder is None else past_of(recorder.recall(event))
 
     async def command(self, text: str) -> Answer:
-        """Carry out one command; return when its effect and its events are there."""
-        there = self._current
-        answer = await there.environment.scheduler.call(there.handle.execute(text))
-        there = self._switchover.current or there  # another one, or none any more
-        return replace(answer, sequence=there.handle.stream.view.sequence)
+        """Execute a command. Return once it has taken effect and its events are available."""
+        lab = self._current
+        answer = await lab.scheduler.call(lab.handle.execute(text))
+        lab = self._switchover.current or lab  # the command may have replaced the lab
+        return replace(answer, sequence=lab.handle.stream.view.sequence)
 
     async def next_events(self) -> list[Event]:
-        """Return all events since the last call, at least one; none: the laboratory ended."""
+        """Wait for new events and return them. An empty list means that the lab has ended."""
         return await self._inbox.next_events()
 
     async def close(self) -> None:
-        """End the laboratory with all its servers."""
-        if self._switchover.current is not None:
+        """Stop the lab and all its servers.
+
+        On the viewer loop this only starts the shutdown, because the lab drives that loop. The
+        loop's owner must then call ``close`` again on the outer loop.
+        """
+        if asyncio.get_running_loop() is self._viewer_loop:
+            self._switchover.cancel_fork()
+            self._current.main.cancel()
+        else:
             await self._switchover.close()
-            self._inbox.end()
-
-
-def _place(options: LabOptions) -> LabEnvironment:
-    return LabEnvironment.in_process(options, SECRET)
+        self._inbox.close()

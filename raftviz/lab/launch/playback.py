@@ -1,6 +1,6 @@
-"""A laboratory that was: a recording, for the viewers that a live one has.
+"""Presents a recording to a viewer through the same interface as a live lab.
 
-It can be looked at. Whoever begins again from one of its moments gets a live laboratory.
+A recording is read-only. A ``fork`` command starts a live lab at one of its moments.
 """
 
 from __future__ import annotations
@@ -20,38 +20,41 @@ from raftviz.commands.members import Add
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import Event
 from raftviz.recording.chapters import Chapter, chapter_of, marks_of, open_recording
-from raftviz.recording.replay_plan import OTHER_PROGRAMS, ForkRequest, ReplayPlan, as_it_was
+from raftviz.recording.replay_plan import (
+    FORK_CANCELLED,
+    OTHER_PROGRAMS,
+    ForkRequest,
+    ReplayPlan,
+    forked_message,
+)
 
-ONLY_SHOWN = "this is a recording: to change something, begin again from one of its moments (f)"
+READ_ONLY = "this is a recording: to change something, fork from one of its moments (f)"
 
 
-async def _start(fork_request: ForkRequest, progress: Callable[[float], object]) -> Lab:
-    """Start the laboratory that goes on from a recording. Raises LabError."""
-    options = fork_request.plan.options
+async def _start(request: ForkRequest, on_progress: Callable[[float], object]) -> Lab:
+    """Start a live lab at a moment of a recording. Raises LabError."""
+    options = request.plan.options
     if options.in_process:
-        return await EmbeddedLab().go_on(fork_request, progress)
-    return await LabClient.spawn(
-        options, fork_request=pickle.dumps(fork_request), progress=progress
-    )
+        return await EmbeddedLab().start(options, request, on_progress)
+    return await LabClient.spawn(options, fork_request=pickle.dumps(request), progress=on_progress)
 
 
 class RecordedLab:
-    """The ``Lab`` of a recording. It stands at its end; all else is the past."""
+    """A ``Lab`` whose present is the end of a recording. After a fork it wraps the live lab."""
 
     def __init__(
         self, chapters: list[Chapter], last: tuple[Event, ...], *, in_process: bool = True
     ) -> None:
-        """Show it; ``in_process``: servers that go on from it get no processes of their own."""
+        """``last`` holds the last chapter's events. ``in_process`` selects a fork's backend."""
         self._in_process = in_process
         self._chapters = chapters
-        self._last = list(last)
+        self._unread = list(last)
         self._end = last[-1] if last else None
         self._live: Lab | None = None
-        """What goes on from one of its moments."""
-        self._making: asyncio.Task[Answer] | None = None
-        self._done = NOT_FORKING
-        self._changed = asyncio.Event()
-        """It is closed, or goes on."""
+        """The lab that a fork has started."""
+        self._fork_task: asyncio.Task[Answer] | None = None
+        self._fork_progress = NOT_FORKING
+        self._forked_or_closed = asyncio.Event()
 
     @classmethod
     async def open(cls, path: Path, *, in_process: bool = True) -> RecordedLab:
@@ -63,95 +66,94 @@ class RecordedLab:
 
     @classmethod
     def of(cls, chapters: list[Chapter], *, in_process: bool = True) -> RecordedLab:
-        """Return the laboratory of what was read from a recording. Raises RecordingError."""
+        """Return a lab for chapters that have already been read. Raises RecordingError."""
         return cls(chapters, tuple(chapters[-1].events()), in_process=in_process)
 
     @property
     def name(self) -> str:
-        """By which ``raftviz do --lab`` finds what goes on from here."""
+        """The live lab's name for ``raftviz do --lab``; empty before a fork."""
         return "" if self._live is None else self._live.name
 
     @property
     def watching(self) -> bool:
-        """Whether nothing can be changed: it is, and not being made, the past."""
-        return self._live is None and self._making is None
+        """Whether the lab is read-only, which it is until a fork starts."""
+        return self._live is None and self._fork_task is None
 
     @property
     def recorded(self) -> bool:
-        """Whether it is still the recording."""
+        """Whether the viewer still sees the recording rather than a live lab."""
         return self._live is None
 
     @property
     def forking(self) -> float:
-        """How much is done of the cluster that goes on from one of its moments."""
-        return self._done if self._live is None else self._live.forking
+        """The fraction done of the fork in progress, or ``NOT_FORKING``."""
+        return self._fork_progress if self._live is None else self._live.forking
 
     async def command(self, text: str) -> Answer:
-        """Carry out a command on what goes on from here. Before, there is only ``fork``."""
+        """Execute a command on the live lab. Until there is one, accept only ``fork``."""
         if self._live is not None:
             return await self._live.command(text)
         try:
             command = parse(text)
         except CommandError as error:
             return Answer(False, str(error))
-        if isinstance(command, ForkOff) and self._making is not None:
-            self._give_up()
+        if isinstance(command, ForkOff) and self._fork_task is not None:
+            self._cancel_fork()
             return Answer(True, "the recording is shown again")
-        if not isinstance(command, Fork) or self._making is not None:
-            return Answer(False, ONLY_SHOWN)
-        # It goes on if nobody waits for it any more, as every command does.
-        self._making = making = asyncio.create_task(self._go_on(command))
-        making.add_done_callback(self._made)
-        await asyncio.wait({making})
-        return Answer(False, "it was stopped") if making.cancelled() else making.result()
+        if not isinstance(command, Fork) or self._fork_task is not None:
+            return Answer(False, READ_ONLY)
+        # Like every command, the fork continues if the caller is cancelled.
+        self._fork_task = task = asyncio.create_task(self._fork(command))
+        task.add_done_callback(self._on_fork_done)
+        await asyncio.wait({task})
+        return Answer(False, FORK_CANCELLED) if task.cancelled() else task.result()
 
-    def _made(self, making: asyncio.Task[Answer]) -> None:
-        self._making, self._done = None, NOT_FORKING
+    def _on_fork_done(self, task: asyncio.Task[Answer]) -> None:
+        self._fork_task, self._fork_progress = None, NOT_FORKING
 
-    def _give_up(self) -> None:
-        if self._making is not None and not self._making.cancelling():
-            self._making.cancel()  # a second time would disturb the cleaning up
+    def _cancel_fork(self) -> None:
+        if self._fork_task is not None and not self._fork_task.cancelling():
+            self._fork_task.cancel()  # only once: a second time would interrupt the cleanup
 
-    async def _go_on(self, fork: Fork) -> Answer:
-        """Make the cluster of a moment, with all that is recorded before it."""
+    async def _fork(self, fork: Fork) -> Answer:
+        """Start the live lab, which keeps the whole recording as its history."""
         assert self._end is not None
         try:
-            past = self._past(fork)
+            request = ForkRequest(self._plan_for(fork), self._chapters, self._end.sequence)
         except (ValueError, RecordingError) as error:
             return Answer(False, str(error))
-        fork_request = ForkRequest(past, self._chapters, self._end.sequence)
-        self._note(0.0)
+        self._set_fork_progress(0.0)
         try:
-            self._live = live = await _start(fork_request, self._note)
+            self._live = live = await _start(request, self._set_fork_progress)
         except LabError as error:
             return Answer(False, str(error).removeprefix(NOT_STARTED))
         try:
             state = await live.next_events()
-            self._last += state
+            self._unread += state
         finally:
-            self._changed.set()
+            self._forked_or_closed.set()
         if not state:
-            return Answer(False, "the laboratory ended")
-        return Answer(True, as_it_was(state[0].virtual_time), state[0].sequence)
+            return Answer(False, "the lab ended")
+        return Answer(True, forked_message(state[0].virtual_time), state[0].sequence)
 
-    def _note(self, done: float) -> None:
-        self._done = done
+    def _set_fork_progress(self, fraction: float) -> None:
+        self._fork_progress = fraction
 
-    def _past(self, fork: Fork) -> ReplayPlan:
-        """Return what led to the moment that is meant. Raises ValueError and RecordingError."""
+    def _plan_for(self, fork: Fork) -> ReplayPlan:
+        """Return the plan that ``fork`` asks for. Raises ValueError and RecordingError."""
         if self._end is None or fork.event > self._end.sequence:
-            raise ValueError(f"event {fork.event} is not in it")
-        past = ReplayPlan.recorded(self._chapters, fork)
-        if past.programs:
+            raise ValueError(f"event {fork.event} is not in the recording")
+        plan = ReplayPlan.recorded(self._chapters, fork)
+        if plan.programs:
             raise ValueError(OTHER_PROGRAMS)
-        # With the wider limits at first: the fork may ask for more servers.
-        past = replace(past, options=replace(past.options, in_process=True)).changed(fork)
-        added = sum(isinstance(parse(order.text), Add) for order in past.submissions)
-        in_process = self._in_process or past.options.servers + added > MAX_SERVERS
-        return replace(past, options=replace(past.options, in_process=in_process))
+        # Apply the change under the wider in-process limits: it may ask for more servers.
+        plan = replace(plan, options=replace(plan.options, in_process=True)).changed(fork)
+        added = sum(isinstance(parse(one.text), Add) for one in plan.submissions)
+        in_process = self._in_process or plan.options.servers + added > MAX_SERVERS
+        return replace(plan, options=replace(plan.options, in_process=in_process))
 
     async def recall(self, event: int) -> Past:
-        """Return the chapter that tells of an event. Raises LabError."""
+        """Return the chapter that contains an event. Raises LabError."""
         if self._live is not None:
             return await self._live.recall(event)
         chapter = chapter_of(self._chapters, event)
@@ -164,25 +166,25 @@ class RecordedLab:
             raise LabError(str(error)) from None
 
     async def next_events(self) -> list[Event]:
-        """Return how it ended, once; then what happens if it goes on."""
-        if not self._last:
-            await self._changed.wait()
-        if not self._last:
+        """Return the last chapter's events once, and after a fork those of the live lab."""
+        if not self._unread:
+            await self._forked_or_closed.wait()
+        if not self._unread:
             return [] if self._live is None else await self._live.next_events()
-        events, self._last = self._last, []
+        events, self._unread = self._unread, []
         return events
 
     def now(self) -> float:
-        """Return the machine's time of the last event: nothing moves, unless it goes on."""
+        """Return the simulated time of the last recorded event, or that of the live lab."""
         if self._live is not None:
             return self._live.now()
         return 0.0 if self._end is None else self._end.monotonic_time
 
     async def close(self) -> None:
-        """Let go of it."""
-        if self._making is not None:
-            self._give_up()
-            await asyncio.wait({self._making})
+        """Cancel any fork in progress, and close the live lab if there is one."""
+        if self._fork_task is not None:
+            self._cancel_fork()
+            await asyncio.wait({self._fork_task})
         if self._live is not None:
             await self._live.close()
-        self._changed.set()
+        self._forked_or_closed.set()

@@ -1,7 +1,7 @@
-"""The viewers of a lab: its Unix socket, and a bounded queue for each who attached.
+"""Serves a lab's viewers over its Unix socket, with a bounded send queue for each.
 
-The socket lies in a directory that only its owner may enter (design §8). A viewer that does
-not read is let go: nothing that happens in the cluster ever waits for a screen.
+Only the user can enter the socket's directory. A viewer that stops reading is disconnected, so the
+cluster never waits for a screen.
 """
 
 from __future__ import annotations
@@ -34,33 +34,29 @@ from raftviz.lab.laboratory import LabHandle
 from raftviz.model.events import Event, Warned
 
 MAX_UNSENT = 32 * 1024 * 1024
-"""A viewer that leaves more than this many bytes unread is let go."""
+"""A viewer that leaves more than this many bytes unread is disconnected."""
 LATE_SECONDS = 2.0
-"""If a viewer is behind by more than this many real seconds, people are warned, and time that runs
-faster than real time is slowed down."""
-WATCHING = "you only watch this laboratory; to give commands, attach to it"
+"""If a viewer lags by more than this many real seconds, the lab warns and limits the rate to ×1."""
+WATCHING = "you only watch this lab; to give commands, attach to it"
 MAX_COMMANDS = 64
-"""Commands of one viewer that may be under way at once."""
+"""The most commands that one viewer may have in flight."""
 
 
 class Tasks(Protocol):
-    """Where commands are carried out: a TaskGroup, or something that hands them to one."""
+    """Runs tasks on the lab's event loop: a ``TaskGroup`` or a ``SimulatedTaskGroup``."""
 
-    def create_task(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
-        """Begin to carry one out."""
+    def create_task(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]: ...
 
 
 class Viewers:
-    """Everybody who watches a lab; ``abandoned`` is called when the last owner has gone."""
+    """All viewers of a lab. Calls ``abandoned`` when the last owner has disconnected."""
 
     execute: Callable[[str], Coroutine[Any, Any, Answer]]
-    """Carries out a command."""
-    late: Callable[[], None]
-    """To be called when a viewer has fallen behind."""
+    _slow_down: Callable[[], None]
     stream: Stream
     tasks: Tasks
     clock: Callable[[], MachineClock]
-    """Tells how the events' clock runs."""
+    """Returns the current mapping from real time to simulated time."""
 
     def __init__(self, abandoned: Callable[[], object]) -> None:
         self._abandoned = abandoned
@@ -68,10 +64,10 @@ class Viewers:
         self._listener: asyncio.Server | None = None
 
     def switch_to(self, handle: LabHandle, tasks: Tasks, clock: Callable[[], MachineClock]) -> None:
-        """Let them see a laboratory from now on, in place of the one that they saw."""
-        self.execute, self.late, self.stream = handle.execute, handle.slow_down, handle.stream
+        """Show this lab to all viewers from now on, starting with its current state."""
+        self.execute, self._slow_down, self.stream = handle.execute, handle.slow_down, handle.stream
         self.tasks, self.clock = tasks, clock
-        self.clock_set()
+        self.publish_clock()
         for event in self.stream.view.as_events():
             self.publish(event)
         self.stream.listener = self.publish
@@ -82,63 +78,60 @@ class Viewers:
         self._listener = await loop.create_unix_server(lambda: _Viewer(self), str(path))
 
     def publish(self, event: Event) -> None:
-        """Send an event to everybody; encoded once, and only if somebody watches."""
+        """Send an event to every viewer. It is encoded once, and only if there is a viewer."""
         if self._attached:
             raw = encode_event(event)
             for viewer in self._attached:
                 viewer.queue(raw)
 
-    def clock_set(self) -> None:
-        """Tell everybody that the events' clock runs otherwise than before."""
-        self._tell(self.clock())
+    def publish_clock(self) -> None:
+        self._broadcast(self.clock())
 
-    def forking(self, share: float) -> None:
-        """Tell everybody how much is done of the cluster of a past moment."""
-        self._tell(Forking(share))
+    def publish_fork_progress(self, fraction: float) -> None:
+        self._broadcast(Forking(fraction))
 
-    def _tell(self, frame: ViewerFrame) -> None:
+    def _broadcast(self, frame: ViewerFrame) -> None:
         for viewer in self._attached:
             viewer.queue(encode_frame(frame))
 
     async def warn(self, text: str) -> None:
-        """Tell everybody that something is wrong."""
+        """Emit a warning. Run this in ``tasks``, because events belong on the lab's loop."""
         self.stream.emit(Warned(text))
 
     async def slow_down(self) -> None:
-        """Note that a viewer has fallen behind."""
-        self.late()
+        """Slow the lab down for a lagging viewer. Run this in ``tasks``."""
+        self._slow_down()
 
     def close(self) -> None:
-        """Say goodbye to everybody."""
+        """Stop listening and disconnect every viewer."""
         if self._listener is not None:
             self._listener.close()
         for viewer in list(self._attached):
-            viewer.owner = False  # it leaves us because we leave it
+            viewer.owner = False  # its disconnection must not trigger ``abandoned``
             viewer.close()
 
-    def attached(self, viewer: _Viewer) -> None:
-        """From here on this viewer gets every event."""
+    def add(self, viewer: _Viewer) -> None:
         self._attached.add(viewer)
 
-    def left(self, viewer: _Viewer) -> None:
-        """Forget a viewer. When the last owner has gone, so does the lab."""
+    def remove(self, viewer: _Viewer) -> None:
+        """Remove a viewer, and call ``abandoned`` if it was the last owner."""
         self._attached.discard(viewer)
         if viewer.owner and not any(other.owner for other in self._attached):
             self._abandoned()
 
 
 class Lag:
-    """How far the reader of a connection is behind what is written to it."""
+    """Measures how far a connection's reader lags behind its writer."""
 
     def __init__(self) -> None:
         self._written = 0
         self._waiting: deque[tuple[int, float]] = deque()
-        """For each write that has not left whole: where it ends, and when it was made."""
+        """The end offset and the time of each write that is not completely sent."""
 
     def record_write(self, size: int, unsent: int, now: float) -> float:
-        """Note a write of ``size`` bytes after which ``unsent`` ones wait.
+        """Record a write of ``size`` bytes, after which ``unsent`` bytes are buffered.
 
-        Returns for how many seconds the oldest of those has waited, 0 if none does.
+        Return the age in seconds of the oldest buffered byte, or 0 if there is none.
         """
         self._written += size
         self._waiting.append((self._written, now))
@@ -148,7 +141,7 @@ class Lag:
 
 
 class _Viewer(asyncio.Protocol):
-    """One viewer's connection. What is sent within one turn of the loop leaves as one write."""
+    """One viewer's connection. Frames queued in one loop iteration are sent in one write."""
 
     def __init__(self, viewers: Viewers) -> None:
         self.owner = False
@@ -161,7 +154,7 @@ class _Viewer(asyncio.Protocol):
         self._is_late = False
         self._commands: set[asyncio.Task[None]] = set()
 
-    # --- In ----------------------------------------------------------------------------------
+    # --- Receiving ---------------------------------------------------------------------------
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         assert isinstance(transport, asyncio.Transport)
@@ -170,28 +163,28 @@ class _Viewer(asyncio.Protocol):
     def data_received(self, data: bytes) -> None:
         try:
             for raw in self._splitter.feed(data):
-                self._take(decode_frame(raw))
+                self._on_frame(decode_frame(raw))
         except DecodeError as error:
-            text = f"a viewer was disconnected, for it sent nonsense: {printable(str(error), 200)}"
+            text = f"a viewer sent a bad frame and was disconnected: {printable(str(error), 200)}"
             self._viewers.tasks.create_task(self._viewers.warn(text))
             self.close()
 
     def connection_lost(self, exc: Exception | None) -> None:
         self._transport = None
-        self._viewers.left(self)
+        self._viewers.remove(self)
 
-    def _take(self, frame: ViewerFrame) -> None:
+    def _on_frame(self, frame: ViewerFrame) -> None:
         match frame:
             case Attach() if not self._is_attached:
                 self._attach(frame)
             case CommandRequest() if self._is_attached:
-                self._begin(frame)
+                self._on_command(frame)
             case Recall(number, event) if self._is_attached:
                 recorder = self._viewers.stream.recorder
                 nothing = Recalled(number, 0, b"")
                 self.queue(encode_frame(recorder.recall(event, number) if recorder else nothing))
             case _:
-                raise DecodeError(f"{type(frame).__name__} has no place here")
+                raise DecodeError(f"unexpected {type(frame).__name__}")
 
     def _attach(self, attach: Attach) -> None:
         self._is_attached = True
@@ -199,14 +192,14 @@ class _Viewer(asyncio.Protocol):
         self.queue(encode_frame(self._viewers.clock()))
         for event in self._viewers.stream.view.as_events():
             self.queue(encode_frame(event))
-        self._viewers.attached(self)
+        self._viewers.add(self)
 
-    def _begin(self, request: CommandRequest) -> None:
+    def _on_command(self, request: CommandRequest) -> None:
         if self._watches:
             self.queue(encode_frame(CommandAnswer(request.id, False, WATCHING)))
             return
         if len(self._commands) >= MAX_COMMANDS:
-            text = f"{MAX_COMMANDS} commands are under way; wait for one of them to end"
+            text = f"{MAX_COMMANDS} commands are in flight; wait for one of them to finish"
             self.queue(encode_frame(CommandAnswer(request.id, False, text)))
             return
         task = self._viewers.tasks.create_task(self._answer(request))
@@ -217,10 +210,10 @@ class _Viewer(asyncio.Protocol):
         answer = await self._viewers.execute(request.text)
         self.queue(encode_frame(CommandAnswer(request.id, answer.ok, answer.text)))
 
-    # --- Out ---------------------------------------------------------------------------------
+    # --- Sending -----------------------------------------------------------------------------
 
     def queue(self, raw: bytes) -> None:
-        """Send a frame at the end of this turn of the loop."""
+        """Send a frame at the end of this iteration of the event loop."""
         if not self._outbox:
             asyncio.get_running_loop().call_soon(self._flush)
         self._outbox.append(raw)
@@ -241,8 +234,8 @@ class _Viewer(asyncio.Protocol):
             self._is_late = False
 
     def close(self) -> None:
-        """Disconnect the viewer once it has got what is queued for it."""
-        self._is_late = True  # nobody needs to hear of it any more
+        """Send the queued frames, then disconnect."""
+        self._is_late = True  # suppresses the warning about lag
         self._flush()
         if self._transport is not None:
             self._transport.close()

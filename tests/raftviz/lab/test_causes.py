@@ -1,4 +1,4 @@
-"""The one stream tells a cause before its effect, though the two come by different connections."""
+"""The stream has each cause before its effect, although they arrive on different connections."""
 
 from raft.core.events import EntriesAppended, Role, RoleChanged, VoteCast
 from raft.core.messages import AppendEntries, Granted, RequestVote, RequestVoteReply
@@ -6,7 +6,7 @@ from raftviz.model.events import MessageSent
 
 
 def without_cause(events):
-    """Return the messages that were told before what made their senders send them."""
+    """Return the messages that were emitted before their cause."""
     causes = set()
     found = []
     for event in events:
@@ -45,8 +45,8 @@ def back_in_time(events):
     return found
 
 
-async def test_in_running_time_no_message_is_told_before_its_cause(start_lab):
-    lab = await start_lab(seed=21, servers=3, rate=0)  # so that nothing is told in retrospect
+async def test_in_running_time_no_message_is_emitted_before_its_cause(start_lab):
+    lab = await start_lab(seed=21, servers=3, rate=0)  # so that no event precedes the viewer
     await lab.do("rate 1")
     for number in range(3):
         leader = await lab.leader()
@@ -54,18 +54,18 @@ async def test_in_running_time_no_message_is_told_before_its_cause(start_lab):
             await lab.ask(f"put k{key} {number}")
         await lab.ask(f"timeout {leader % 3 + 1}")  # refused if it leads by now
     await lab.leader()
-    assert len(lab.told(MessageSent)) > 50
+    assert len(lab.events_of(MessageSent)) > 50
     assert without_cause(lab.events) == []
     assert back_in_time(lab.events) == []
 
 
-async def test_step_by_step_no_message_is_told_before_its_cause(start_lab):
+async def test_step_by_step_no_message_is_emitted_before_its_cause(start_lab):
     lab = await start_lab(seed=22, servers=3, rate=0)
     await lab.do("timeout 1")
     await lab.do("step 10")
     await lab.do("put x 1")
     for _ in range(20):
         await lab.do("step")
-    assert any(isinstance(m.message, AppendEntries) for m in lab.told(MessageSent))
+    assert any(isinstance(m.message, AppendEntries) for m in lab.events_of(MessageSent))
     assert without_cause(lab.events) == []
     assert back_in_time(lab.events) == []

@@ -1,4 +1,4 @@
-"""Servers tell by which rule they decide, on what, and where a broken one decided otherwise."""
+"""Servers report the rule and inputs of each decision, and where a broken rule differs."""
 
 import pytest
 
@@ -7,7 +7,7 @@ from raft.core.messages import Granted
 
 
 @pytest.mark.parametrize("broken", ["", "log-not-compared"])
-async def test_a_vote_is_told_with_its_reason(start_lab, broken):
+async def test_a_vote_is_reported_with_its_reason(start_lab, broken):
     """S3, whose log is empty, asks S2 for its vote, which has an entry of term 1."""
     lab = await start_lab(seed=1, servers=3, rate=0)
     if broken:

@@ -1,4 +1,4 @@
-"""What Raft promises, on real server processes that are killed, paused and cut off."""
+"""Raft's guarantees, on real server processes that are killed, paused and cut off."""
 
 import asyncio
 
@@ -83,7 +83,7 @@ async def test_a_minority_acknowledges_nothing_and_takes_over_what_the_majority_
 
 
 @shared
-async def test_a_leader_that_nobody_hears_is_replaced_though_it_hears_everybody(reset_lab):
+async def test_a_leader_that_can_receive_but_not_send_is_replaced(reset_lab):
     lab = reset_lab
     deaf_to = lab.view.leader
     term = lab.view.term
@@ -99,9 +99,9 @@ async def test_a_leader_that_nobody_hears_is_replaced_though_it_hears_everybody(
 
 
 @shared
-async def test_a_paused_leader_comes_back_to_another_term_and_steps_down(reset_lab):
+async def test_a_paused_leader_resumes_in_another_term_and_steps_down(reset_lab):
     lab = reset_lab
-    await lab.do("run until leader != 0")  # and time stands still: it leads when it is paused
+    await lab.do("run until leader != 0")  # and time is frozen: it leads when it is paused
     paused = lab.view.leader
     others = [server for server in lab.view.servers if server != paused]
     await lab.do(f"pause {paused}")

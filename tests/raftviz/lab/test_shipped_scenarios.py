@@ -18,7 +18,7 @@ def marked(name):
 
 
 @pytest.mark.parametrize("name", map(marked, scenarios.names()))
-def test_a_scenario_keeps_what_it_promises(name):
+def test_a_scenario_meets_its_expectations(name):
     played = CliRunner().invoke(main, ["run", name])
     assert played.exit_code == 0, played.output
     assert "passed" in played.output.splitlines()[-1]
@@ -26,7 +26,7 @@ def test_a_scenario_keeps_what_it_promises(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", scenarios.names())
-def test_a_scenario_keeps_its_promises_whatever_the_seed(name):
+def test_a_scenario_meets_its_expectations_with_any_seed(name):
     for seed in range(1, 51):
         played = CliRunner().invoke(main, ["run", name, "--in-process", "--seed", str(seed)])
         assert played.exit_code == 0, f"seed {seed}: {played.output}"

@@ -1,4 +1,4 @@
-"""The laboratory's judge: each broken rule that shows from outside is caught, and nothing else."""
+"""The lab's checker: each broken rule that shows from outside is caught, and nothing else."""
 
 import asyncio
 import re
@@ -150,7 +150,7 @@ ONLY_SLOWER = {
     "hint-not-used",
     "torn-tail-refused",
 }
-"""Without these a cluster is slow, or has no leader, or loses a server. No promise is violated."""
+"""Without these a cluster is slow, or has no leader, or loses a server. No invariant fails."""
 UNSEEN = {
     "changed-before-noop": "a client first reads who the members are, which waits for the no-op",
     "applied-twice": "no event tells what a state machine was given, and a put may be repeated",
@@ -163,9 +163,9 @@ UNSEEN = {
 
 
 def found(settings, scene):
-    """Return which promises are violated in a scene. Without a rule, commands may be refused.
+    """Return which invariants are violated in a scene. Without a rule, commands may be refused.
 
-    What is forced, or asked of one server, may never be answered: the scene goes on beside it.
+    A forced change or a request to one server may never be answered, so the scene does not wait.
     """
 
     async def main(lab):
@@ -200,7 +200,7 @@ def test_an_hour_of_chaos_on_sound_servers_raises_nothing():
     assert played.exit_code == 0, played.output[-2000:]
 
 
-async def test_a_violation_is_proved_marked_told_to_latecomers_and_stops_time(start_lab):
+async def test_a_violation_is_proved_marked_sent_to_late_viewers_and_freezes_time(start_lab):
     lab = await start_lab(seed=1, servers=3, broken=("vote-twice",), rate=0.0)
     await lab.do("freeze at violation\ntimeout 1 2\nthaw")
     await lab.until(lambda view: view.verdicts and view.clock.rate == 0)

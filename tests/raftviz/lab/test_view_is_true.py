@@ -1,4 +1,4 @@
-"""Whatever is done to a laboratory, its view shows each server as it is."""
+"""Whatever is done to a lab, its view shows each server as it is."""
 
 import asyncio
 import random
@@ -17,8 +17,8 @@ CLIENTS = ("put x 1", "put y 2", "load 50/s", "restart all", "resume all")
 """Besides, so that there is something to see."""
 
 
-class Judged:
-    """A laboratory in this process, and the fold of all that it told."""
+class CheckedLab:
+    """A lab in this process, and the fold of its events."""
 
     def __init__(self, lab):
         self.lab = lab
@@ -58,12 +58,12 @@ def test_the_view_shows_each_server_as_it_is(seed):
     chance = random.Random(seed)
 
     async def play(lab):
-        judged = Judged(lab)
+        judged = CheckedLab(lab)
         given = set()
         for number in range(1, 26):
             text = chance.choice((any_command(chance), chance.choice(CLIENTS)))
             if text.startswith("break"):
-                continue  # without a rule, Raft's promises may be broken, too
+                continue  # without a rule, invariants may be violated, too
             given.add(asyncio.ensure_future(lab.command(text)))
             await asyncio.wait(given, timeout=chance.choice((0, 0.01, 0.3, 3)))
             if number % 5 == 0:

@@ -1,4 +1,4 @@
-"""What a laboratory remembers, and a file of it."""
+"""A lab's history in memory, and recording files."""
 
 import asyncio
 import errno
@@ -17,7 +17,7 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.export.from_lab import clusters_of
 from raftviz.export.scenario import scenario
-from raftviz.lab.launch import batch, playback
+from raftviz.lab.launch import embedded, playback
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lab.launch.playback import RecordedLab
 from raftviz.model.events import Warned
@@ -38,6 +38,7 @@ from raftviz.recording.chapters import (
     record,
     recorded_events,
 )
+from raftviz.recording.replay_plan import FORK_CANCELLED
 
 
 def folded(events):
@@ -77,7 +78,7 @@ async def test_any_moment_can_be_seen_again(recorded):
     assert not (await lab.command("kill 1")).ok
 
 
-def test_all_that_happened_is_there_once(recorded):
+def test_every_event_is_recorded_once(recorded):
     path, events = recorded
     chapters = read(io.BytesIO(path.read_bytes()))
     assert len(chapters) > 2
@@ -124,7 +125,7 @@ def test_a_file_that_is_cut_off_is_good_up_to_its_last_whole_event(recorded):
         (MAGIC + record(LOGS, 0, 0.0, b"12345"), "damaged: "),
     ],
 )
-async def test_what_is_no_recording_is_refused_in_words(tmp_path, raw, reason):
+async def test_a_file_that_is_not_a_recording_is_refused_with_the_reason(tmp_path, raw, reason):
     path = tmp_path / "other"
     path.write_bytes(raw)
     with pytest.raises(LabError, match=reason):
@@ -151,7 +152,7 @@ def test_long_logs_are_kept_once_and_every_chapter_begins_exactly(tmp_path, monk
     """Also where logs differ, begin at snapshots, and are those of the dead."""
     monkeypatch.setattr("raftviz.recording.log_parts.PART_ENTRIES", 7)
     monkeypatch.setattr("raftviz.model.server_view.KEPT", 20)
-    monkeypatch.setattr("raftviz.model.server_view.MAX_APPLIED_AGAIN", 5)
+    monkeypatch.setattr("raftviz.model.server_view.MAX_REAPPLIED", 5)
     monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_EVENTS", 300)
     monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_SHARE", 0)
     script = "load 100/s\nwait 1s\nisolate leader\nwait 600ms\nkill 2\nheal all\nwait 600ms"
@@ -184,7 +185,7 @@ def test_memory_has_a_bound_and_forgets_the_oldest(recorded):
     assert sum(chapter.size for chapter in list(recorder.chapters)[:-1]) <= 60_000
 
 
-async def test_a_live_laboratory_remembers(start_lab):
+async def test_a_live_lab_keeps_its_history(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("wait 1s")
     moment = lab.view.sequence // 2
@@ -194,7 +195,7 @@ async def test_a_live_laboratory_remembers(start_lab):
 
 
 @pytest.mark.processes
-async def test_a_live_laboratory_remembers_for_viewers_elsewhere(start_lab):
+async def test_a_lab_process_serves_its_history(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.leader()
     past = await lab.client.recall(10**9)
@@ -223,29 +224,29 @@ class FullDisk(io.BytesIO):
         return super().write(raw)
 
 
-def test_a_laboratory_outlives_its_full_disk_and_says_where_the_recording_ends(monkeypatch):
+def test_a_lab_outlives_its_full_disk_and_says_where_the_recording_ends(monkeypatch):
     async def main(lab):
         assert (await lab.command("load 200/s\nwait 2s")).ok
         return [event.what.text for event in await lab.next_events() if type(event.what) is Warned]
 
-    monkeypatch.setattr(batch, "recorder_for", lambda options: Recorder(FullDisk()))
+    monkeypatch.setattr(embedded, "recorder_for", lambda *_: Recorder(FullDisk()))
     options = LabOptions(servers=3, seed=1, in_process=True, record=Trusted(Path("full")))
     warned = asyncio.run(run_batch(options, main))
     assert warned == ["the recording ends here: No space left on device"]
 
 
 @pytest.mark.parametrize("in_process", [True, False])
-async def test_one_can_begin_again_from_a_recording(recorded, in_process):
+async def test_a_recording_can_be_forked(recorded, in_process):
     lab = await RecordedLab.open(recorded[0], in_process=in_process)
     try:
         assert lab.watching
         end = (await lab.next_events())[-1]
-        assert "not in it" in (await lab.command("fork event 999999")).text
+        assert "not in the recording" in (await lab.command("fork event 999999")).text
         refused = await lab.command("fork 20ms plus 10ms restart 1")
         assert (refused.ok, lab.watching, lab.forking) == (False, True, NOT_FORKING)
         assert refused.text == "restart 1: S1 is not dead"
         answer = await lab.command("fork 1s without load 200/s")
-        assert answer.text == "as it was at 00:01.000; time stands still"
+        assert answer.text == "forked at 00:01.000; time is frozen"
         assert not lab.watching
         view = ClusterView()
         for event in await lab.next_events():
@@ -262,13 +263,13 @@ async def test_one_can_begin_again_from_a_recording(recorded, in_process):
 
 @pytest.mark.parametrize("in_process", [True, False])
 @pytest.mark.parametrize("leaves", [True, False])
-async def test_a_fork_that_is_given_up_leaves_nothing(recorded, in_process, leaves):
+async def test_a_cancelled_fork_leaves_nothing(recorded, in_process, leaves):
     before = set(psutil.Process().children(recursive=True))
     lab = await RecordedLab.open(recorded[0], in_process=in_process)
-    under_way = asyncio.Event()
-    lab._note = lambda done: done > 0 and under_way.set()
+    in_progress = asyncio.Event()
+    lab._set_fork_progress = lambda done: done > 0 and in_progress.set()
     forking = asyncio.create_task(lab.command("fork now"))
-    await under_way.wait()
+    await in_progress.wait()
     assert lab.recorded
     if leaves:
         forking.cancel()
@@ -278,20 +279,20 @@ async def test_a_fork_that_is_given_up_leaves_nothing(recorded, in_process, leav
         while not forking.done():  # Esc, Esc, Esc
             await lab.command("fork off")
             await asyncio.wait({forking}, timeout=0.001)
-        assert forking.result().text == "it was stopped"
+        assert forking.result().text == FORK_CANCELLED
     assert lab.watching
     assert set(psutil.Process().children(recursive=True)) <= before
     await lab.close()
 
 
-def test_a_cluster_that_is_too_large_for_processes_goes_on_without(tmp_path, monkeypatch):
+def test_a_cluster_that_is_too_large_for_processes_is_forked_in_process(tmp_path, monkeypatch):
     async def fork():
         lab = await RecordedLab.open(path, in_process=False)
         await lab.next_events()
         assert (await lab.command("fork now")).ok
         view = folded(await lab.next_events())
         await lab.close()
-        return view.began.in_process, len(view.servers)
+        return view.settings.in_process, len(view.servers)
 
     monkeypatch.setattr(playback, "MAX_SERVERS", 3)
     path = tmp_path / "grown.raftviz"
@@ -300,7 +301,7 @@ def test_a_cluster_that_is_too_large_for_processes_goes_on_without(tmp_path, mon
     assert asyncio.run(fork()) == (True, 4)
 
 
-def test_a_recorder_can_go_on_in_the_file_of_another(recorded, tmp_path):
+def test_a_recorder_can_take_over_the_file_of_another(recorded, tmp_path):
     path = tmp_path / "both"
     first, second = Recorder(path.open("wb")), Recorder()
     for recorder in (first, second):
@@ -308,7 +309,7 @@ def test_a_recorder_can_go_on_in_the_file_of_another(recorded, tmp_path):
         for event in recorded_events(open_recording(recorded[0])):
             view.apply(event)
             recorder.add(event, view)
-    second.follow(first)
+    second.take_over(first)
     second.close()
     chapters = open_recording(path)
     assert [chapter.pieces for chapter in chapters] == [one.pieces for one in second.chapters]

@@ -1,4 +1,4 @@
-"""``begin``: another cluster takes the place of the one that is there."""
+"""``begin`` and ``fork``: a new cluster replaces the current one."""
 
 import asyncio
 import json
@@ -19,20 +19,21 @@ from raftviz.commands.language import parse
 from raftviz.export.comparison import ComparedRun, compare
 from raftviz.export.from_lab import clusters_of, comparison
 from raftviz.lab.backends import in_process
-from raftviz.lab.laboratory import REPLACED
-from raftviz.lab.launch import embedded as paced_module
+from raftviz.lab.fork.instance import LabEnvironment
+from raftviz.lab.laboratory import FORK_IN_PROGRESS, NO_FORK
 from raftviz.lab.launch.batch import run_batch
-from raftviz.lab.launch.embedded import EmbeddedLab, _place
+from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.lab.run import REPLACED
 from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, OperationReturned
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
-from raftviz.recording.replay_plan import ReplayPlan
+from raftviz.recording.replay_plan import FORK_CANCELLED, ReplayPlan
 
-STORY = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
+SCRIPT = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
 
 
-async def told(lab, script):
-    """Return what a script led to, line by line."""
+async def trace_of(lab, script):
+    """Run a script and return its events as JSON lines."""
     answer = await lab.command(script)
     assert answer.ok, answer.text
     return [
@@ -43,13 +44,13 @@ async def told(lab, script):
 
 
 @pytest.mark.parametrize("in_process", [True, False])
-def test_the_same_settings_tell_the_same_story_again(in_process):
+def test_the_same_settings_give_the_same_events(in_process):
     async def main(lab):
         await lab.next_events()
-        first = await told(lab, f"begin\n{STORY}")
+        first = await trace_of(lab, f"begin\n{SCRIPT}")
         await lab.command("chaos on\nwait 300ms\nput y 2")
         await lab.next_events()
-        again = await told(lab, f"# once more\nbegin\n{STORY}")
+        again = await trace_of(lab, f"# a comment\nbegin\n{SCRIPT}")
         different = (pair for pair in zip_longest(first, again) if pair[0] != pair[1])
         assert next(different, None) is None
 
@@ -69,7 +70,7 @@ def counted_servers(monkeypatch):
     return loops
 
 
-def test_a_laboratory_that_ends_while_a_cluster_begins_leaves_no_server(monkeypatch):
+def test_a_lab_that_ends_while_a_cluster_begins_leaves_no_server(monkeypatch):
     loops = counted_servers(monkeypatch)
 
     async def main(lab):
@@ -84,11 +85,14 @@ async def test_settings_are_chosen_anew(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("put x 1")
     assert await lab.do("begin servers 5 seed 9 pre-vote") == "a new cluster of 5, seed 9"
-    began = lab.view.began
-    assert (len(lab.view.servers), began.seed, began.pre_vote) == (5, 9, True)
+    settings = lab.view.settings
+    assert (len(lab.view.servers), settings.seed, settings.pre_vote) == (5, 9, True)
     assert await lab.do("get x") == "there is no x"
     await lab.do("begin")
-    assert (len(lab.view.servers), lab.view.began) == (3, replace(began, seed=1, pre_vote=False))
+    assert (len(lab.view.servers), lab.view.settings) == (
+        3,
+        replace(settings, seed=1, pre_vote=False),
+    )
 
 
 async def test_what_cannot_begin_is_refused_and_the_cluster_stays(start_lab):
@@ -99,7 +103,7 @@ async def test_what_cannot_begin_is_refused_and_the_cluster_stays(start_lab):
     assert await lab.do("get x") == "x is 1"
 
 
-async def test_a_command_under_way_hears_that_its_cluster_is_gone(start_lab):
+async def test_a_command_in_flight_fails_when_its_cluster_is_replaced(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("cut client all")
     waiting = asyncio.ensure_future(lab.client.command("put x 1"))
@@ -117,9 +121,9 @@ CHAOS = (
 )
 
 
-def without_aside(events):
-    """Leave out what is of the commands, not of the cluster; times to the nanosecond."""
-    told = (
+def cluster_events(events):
+    """Return the events as JSON, without those of commands, with times in whole nanoseconds."""
+    lines = (
         json.loads(
             event_json(replace(event, sequence=0, monotonic_time=0.0), comparable=True),
             parse_float=lambda number: round(float(number), 9),
@@ -127,16 +131,16 @@ def without_aside(events):
         for event in events
         if not isinstance(event.what, CommandBegun | CommandGiven | ClockChanged)
     )
-    return list(told)
+    return list(lines)
 
 
 @pytest.mark.parametrize(
     "seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 201))]
 )
-def test_a_fork_left_alone_goes_on_as_the_original_did(seed):
+def test_an_unchanged_fork_continues_like_the_original(seed):
     async def main(lab):
         for script in CHAOS:
-            await lab.command(script.format(seed))  # nobody may lead, or the link be cut already
+            await lab.command(script.format(seed))  # may be refused: no leader, or link is cut
         events = await lab.next_events()
         moment = random.Random(seed).choice([one for one in events if 1.1 < one.virtual_time < 1.5])
         after = [event for event in events if event.virtual_time > moment.virtual_time]
@@ -144,10 +148,10 @@ def test_a_fork_left_alone_goes_on_as_the_original_did(seed):
         assert forked.ok, forked.text
         await lab.next_events()
         await lab.command("thaw\nwait 1s")
-        again = without_aside(await lab.next_events())
+        again = cluster_events(await lab.next_events())
         different = (
             (number, *pair)
-            for number, pair in enumerate(zip(without_aside(after), again, strict=False))
+            for number, pair in enumerate(zip(cluster_events(after), again, strict=False))
             if pair[0] != pair[1]
         )
         assert next(different, None) is None
@@ -180,7 +184,7 @@ async def test_of_equal_commands_the_one_that_is_meant_is_left_out(
     for text in ["\n".join(puts)] if as_script else puts:
         await lab.do(text)
     await lab.do("advance 100ms")
-    numbers = [one.number for one in lab.told(CommandBegun) if one.text in puts]
+    numbers = [one.number for one in lab.events_of(CommandBegun) if one.text in puts]
     await lab.do(f"fork now without {numbers[place]}")
     assert lab.view.servers[lab.view.leader].kv == {b"x": left}
 
@@ -188,25 +192,29 @@ async def test_of_equal_commands_the_one_that_is_meant_is_left_out(
 async def test_a_fork_can_have_other_settings(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("wait 500ms")
-    assert "time stands still" in await lab.do("fork 400ms with pre-vote")
-    assert (lab.view.began.pre_vote, lab.view.clock.rate, round(lab.view.time, 3)) == (True, 0, 0.4)
+    assert "time is frozen" in await lab.do("fork 400ms with pre-vote")
+    assert (lab.view.settings.pre_vote, lab.view.clock.rate, round(lab.view.time, 3)) == (
+        True,
+        0,
+        0.4,
+    )
     assert "is not one of this cluster's" in await lab.refused("fork event 999999")
     assert "it is only" in await lab.refused("fork 99s")
 
 
 def deadlines(events):
-    """Return when each server's timer runs out, after all that happened."""
+    """Return when each server's timer runs out, after these events."""
     view = ClusterView()
     for event in events:
         view.apply(event)
     return [server.timer_deadline for server in view.servers.values()]
 
 
-def test_a_fork_of_a_fork_repeats_that_time_stood_still():
+def test_a_fork_of_a_fork_replays_the_freeze():
     async def main(lab):
         assert (await lab.command("begin\nwait 1s\nfork 1s")).ok is False
         assert (await lab.command("fork 600ms")).ok
-        await asyncio.sleep(3)  # somebody looks at it
+        await asyncio.sleep(3)  # the user looks at the frozen cluster
         await lab.command("thaw\nkill leader\nwait 1s\nfreeze")
         before = deadlines(await lab.next_events())
         assert (await lab.command("fork 1600ms")).ok
@@ -215,7 +223,7 @@ def test_a_fork_of_a_fork_repeats_that_time_stood_still():
     asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
 
 
-def test_who_stops_waiting_for_a_past_leaves_no_server(monkeypatch):
+def test_cancelling_a_replay_leaves_no_server(monkeypatch):
     loops = counted_servers(monkeypatch)
     options = LabOptions(servers=3, seed=5, in_process=True)
 
@@ -236,14 +244,37 @@ def test_who_stops_waiting_for_a_past_leaves_no_server(monkeypatch):
     assert [loop.is_closed() for loop in loops] == [True] * 3
 
 
-def test_while_a_fork_repeats_what_was_nothing_else_is_done_and_the_laboratory_can_end():
+def test_a_batch_lab_refuses_commands_during_a_fork_and_can_be_closed():
     async def main(lab):
         await lab.command("wait 10s")
         forked = asyncio.ensure_future(lab.command("fork 9s"))
-        await asyncio.sleep(1)
-        assert (await lab.command("kill all")).text == REPLACED
+        await asyncio.sleep(0)
+        assert (await lab.command("kill all")).text == FORK_IN_PROGRESS
         await lab.close()
-        assert (await forked).text == REPLACED
+        assert not (await forked).ok
+
+    asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
+
+
+@pytest.mark.parametrize("script", ["", "\nthaw\nwait 200ms", "\nfork 300ms\nthaw\nwait 400ms"])
+def test_a_batch_viewer_resumes_at_the_instant_at_which_its_fork_ends(script):
+    async def main(lab):
+        await lab.command("wait 1s")
+        assert (await lab.command(f"fork 500ms{script}")).ok
+        assert lab.now() == pytest.approx(0.7 if script else 0.5)
+        await lab.command("begin")
+        await asyncio.sleep(0.25)
+        assert lab.now() == 0.25
+
+    asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
+
+
+def test_a_failed_fork_leaves_a_batch_lab_as_it_was():
+    async def main(lab):
+        await lab.command("wait leader != 0\nput x 1")
+        assert not (await lab.command("fork now plus 1ms kill 9")).ok
+        assert (await lab.command("get x")).text == "x is 1"
+        assert (await lab.command("wait 10ms")).ok  # time is not frozen
 
     asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
 
@@ -254,7 +285,7 @@ async def paced(options):
 
 @pytest_asyncio.fixture(params=[pytest.param(LabClient.spawn, marks=pytest.mark.slow), paced])
 async def long_lab(request):
-    """A laboratory that had a while, and what it has told since."""
+    """A lab that has run for two seconds and is frozen."""
     lab = await request.param(LabOptions(servers=3, seed=5))
     try:
         assert (await lab.command("\nwait leader != 0\nput x 1\nwait 2s\nfreeze")).ok
@@ -269,7 +300,7 @@ async def until_forking(lab):
             await asyncio.sleep(0)
 
 
-async def test_a_fork_says_how_far_it_is_and_can_be_stopped(long_lab):
+async def test_a_fork_reports_progress_and_can_be_cancelled(long_lab):
     await long_lab.command("\nthaw\nwait 8s\nfreeze")  # or it might be done before we stop it
     forked = asyncio.ensure_future(long_lab.command("fork 10s"))
     await until_forking(long_lab)
@@ -277,21 +308,20 @@ async def test_a_fork_says_how_far_it_is_and_can_be_stopped(long_lab):
     refused, stopped = await asyncio.gather(*map(long_lab.command, ("kill all", "fork off")))
     assert "fork off" in refused.text
     assert stopped.ok
-    assert "all is as it was" in (await forked).text
+    assert (await forked).text == FORK_CANCELLED
     assert long_lab.forking == NOT_FORKING
-    assert (await long_lab.command("fork off")).text == "no servers of a past moment are being made"
+    assert (await long_lab.command("fork off")).text == NO_FORK
     assert (await long_lab.command("\nthaw\nwait 1s\nget x")).text == "x is 1"
 
 
-async def test_a_laboratory_can_end_while_a_fork_is_being_stopped(monkeypatch):
-    places = []
+async def test_a_lab_can_end_while_a_fork_is_being_stopped():
+    environments = []
 
-    def place(options):
-        places.append(_place(options))
-        return places[-1]
+    def new_environment(options):
+        environments.append(LabEnvironment.in_process(options))
+        return environments[-1]
 
-    monkeypatch.setattr(paced_module, "_place", place)
-    lab = await EmbeddedLab().start(LabOptions(servers=3, seed=5))
+    lab = await EmbeddedLab(new_environment).start(LabOptions(servers=3, seed=5))
     await lab.command("\nwait 2s\nfreeze")
     forked = asyncio.ensure_future(lab.command("fork 2s"))
     await until_forking(lab)
@@ -300,10 +330,10 @@ async def test_a_laboratory_can_end_while_a_fork_is_being_stopped(monkeypatch):
     await lab.close()
     await stopped
     assert not (await forked).ok
-    assert [place.scheduler.inner_loop.is_closed() for place in places] == [True, True]
+    assert [one.scheduler.inner_loop.is_closed() for one in environments] == [True, True]
 
 
-async def test_a_laboratory_can_end_while_a_script_goes_on_after_a_fork(long_lab):
+async def test_a_lab_can_end_while_a_script_runs_after_a_fork(long_lab):
     forked = asyncio.ensure_future(long_lab.command("fork 1s\nthaw\nwait 100s"))
     begun = []
     while "wait 100s" not in begun:
@@ -314,7 +344,7 @@ async def test_a_laboratory_can_end_while_a_script_goes_on_after_a_fork(long_lab
     assert not (await forked).ok
 
 
-async def test_a_fork_made_aside_goes_on_as_the_original_did(long_lab):
+async def test_a_fork_of_a_paced_lab_continues_like_the_original(long_lab):
     await long_lab.command("fork 1s")
     await long_lab.command("\nthaw\nwait 900ms")
     original, again = await clusters_of(long_lab)
@@ -332,7 +362,7 @@ async def test_a_fork_made_aside_goes_on_as_the_original_did(long_lab):
         ("with broken vote-twice", "none (before), vote-twice (now)"),
     ],
 )
-def test_a_run_can_happen_once_more_with_one_thing_changed(tmp_path, change, parted):
+def test_a_run_can_be_replayed_with_one_thing_changed(tmp_path, change, parted):
     async def main(lab):
         await lab.command("wait leader != 0\nput x 1\nwait 300ms")
         answer = await lab.command(f"fork now {change}")
@@ -346,11 +376,11 @@ def test_a_run_can_happen_once_more_with_one_thing_changed(tmp_path, change, par
     )
 
 
-def test_one_can_begin_again_from_the_very_beginning():
+def test_a_fork_can_start_at_the_first_event():
     async def main(lab):
         await lab.command("wait leader != 0")
         answer = await lab.command("fork event 1")
-        assert answer.text == "as it was at 00:00.000; time stands still"
+        assert answer.text == "forked at 00:00.000; time is frozen"
 
     asyncio.run(run_batch(LabOptions(servers=3, seed=5, in_process=True), main))
 
@@ -380,7 +410,7 @@ def is_won(what):
     return isinstance(what, RoleChanged) and what.role is Role.LEADER
 
 
-async def test_what_cannot_be_changed_is_said(start_lab):
+async def test_an_impossible_change_is_refused_with_the_reason(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.do("put x 1")
     assert "after the moment of the fork" in await lab.refused("fork event 20 plus 200ms kill 2")

@@ -1,4 +1,4 @@
-"""A fork begins from a state that was kept, and is the same as one from the very beginning."""
+"""A fork from a checkpoint equals a fork that replays the run from its start."""
 
 import asyncio
 import os
@@ -6,56 +6,46 @@ import random
 import signal
 from contextlib import asynccontextmanager, closing
 from dataclasses import replace
+from functools import partial
 
 import psutil
 import pytest
 
-from raft.deterministic.loop import DeterministicLoop
 from raftviz.api.options import LabOptions
 from raftviz.export.from_lab import clusters_of
-from raftviz.lab import laboratory
+from raftviz.lab import replayer
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.spawner import ProcessBackend
 from raftviz.lab.backends.zygote import Zygote
-from raftviz.lab.clock.scheduler import Scheduler
 from raftviz.lab.fork import checkpoints
-from raftviz.lab.fork.instance import LabEnvironment
 from raftviz.lab.launch import embedded
-from tests.raftviz.lab.fork.test_begin import without_aside
+from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.lab.launch.processes import ProcessEnvironments
+from tests.raftviz.lab.fork.test_begin import cluster_events
 
-STORY = "timeout 1\nwait 100ms\nput x 1\nwait 400ms\nkill 3\nwait 1s\nput y 2\nwait 50ms\nfreeze"
+SCRIPT = "timeout 1\nwait 100ms\nput x 1\nwait 400ms\nkill 3\nwait 1s\nput y 2\nwait 50ms\nfreeze"
 
 
 @pytest.fixture(autouse=True)
 def _near(monkeypatch):
-    monkeypatch.setattr(laboratory, "MILESTONE_EVENTS", 40)
+    monkeypatch.setattr(replayer, "MARK_EVENTS", 40)
     monkeypatch.setattr(checkpoints, "DISTANCE", 2)
-    monkeypatch.setattr(checkpoints, "SHARE", 1.0)
+    monkeypatch.setattr(checkpoints, "DUTY_CYCLE", 1.0)
 
 
 @pytest.fixture
 def on_processes(monkeypatch):
-    """Give the servers of a laboratory in this process a process each."""
-
-    def place(options):
-        scheduler = Scheduler(DeterministicLoop(options.seed))
-        return LabEnvironment(
-            scheduler,
-            ProcessBackend(options, run.with_new_data(), scheduler, forks),
-            scheduler.inner_loop.close,
-        )
-
-    run = RunDirectory()
-    monkeypatch.setattr(embedded, "_place", place)
-    monkeypatch.setattr(embedded, "SECRET", run.secret)
-    with closing(Zygote.start()) as forks:
-        yield psutil.Process(forks.pid)
-    run.remove()
+    """Run the servers of ``after`` as processes. Yield their parent."""
+    directory = RunDirectory()
+    with closing(Zygote.start()) as zygote:
+        environments = ProcessEnvironments(directory, zygote)
+        monkeypatch.setattr(embedded, "EmbeddedLab", partial(EmbeddedLab, environments.create))
+        yield psutil.Process(zygote.pid)
+    directory.remove()
 
 
 @asynccontextmanager
 async def after(*scripts, servers=3, seed=5, **options):
-    """Yield a laboratory that has been through these, and the states that it has kept."""
+    """Yield a lab that has run these scripts, and its checkpoints."""
     lab = await embedded.EmbeddedLab().start(
         LabOptions(servers=servers, seed=seed, rate=0.0, **options)
     )
@@ -68,11 +58,11 @@ async def after(*scripts, servers=3, seed=5, **options):
 
 
 async def kept(lab):
-    await lab._switchover.checkpoints.rested.wait()
-    return [one.generation for one in lab._switchover.checkpoints._all]
+    await lab._switchover.checkpoints.caught_up.wait()
+    return [one.lab for one in lab._switchover.checkpoints._all]
 
 
-async def test_in_one_process_states_reach_far_back():
+async def test_in_process_checkpoints_reach_far_back():
     async with after("wait 10s\nfreeze", in_process=True) as (lab, states):
         assert len(states) == checkpoints.MAX_IN_PROCESS
         oldest = states[-1].handle.stream.now
@@ -81,12 +71,12 @@ async def test_in_one_process_states_reach_far_back():
         assert lab._current is states[-1]
 
 
-async def test_a_fork_takes_the_nearest_state_and_tells_the_whole_story():
-    async with after(STORY) as (lab, states):
+async def test_a_fork_takes_the_nearest_checkpoint_and_records_the_whole_run():
+    async with after(SCRIPT) as (lab, states):
         assert (await lab.command("fork now")).ok
         assert lab._current is states[0]
         before, again = await clusters_of(lab)
-        assert without_aside(before) == without_aside(again)
+        assert cluster_events(before) == cluster_events(again)
         assert [one.sequence for one in before + again] == [*range(1, again[-1].sequence + 1)]
         nearest, _ = await kept(lab)
         assert nearest is states[1], "the other one moves up, and a new one comes behind it"
@@ -103,21 +93,21 @@ async def test_a_fork_takes_the_nearest_state_and_tells_the_whole_story():
         ("fork now plus 1.58s kill 2", True),
     ],
 )
-async def test_no_state_is_taken_that_has_gone_too_far_or_another_way(fork, is_kept):
-    async with after(STORY) as (lab, states):
+async def test_a_checkpoint_that_is_not_a_prefix_of_the_fork_is_not_taken(fork, is_kept):
+    async with after(SCRIPT) as (lab, states):
         assert (await lab.command(fork)).ok
         assert (lab._current in states) == is_kept
 
 
-async def test_they_end_when_another_cluster_begins():
-    async with after(STORY) as (lab, states):
+async def test_checkpoints_end_when_another_cluster_begins():
+    async with after(SCRIPT) as (lab, states):
         await lab.command("begin")
         assert await kept(lab) == []
-        assert [state.life.over.done() for state in states] == [True, True]
+        assert [state.main.finished.done() for state in states] == [True, True]
 
 
-async def test_one_whose_server_was_killed_is_not_taken_and_none_is_left(on_processes):
-    async with after(STORY) as (lab, states):
+async def test_a_checkpoint_whose_server_was_killed_is_not_taken_and_none_is_left(on_processes):
+    async with after(SCRIPT) as (lab, states):
         stream, dead = states[0].handle.stream, asyncio.Event()
         stream.listener = lambda event: dead.set()
         os.kill(stream.view.servers[1].pid, signal.SIGKILL)
@@ -129,7 +119,7 @@ async def test_one_whose_server_was_killed_is_not_taken_and_none_is_left(on_proc
 
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(1, 201))
-async def test_a_fork_of_chaos_goes_on_as_the_original_did_for_ten_seconds(
+async def test_a_fork_of_chaos_continues_like_the_original_for_ten_seconds(
     seed, monkeypatch, request
 ):
     monkeypatch.setattr(checkpoints, "DISTANCE", 20)
@@ -138,13 +128,13 @@ async def test_a_fork_of_chaos_goes_on_as_the_original_did_for_ten_seconds(
     chaos = f"chaos on every 300ms seed {seed}\nload 20/s\nwait 3s\nfreeze"
     async with after(chaos, servers=5, seed=seed) as (lab, states):
         assert len(states) > 0
-        monkeypatch.setattr(checkpoints, "MAX_STANDBYS", 0)  # they stay where they are
+        monkeypatch.setattr(checkpoints, "MAX_WITH_PROCESSES", 0)  # they stay where they are
         (events,) = await clusters_of(lab)
         moment = random.Random(seed).choice([one for one in events if 0 < one.virtual_time < 3])
         await lab.command("thaw\nwait 10100ms\nfreeze")
         assert (await lab.command(f"fork event {moment.sequence}")).ok
         await lab.command("thaw\nwait 10s\nfreeze")
-        before, again = map(without_aside, await clusters_of(lab))
+        before, again = map(cluster_events, await clusters_of(lab))
         assert again[-1]["time"] > moment.virtual_time + 9.5
         assert (
             next((two for two in zip(before, again, strict=False) if two[0] != two[1]), None)
@@ -152,23 +142,23 @@ async def test_a_fork_of_chaos_goes_on_as_the_original_did_for_ten_seconds(
         )
 
 
-async def test_how_long_one_looks_at_a_frozen_cluster_changes_nothing_of_its_story():
-    async def story(*scripts):
+async def test_the_duration_of_a_freeze_does_not_change_the_events():
+    async def trace(*scripts):
         async with after(servers=3) as (lab, _):
             for script in scripts:
                 await lab.command(f"thaw\n{script}\nfreeze")
-                scheduler = lab._current.place.scheduler
+                scheduler = lab._current.scheduler
                 scheduler.clock = replace(
                     scheduler.clock, monotonic=scheduler.clock.monotonic - 5
                 )  # 5 s ago
-            return without_aside((await clusters_of(lab))[0])
+            return cluster_events((await clusters_of(lab))[0])
 
     busy = "chaos on every 100ms seed 3\nload 20/s"
-    whole = await story(f"{busy}\nwait 1s")
-    assert await story(f"{busy}\nwait 123ms", "wait 377ms", "wait 500ms") == whole
+    whole = await trace(f"{busy}\nwait 1s")
+    assert await trace(f"{busy}\nwait 123ms", "wait 377ms", "wait 500ms") == whole
 
 
-@pytest.mark.parametrize("standbys", [0, 2])
+@pytest.mark.parametrize("count", [0, 2])
 @pytest.mark.parametrize(
     ("scripts", "moment"),
     [
@@ -179,20 +169,20 @@ async def test_how_long_one_looks_at_a_frozen_cluster_changes_nothing_of_its_sto
     ],
 )
 async def test_a_fork_finds_its_moment_among_scripts_that_freeze(
-    scripts, moment, standbys, monkeypatch
+    scripts, moment, count, monkeypatch
 ):
-    monkeypatch.setattr(checkpoints, "MAX_STANDBYS", standbys)
+    monkeypatch.setattr(checkpoints, "MAX_WITH_PROCESSES", count)
     async with after(*scripts) as (lab, _):
-        assert f"as it was at 00:0{moment:.3f};" in (await lab.command(f"fork {moment}s")).text
-        before, again = map(without_aside, await clusters_of(lab))
+        assert f"forked at 00:0{moment:.3f};" in (await lab.command(f"fork {moment}s")).text
+        before, again = map(cluster_events, await clusters_of(lab))
         assert again == [event for event in before if event["time"] <= moment]
 
 
-async def test_a_warning_of_the_laboratory_is_no_part_of_the_story():
+async def test_warnings_of_the_lab_do_not_count_as_events_of_the_run():
     async with after() as (lab, _):
         for _ in range(20):
-            lab._current.handle.late()
-        await lab.command(f"thaw\n{STORY}")
+            lab._current.handle.slow_down()
+        await lab.command(f"thaw\n{SCRIPT}")
         assert len(await kept(lab)) == 2
 
 
@@ -204,10 +194,10 @@ async def test_a_fork_can_begin_between_two_lines_of_a_script():
         assert all(server.alive for server in lab._current.handle.stream.view.servers.values())
 
 
-async def test_what_the_present_still_tells_during_a_fork_keeps_its_numbers():
-    async with after(STORY) as (lab, _):
+async def test_events_of_the_old_lab_during_a_fork_keep_their_numbers():
+    async with after(SCRIPT) as (lab, _):
         present = lab._current.laboratory
-        lab._switchover.forked = lambda share: present.warn("a last word")
+        lab._switchover.on_progress = lambda share: present.warn("a last word")
         assert (await lab.command("fork now with pre-vote")).ok
         before, again = await clusters_of(lab)
         assert before[-1].what.text == "a last word"

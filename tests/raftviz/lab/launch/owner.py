@@ -1,4 +1,4 @@
-"""A program that owns a laboratory: it gives the commands of its arguments, and watches."""
+"""A program that owns a lab: it gives the commands of its arguments, and watches."""
 
 import asyncio
 import json

@@ -30,7 +30,7 @@ STATES = {
 
 
 class Run:
-    """A process that owns a laboratory, and everything that it set in motion."""
+    """A process that owns a lab, and everything that it set in motion."""
 
     def __init__(self, process, temp):
         self.process = process
@@ -49,7 +49,7 @@ class Run:
         return cls(process, temp)
 
     async def ready(self):
-        """Wait until the owner's commands are carried out; note the pids of all."""
+        """Wait until the owner's commands have run, and record all pids."""
         async with asyncio.timeout(30):
             told = json.loads(await self.process.stdout.readline())
         self.lab = told["lab"]
@@ -57,7 +57,7 @@ class Run:
 
     async def ends(self):
         """Fail unless everything is gone in time."""
-        with suppress(TimeoutError):  # asyncio first: whoever waits for a child takes its status
+        with suppress(TimeoutError):  # asyncio first: waiting for a child consumes its status
             async with asyncio.timeout(SECONDS):
                 await self.process.wait()
         await asyncio.to_thread(assert_all_exit, self.temp)
@@ -82,7 +82,7 @@ async def test_when_the_lab_is_killed_its_servers_end(tmp_path, state, monkeypat
     await run.ends()
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     assert running_labs() == {}
-    assert list(tmp_path.iterdir()) == [], "whoever looks for it removes what it left"
+    assert list(tmp_path.iterdir()) == [], "listing the labs removes its leftovers"
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
@@ -96,7 +96,7 @@ async def test_a_signal_ends_the_lab_and_all_that_is_in_it(tmp_path, number):
 
 @pytest.mark.parametrize("processes", few([2, 3, 5, 1, 4], 3))
 async def test_the_owner_may_be_killed_at_any_moment_of_the_start(tmp_path, processes):
-    """Once it is there itself (1), the laboratory (2), and one server after the other."""
+    """Once it is there itself (1), the lab (2), and one server after the other."""
     run = await Run.start(tmp_path)
     async with asyncio.timeout(30):
         while len(await asyncio.to_thread(of_run, run.temp)) < processes:

@@ -1,0 +1,48 @@
+"""An event loop for a viewer that runs in a lab's simulated time, such as a script runner."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar
+
+from raft.deterministic.loop import DeterministicLoop
+
+_Result = TypeVar("_Result")
+
+
+class ViewerLoop(DeterministicLoop):
+    """Driven by a lab's ``Scheduler``, which advances time only while all tasks here are waiting.
+
+    The viewer cannot run on the lab's own loop, because a fork replaces the lab and its loop.
+    """
+
+    wake_scheduler: Callable[[], None]
+    """Set by ``Scheduler.attach``."""
+
+    @property
+    def due(self) -> float:
+        """The simulated time at which this loop next has work; infinite if it has none."""
+        if self._ready:  # type: ignore[attr-defined]
+            return 0.0
+        timer = self.next_timer()
+        return math.inf if timer is None else timer
+
+    async def run(self, main: Coroutine[Any, Any, _Result]) -> _Result:
+        """Run ``main`` on this loop, and wait for it on the outer loop.
+
+        A cancellation is forwarded to ``main``, and raised once ``main`` has finished.
+        """
+        finished = asyncio.Event()
+        task: asyncio.Task[_Result] = self.create_task(main)
+        task.add_done_callback(lambda _: finished.set())
+        self.wake_scheduler()
+        try:
+            await finished.wait()
+        except asyncio.CancelledError:
+            task.cancel()
+            self.wake_scheduler()
+            await finished.wait()
+            raise
+        return task.result()

@@ -1,0 +1,39 @@
+"""Environments for labs whose servers run as processes."""
+
+from __future__ import annotations
+
+import shutil
+
+from raftviz.api.options import LabOptions
+from raftviz.lab.backends.real_time import scheduler_for
+from raftviz.lab.backends.run_directory import RunDirectory
+from raftviz.lab.backends.spawner import ProcessBackend
+from raftviz.lab.backends.zygote import Zygote
+from raftviz.lab.fork.instance import LabEnvironment
+
+
+class ProcessEnvironments:
+    """Creates the environments of a run's first lab and of its forks and checkpoints.
+
+    They share ``directory`` and ``zygote``, which the caller must release.
+    """
+
+    def __init__(self, directory: RunDirectory, zygote: Zygote, *, paced: bool = True) -> None:
+        self._directory = directory
+        self._zygote = zygote
+        self._paced = paced
+        self._is_first = True
+
+    def create(self, options: LabOptions) -> LabEnvironment:
+        is_first, self._is_first = self._is_first, False
+        directory = self._directory if is_first else self._directory.with_new_data()
+        scheduler = scheduler_for(options, paced=self._paced)
+        backend = ProcessBackend(options, directory, scheduler, self._zygote)
+
+        def clean_up() -> None:
+            if backend.zygote is not self._zygote:  # the backend has replaced a dead zygote
+                backend.close()
+            if not is_first:  # the first lab's data may be in a directory that the user chose
+                shutil.rmtree(directory.data, ignore_errors=True)
+
+        return LabEnvironment(scheduler, backend, directory.secret, clean_up)

@@ -1,0 +1,186 @@
+"""Brings a cluster to a past moment by submitting the logged commands again at their times.
+
+A lab is deterministic, so the same options and the same commands at the same simulated times
+reproduce every event.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable
+
+from raft.clock import host_time
+from raft.deterministic.loop import until_idle
+from raftviz.api.lab import Answer
+from raftviz.lab.run import ClusterRun, answer_of
+from raftviz.recording.replay_plan import ReplayPlan, forked_message, too_late_message
+from raftviz.recording.verification import Verifier
+
+MARK_EVENTS = 500
+"""Events between two progress marks."""
+PROGRESS_EVENTS = 250
+"""Events between two calls of a replay's ``on_progress``."""
+
+
+class Replayer:
+    """Replays plans on one cluster, and provides the plan that reproduces that cluster.
+
+    It must be created before the cluster emits its first event. It calls ``on_mark`` after each
+    new progress mark.
+    """
+
+    def __init__(self, run: ClusterRun, on_mark: Callable[[], object]) -> None:
+        self.progress_marks: list[float] = []
+        """The simulated time after every ``MARK_EVENTS`` events. Checkpoints stop at these."""
+        self._run = run
+        self._on_mark = on_mark
+        self._verifier = Verifier()
+        run.stream.before_event.add(self._verifier.on_event)
+        run.stream.after_event.add(self._mark_progress)
+
+    def close(self) -> None:
+        """Unsubscribe from the stream, which outlives the cluster."""
+        self._run.stream.before_event.discard(self._verifier.on_event)
+        self._run.stream.after_event.discard(self._mark_progress)
+
+    def _mark_progress(self) -> None:
+        if self._run.events.count >= (len(self.progress_marks) + 1) * MARK_EVENTS:
+            self.progress_marks.append(host_time())
+            self._on_mark()
+
+    @property
+    def plan(self) -> ReplayPlan:
+        """The replay plan up to now."""
+        run = self._run
+        return ReplayPlan(
+            run.options, tuple(run.submissions), tuple(run.lines), run.time.clock.now()
+        )
+
+    def is_prefix_of(self, plan: ReplayPlan) -> bool:
+        """Return whether the run so far is the start of ``plan``, so a replay can continue it."""
+        run = self._run
+        recorder, submitted = run.stream.recorder, len(run.submissions)
+        if run.options != plan.options:
+            return False
+        if plan.options.record is not None and recorder is not None and recorder.is_truncated:
+            return False  # the recording file needs every event
+        actual, planned = (
+            [(one.simulated_time, one.text) for one in submissions[:submitted]]
+            for submissions in (run.submissions, plan.submissions)
+        )
+        clock, events = run.time.clock, run.events.count
+        return (
+            actual == planned
+            and all(one.simulated_time >= clock.host_time() for one in plan.submissions[submitted:])
+            and (clock.now() <= plan.time if plan.event is None else events < plan.event)
+            and (plan.added is None or clock.now() < plan.added[0])
+            and (plan.trace is None or self._verifier.is_prefix_of(plan.trace))
+        )
+
+    async def advance(self, plan: ReplayPlan, until: float) -> None:
+        """Replay up to the simulated time ``until``, excluding the commands of that instant."""
+        with self._run.time.full_speed():
+            await self._resubmit(plan, until)
+            await _sleep_until(until)
+            await until_idle(last=True)
+
+    async def replay(self, plan: ReplayPlan, on_progress: Callable[[float], object]) -> Answer:
+        """Replay the rest of ``plan`` and freeze time. ``on_progress`` gets the fraction done.
+
+        A replay of a recording fails as soon as it diverges from the recorded trace.
+        """
+        replay = self._run.spawn(self._replay_unverified(plan, on_progress))
+        if plan.trace is None:
+            return await answer_of(replay)
+        diverged: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        with self._verifier.checking(plan.trace, diverged) as check:
+            await asyncio.wait((replay, diverged), return_when=asyncio.FIRST_COMPLETED)
+        if diverged.done():
+            replay.cancel()
+        answer = await answer_of(replay)
+        if (answer.ok or diverged.done()) and (divergence := check.finish()):
+            return Answer(False, plan.trace.explain(divergence))
+        return answer
+
+    async def _replay_unverified(
+        self, plan: ReplayPlan, on_progress: Callable[[float], object]
+    ) -> Answer:
+        loop, run, time = asyncio.get_running_loop(), self._run, self._run.time
+        reached: asyncio.Future[None] = loop.create_future()
+        if plan.event is None:
+            reached = loop.create_task(time.until(plan.time))
+
+        def check_progress() -> None:
+            events = run.events.count
+            if not reached.done() and plan.event is not None and events >= plan.event:
+                reached.set_result(None)
+            if events % PROGRESS_EVENTS == 0:
+                on_progress(plan.fraction_done(events, time.clock.now()))
+
+        run.stream.after_event.add(check_progress)
+        check_progress()  # the target may be one of the start-up events, which are already past
+        added = loop.create_task(self._submit_added(plan))
+        try:
+            with time.full_speed():
+                await self._resubmit(plan)
+                await self._freeze_when(reached)
+        finally:
+            run.stream.after_event.discard(check_progress)
+            reached.cancel()
+            added.cancel()
+        if plan.added is not None and not time.clock.has_reached(plan.added[0]):
+            return Answer(False, too_late_message(plan.added[0], time.clock.now()))
+        if added.done() and not added.cancelled() and (refusal := added.result()):
+            return Answer(False, refusal)
+        return Answer(True, forked_message(time.clock.now()))
+
+    async def _resubmit(self, plan: ReplayPlan, before: float = math.inf) -> None:
+        """Submit the remaining commands of ``plan``, each at its simulated time."""
+        for submission in plan.submissions[len(self._run.submissions) :]:
+            if submission.simulated_time < before:
+                await _sleep_until(submission.simulated_time)
+                await until_idle(last=True)
+                self._run.submit_now(submission.text)
+
+    async def _freeze_when(self, reached: asyncio.Future[None]) -> None:
+        """Run until ``reached`` is done and freeze, or until the commands leave time frozen."""
+        time = self._run.time
+        while True:
+            await until_idle(last=True)  # a fork includes all events of its last instant
+            in_flight = self._run.in_flight - {asyncio.current_task()}
+            if time.frozen and not in_flight:
+                return
+            if time.frozen:  # a script may still thaw it
+                thawed = asyncio.create_task(time.until_running())
+                try:
+                    await asyncio.wait({thawed, *in_flight}, return_when=asyncio.FIRST_COMPLETED)
+                finally:
+                    thawed.cancel()
+            elif reached.done():
+                # Submitting logs the freeze, so a fork of this fork replays it. The newline makes
+                # it a script, which stops any script in flight.
+                await answer_of(self._run.submit_now("freeze\n" if in_flight else "freeze"))
+                return
+            else:
+                await time.wait_while_running(reached)
+
+    async def _submit_added(self, plan: ReplayPlan) -> str:
+        """Submit ``plan.added`` at its time. Return the reason if it is refused, else ""."""
+        if plan.added is None:
+            return ""
+        time, text = plan.added
+        await self._run.time.until(time)
+        answer = await self._run.submit(text)
+        return "" if answer.ok else f"{text}: {answer.text}"
+
+
+async def _sleep_until(simulated_time: float) -> None:
+    """Sleep until exactly this time. ``asyncio.sleep`` would add a rounding error."""
+    loop = asyncio.get_running_loop()
+    reached = loop.create_future()
+    timer = loop.call_at(simulated_time, reached.set_result, None)
+    try:
+        await reached
+    finally:
+        timer.cancel()
