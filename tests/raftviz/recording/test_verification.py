@@ -30,7 +30,7 @@ def record(path, election_timeout=Rules.election_timeout):
     """Record a run as an earlier release that draws its election timeouts in this way."""
     options = LabOptions(servers=3, seed=2, in_process=True, record=Trusted(path))
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr("raftviz.lab.run.__version__", "0.0.1")
+        patch.setattr("raftviz.api.options.__version__", "0.0.1")
         patch.setattr(Rules, "election_timeout", election_timeout)
         asyncio.run(run_batch(options, lambda lab: lab.command(SCRIPT)))
     return path
