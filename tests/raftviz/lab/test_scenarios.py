@@ -139,4 +139,4 @@ async def test_frozen_time_stepped_from_one_seed_takes_the_same_course_to_a_lead
     assert courses[0] == courses[1]
     course = courses[0][0]
     assert course[0].endswith("election timer fired")
-    assert sum("request for a vote" in step for step in course) >= 2
+    assert sum("vote request" in step for step in course) >= 2

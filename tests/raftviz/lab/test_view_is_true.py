@@ -23,7 +23,7 @@ class CheckedLab:
     def __init__(self, lab):
         self.lab = lab
         self.view, self.invariants = ClusterView(), SafetyChecker()
-        self.cluster = lab._desk.carry_out.__self__._run.dispatcher.result()._servers._cluster
+        self.cluster = lab._current.laboratory._run.dispatcher.result()._scripts._context.cluster
 
     async def do(self, text):
         await self.lab.command(text)

@@ -89,8 +89,8 @@ def test_what_was_found_in_one_process_is_repeated_on_processes() -> None:
     ("arguments", "expected"),
     [
         (["17..3"], "expected 17 or 1..100"),
-        (["--break", "nothing"], "there is no rule 'nothing'"),
-        (["--jobs", "0"], "0 is not in the range"),
+        (["--break", "nothing"], "found 'nothing'"),
+        (["--jobs", "0"], "expected a positive whole number"),
     ],
 )
 def test_a_wrong_command_says_what_was_expected(arguments: list[str], expected: str) -> None:
