@@ -1,21 +1,19 @@
-"""What keys, clicks and typed commands do. All of them speak the one command language."""
+"""Executes keys, clicks and typed commands. All three share the one command language."""
 
 from __future__ import annotations
 
-import asyncio
 import os
 import sys
 from collections.abc import Callable, Coroutine
-from contextlib import suppress
 from functools import partial
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from textual.actions import SkipAction
+from textual.app import App
 
 from raft.core.messages import ServerId
 from raft.core.words import message_line
-from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError, RecordingError
+from raftviz.api.lab import NOT_FORKING, Answer, Lab
 from raftviz.api.trust import Trusted
 from raftviz.commands import language
 from raftviz.commands.language import (
@@ -40,22 +38,26 @@ from raftviz.model.conditions.condition import Condition
 from raftviz.model.text.events import settings_text
 from raftviz.model.view import Flight
 from raftviz.tui.draw.theme import DARK, LIGHT
+from raftviz.tui.file_actions import FileActions
+from raftviz.tui.panels import Panels
 from raftviz.tui.scene.links import mark_of
 from raftviz.tui.screens.help import HelpScreen
 from raftviz.tui.screens.main import COPIED
 from raftviz.tui.screens.messages import MessagesScreen
 from raftviz.tui.screens.text import AnswerScreen
+from raftviz.tui.sharing import NO_LAB, Sharing
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, offered
 from raftviz.tui.state.screen import Aim, Said
+from raftviz.tui.state.time_travel import TimeTravel
 
 if TYPE_CHECKING:
-    from raftviz.tui.explorer import Explorer
+    from raftviz.lesson import Lesson
 
 
-LEAVE = "off"
-"""What stands for no lesson."""
-PAST = "this is the past: f begins again from here, Esc shows the present"
-WATCHED_PAST = "this is the past: Esc shows the present"
+OFF = "off"
+"""The argument with which ``lesson`` closes the lesson, and ``share`` stops sharing."""
+PAST = "this is the past: f forks from here, Esc returns to the present"
+WATCHED_PAST = "this is the past: Esc returns to the present"
 
 
 def _nothing() -> None:
@@ -63,32 +65,53 @@ def _nothing() -> None:
 
 
 class Actions:
-    """What a person can do with an explorer. ``lab`` is None until there is one."""
+    """Executes the user's input. ``lab`` is None until the lab has started.
 
-    def __init__(self, app: Explorer) -> None:
+    A key without a command is handled by the method ``_press_<name of the key>``. The callbacks
+    end the program, open the command line with a text, and open a lesson (None closes it).
+    """
+
+    def __init__(
+        self,
+        app: App[None],
+        panels: Panels,
+        travel: TimeTravel,
+        sharing: Sharing,
+        files: FileActions,
+        *,
+        end: Callable[[], None],
+        open_line: Callable[[str], None],
+        open_lesson: Callable[[Lesson | None], None],
+    ) -> None:
         self._app = app
-        self._state = app.state
-        self._panels = app.panels
+        self._state = panels.state
+        self._panels = panels
+        self._travel = travel
+        self._sharing = sharing
+        self._files = files
+        self._end = end
+        self._open_line = open_line
+        self._open_lesson = open_lesson
         self.lab: Lab | None = None
         self._fork = 0, 0
-        """From which event the last fork began again (0: a time), and at which one it was done."""
+        """The event that the last fork started from (0 for a time), and the one it finished at."""
         self._keys = {key.name: key for key in (*LESSON_KEYS, *KEYS)}
 
     # --- Commands ----------------------------------------------------------------------------
 
     def run_typed(self, line: Trusted[str], *more: Trusted[str]) -> None:
-        """Run commands that the user typed, one by one. Raises CommandError.
+        """Run commands that the user typed, in order. Raises CommandError.
 
-        Only these can open a port or write to a path.
+        This is the only way to a command that opens a port or writes to a path.
         """
         text = line.value
         match language.parse(text):
-            case Share() as share:
-                self._app.run_worker(self._share(share, text), group="share", exclusive=True)
+            case Share():
+                self._app.run_worker(self._share(line), group="share", exclusive=True)
             case ShareCommands(on):
-                self._say(text, self._app.sharing.hand_over(on=on))
-            case Save(file):
-                self._app.run_worker(self._save(file, text), group="save", exclusive=True)
+                self._report(text, self._sharing.allow_commands(on=on))
+            case Save():
+                self._app.run_worker(self._save(line), group="save", exclusive=True)
             case _:
                 self.run(text, then=partial(self.run_typed, *more) if more else _nothing)
                 return
@@ -99,7 +122,7 @@ class Actions:
         """Run a command, and call ``then`` unless the lab refuses it. Raises CommandError."""
         match language.parse(text):
             case Quit():
-                self._app.end()
+                self._end()
                 return
             case Help(topic):
                 self.help(topic)
@@ -108,21 +131,21 @@ class Actions:
             case Learn(""):
                 self._press_lessons()
             case Learn(name):
-                self._learn(name, text)
+                self._load_lesson(name, text)
             case Share() | ShareCommands() | Save():
-                self._say(text, Answer(False, "this command must be typed on the : line"))
+                self._report(text, Answer(False, "this command must be typed on the : line"))
             case Compare():
                 self._app.run_worker(self._compare(text), group="save", exclusive=True)
             case Find(words):
                 self._state.wanted = words
             case Live():
-                self._come_back()
+                self._show_present()
             case Back(condition):
-                self._go(self._app.travel.until(Condition(condition)))
+                self._start_seek(self._travel.until(Condition(condition)))
             case _ if self._state.past is not None:
                 self._state.notice = PAST if self._state.can_fork else WATCHED_PAST
             case Wait() | Until() | Expect():
-                self._say(text, Answer(False, "that is for scripts and lessons: raftviz run FILE"))
+                self._report(text, Answer(False, "only for scripts and lessons: raftviz run FILE"))
             case _:
                 self._app.run_worker(self._perform_then(text, then), group="commands")
                 return
@@ -135,129 +158,143 @@ class Actions:
         if isinstance(command := language.parse(text), Fork):
             self._fork = command.event, answer.sequence
             if command.change:
-                self.run("compare")  # that is the question behind it
+                self.run("compare")  # the user changed something to see the difference
         then()
 
     async def perform(self, text: str) -> Answer:
-        """Let the laboratory carry out a command; show that it does, and how it went."""
-        said = self._say(text, None)
-        if self.lab is None:
-            answer = Answer(False, "the laboratory is not there")
-        else:
-            answer = await self.lab.command(text)
-        if self._state.last_command is said:
-            self._say(text, answer)
-            if "\n" in answer.text:  # a list, which no line has room for
-                self._read()
+        """Send a command to the lab. The status line shows it as pending, then its answer."""
+        pending = self._report(text, None)
+        answer = NO_LAB if self.lab is None else await self.lab.command(text)
+        if self._state.last_command is pending:
+            self._report(text, answer)
+            if "\n" in answer.text:  # too long for the status line
+                self._show_answer()
         return answer
 
-    def _say(self, text: str, answer: Answer | None) -> Said:
-        self._state.last_command = said = Said(text, answer)
-        self._state.notice = ""
-        return said
+    async def _save(self, line: Trusted[str]) -> None:
+        if self.lab is not None:
+            self._report(line.value, await self._files.save(self.lab, line))
 
-    def _read(self) -> None:
-        """Show the whole text of the line below the panels, unless another screen is open."""
+    async def _compare(self, text: str) -> None:
+        if self.lab is not None:
+            answer = await self._files.compare(self.lab, self._fork)
+            self._report(text, answer)
+            if answer.ok:
+                self._show_answer()
+
+    def _report(self, text: str, answer: Answer | None) -> Said:
+        """Show a command and its answer in the status line."""
+        self._state.last_command = status = Said(text, answer)
+        self._state.notice = ""
+        return status
+
+    def _show_answer(self) -> None:
+        """Open the status line's full text in a dialog, unless a dialog or the : line is open."""
         if len(self._app.screen_stack) == 1 and not self._state.typing:
             self._app.push_screen(AnswerScreen(*self._panels.status.whole))
 
     def _press_read(self) -> None:
         if self._panels.status.is_cut:
-            self._read()
+            self._show_answer()
 
     # --- Lessons -----------------------------------------------------------------------------
 
     def _press_lessons(self) -> None:
-        """Let the user choose a lesson, or leave the one that is open."""
+        """Open the list of lessons."""
         from raftviz.tui.teaching.lessons import LessonsScreen
 
-        is_open = self._panels.lesson is not None
-        self._app.push_screen(LessonsScreen(self._app.progress, is_open=is_open), self._chosen)
+        screen = LessonsScreen(self._panels.progress, is_open=self._panels.lesson is not None)
+        self._app.push_screen(screen, self._lesson_chosen)
 
-    def _chosen(self, name: str | None) -> None:
+    def _lesson_chosen(self, name: str | None) -> None:
         if name is not None:
             self.run(f"lesson {name}")
 
-    def _learn(self, name: str, text: str) -> None:
+    def _load_lesson(self, name: str, text: str) -> None:
         from raftviz.lesson import LessonError, load
 
-        if name == LEAVE:
-            self._app.lead(None)
+        if name == OFF:
+            self._open_lesson(None)
         elif self._state.watching:
-            self._say(text, Answer(False, self._state.refusal))
+            self._report(text, Answer(False, self._state.refusal))
         elif self._state.view.settings.real_time:
-            self._say(text, Answer(False, "time is real here, and a lesson lets it stand still"))
+            self._report(text, Answer(False, "lessons freeze time, but this lab runs in real time"))
         else:
             try:
-                self._app.lead(load(name))
+                self._open_lesson(load(name))
             except LessonError as error:
-                self._say(text, Answer(False, str(error)))
+                self._report(text, Answer(False, str(error)))
 
-    async def _share(self, wanted: Share, text: str) -> None:
-        """Show the screen to a room, and the link to whoever is in it."""
-        if sys.platform == "emscripten":  # where nobody can listen
-            self._say(text, Answer(False, "this is a page already: send its address"))
+    # --- Sharing -----------------------------------------------------------------------------
+
+    async def _share(self, line: Trusted[str]) -> None:
+        """Execute a typed ``share`` command, and show the link if the screen is shared."""
+        text, command = line.value, language.parse(line.value)
+        assert isinstance(command, Share)
+        if sys.platform == "emscripten":  # a page cannot listen on a port
+            self._report(text, Answer(False, "this is already a web page: share its address"))
             return
         from raftviz.share.endpoint import LOOPBACK, ShareError
         from raftviz.tui.screens.share import ShareScreen
 
-        sharing = self._app.sharing
+        sharing = self._sharing
+        has_options = command.address or command.page or command.tls is not None
         try:
-            if wanted.address == LEAVE:
-                await sharing.end()
-                self._say(text, Answer(True, "nobody else sees this screen"))
-            elif wanted.address or wanted.page or wanted.tls is not None or sharing.room is None:
-                tls = None if wanted.tls is None else os.fsdecode(wanted.tls)
-                await sharing.start(wanted.address or LOOPBACK, os.fsdecode(wanted.page), tls)
+            if command.address == OFF:
+                await sharing.stop()
+                self._report(text, Answer(True, "the screen is not shared"))
+            elif has_options or sharing.server is None:
+                tls = None if command.tls is None else os.fsdecode(command.tls)
+                await sharing.start(command.address or LOOPBACK, os.fsdecode(command.page), tls)
         except ShareError as error:
-            self._say(text, Answer(False, str(error)))
+            self._report(text, Answer(False, str(error)))
             return
-        self._panels.arrange(self._app.size)  # notes for whoever teaches go, or come back
-        if sharing.room is not None:
-            self._app.push_screen(ShareScreen(sharing.room))
+        self._panels.arrange(self._app.size)  # the teacher's notes are hidden while sharing
+        if sharing.server is not None:
+            self._app.push_screen(ShareScreen(sharing.server))
 
     # --- Servers and links -------------------------------------------------------------------
 
     def point_at(self, server: ServerId) -> None:
-        """Select a server; when a link is about to be cut, cut the one to it."""
+        """Select a server or, if a cut is pending, cut the link to it."""
         state = self._state
         aim, state.aim = state.aim, None
         if aim is None:
             self._select(server if server in state.view.servers else None, f"select {server}")
         elif server == aim.server or server not in state.view.servers:
-            self._say(aim.command(server), Answer(False, "there is no such link"))
+            self._report(aim.command(server), Answer(False, "there is no such link"))
         else:
             self.run(aim.command(server))
 
     def _select(self, server: ServerId | None, text: str) -> None:
         if server is None:
-            self._say(text, Answer(False, "there is no such server now"))
+            self._report(text, Answer(False, "there is no such server now"))
         else:
             self._state.chosen = server
 
     def toggle_link(self, one: ServerId, two: ServerId) -> None:
-        """Cut a link both ways; heal it if anything is wrong with it in any."""
+        """Heal a link that has a fault in either direction; otherwise cut it both ways."""
         view = self._state.view
-        is_ruled = mark_of(view, one, two) or mark_of(view, two, one)
-        self.run(f"{'heal' if is_ruled else 'cut'} {one} {two}")
+        has_fault = mark_of(view, one, two) or mark_of(view, two, one)
+        self.run(f"{'heal' if has_fault else 'cut'} {one} {two}")
 
     # --- Keys --------------------------------------------------------------------------------
 
     def press(self, name: str) -> None:
-        """Do what a key does: give its command, or act on the screen."""
+        """Execute the key with this name: run its command, or act on the screen."""
         key = self._keys.get(name)
         if key is None:
             return
         self._state.aim = None
         if name in ("step", "event") and self._state.past is not None:
-            self._go_on(name)
+            self._step_in_past(name)
         elif key.command is None:
             getattr(self, f"_press_{name}")()
         elif (text := key.command(self._state)) is not None:
             self.run(text)
 
     def help(self, topic: str = "") -> None:
-        """Show help on everything, or on one topic."""
+        """Open the help screen, for one topic or for everything."""
         state = self._state
         keys = offered(lesson=self._panels.lesson is not None, watching=state.watching)
         about = [f"{state.lab} (raftviz do --lab {state.lab} COMMAND)"] if state.lab else []
@@ -269,10 +306,13 @@ class Actions:
         self.help()
 
     def _press_quit(self) -> None:
-        self._app.end()
+        self._end()
+
+    def _press_suspend(self) -> None:
+        self._app.action_suspend_process()
 
     def _press_select(self) -> None:
-        """Select the next server: what a click on the key can mean."""
+        """Select the next server. Only a click on the footer's ``1-9`` leads here."""
         servers = list(self._state.view.servers)
         if servers:
             here = servers.index(self._state.selected) if self._state.selected in servers else -1
@@ -282,19 +322,19 @@ class Actions:
         self._state.chosen = None
 
     def _press_cut(self) -> None:
-        self._aim(both_ways=True)
+        self._begin_cut(both_ways=True)
 
     def _press_cut_one_way(self) -> None:
-        self._aim(both_ways=False)
+        self._begin_cut(both_ways=False)
 
-    def _aim(self, *, both_ways: bool) -> None:
+    def _begin_cut(self, *, both_ways: bool) -> None:
         if self._state.selected is not None:
             self._state.aim = Aim(self._state.selected, both_ways)
 
     def _press_leave(self) -> None:
-        """Close what stands in for other panels; show all that happened, or the present.
+        """Handle Esc: cancel a fork, close a panel, clear the search, or return to the present.
 
-        Every key gives up a cut, too. While a past moment is made, this stops it.
+        Only the first of these that applies happens. ``press`` has cancelled any pending cut.
         """
         if self._state.forking != NOT_FORKING and not self._state.watching:
             self._app.run_worker(self.perform("fork off"), group="commands")
@@ -305,56 +345,55 @@ class Actions:
         elif self._state.wanted:
             self._state.wanted = ""
         else:
-            self._come_back()
+            self._show_present()
 
     # --- The past ----------------------------------------------------------------------------
 
-    def _go(self, way: Coroutine[Any, Any, None]) -> None:
+    def _start_seek(self, seek: Coroutine[Any, Any, None]) -> None:
         self._state.notice = ""
-        self._app.run_worker(way, group="travel", exclusive=True)
+        self._app.run_worker(seek, group="travel", exclusive=True)
 
-    def _come_back(self) -> None:
-        """Show the present, also if a moment of the past is just being recalled."""
+    def _show_present(self) -> None:
+        """Show the present, and cancel any seek in progress."""
         if self._app.workers.cancel_group(self._app, "travel"):
             self._state.notice = ""
-        self._app.travel.leave()
+        self._travel.leave()
 
     def _press_before(self) -> None:
-        self._go(self._app.travel.earlier())
+        self._start_seek(self._travel.earlier())
 
-    def _go_on(self, name: str) -> None:
-        """Do in the past what the keys for steps do in frozen time: what happens is known there."""
-        travel = self._app.travel
-        self._go(travel.later() if name == "step" else travel.to_mark(1))
+    def _step_in_past(self, name: str) -> None:
+        """Move forward through the recorded events, where a step key would advance the lab."""
+        self._start_seek(self._travel.later() if name == "step" else self._travel.to_mark(1))
 
     def _press_mark_before(self) -> None:
-        self._go(self._app.travel.to_mark(-1))
+        self._start_seek(self._travel.to_mark(-1))
 
     def _press_fork(self) -> None:
-        """Begin again from the moment that is shown."""
+        """Fork from the moment on screen."""
         if self._state.past is None and not self._state.recorded:
             self._state.notice = "go to a moment of the past first, with , or <"
             return
-        if not (event := self._app.travel.position):  # the recording is still loading
+        if not (event := self._travel.position):  # the recording is still loading
             return
-        self._come_back()
+        self._show_present()
         self.run(f"fork event {event}")
 
     def _press_without(self) -> None:
-        """Let all happen once more but for the command that was given last up to that moment."""
-        self._go(self._leave_out())
+        """Replay the run without the last command before the moment on screen."""
+        self._start_seek(self._fork_without_command())
 
-    async def _leave_out(self) -> None:
-        travel = self._app.travel
+    async def _fork_without_command(self) -> None:
+        travel = self._travel
         if number := await travel.command():
             moment = f"event {travel.end}" if travel.end else "now"
             travel.leave()
             self.run(f"fork {moment} without {number}")
         else:
-            self._state.notice = "go to a moment behind a command first: click on its mark"
+            self._state.notice = "go to a moment after a command first: click on its mark"
 
     def _press_command(self) -> None:
-        self._app.open_line("")
+        self._open_line("")
 
     def _press_messages(self) -> None:
         state = self._state
@@ -379,24 +418,24 @@ class Actions:
         self._app.push_screen(MessagesScreen(state, self.run, marked))
 
     def _press_copy(self) -> None:
-        """Copy what is marked on the screen that lies on top, or in the command line."""
+        """Copy the selected text of the command line, or else of the topmost screen."""
         typed = self._panels.line.selected_text if self._state.typing else ""
         text = typed or self._app.screen.get_selected_text()
         if not text:
-            raise SkipAction  # then the key has its other meaning
+            raise SkipAction  # the next binding of Ctrl-C quits
         self._app.copy_to_clipboard(text)
         if self._state.marked:
             self._state.marked = COPIED
 
     def _press_put(self) -> None:
-        self._app.open_line("put ")
+        self._open_line("put ")
 
     def _press_get(self) -> None:
-        self._app.open_line("get ")
+        self._open_line("get ")
 
     def _press_find(self) -> None:
         self._panels.show_feed(self._app.size)
-        self._app.open_line("find ")
+        self._open_line("find ")
 
     def _press_tab(self) -> None:
         self._panels.next_tab(self._app.size)
@@ -408,9 +447,9 @@ class Actions:
         self._panels.toggle_diagram(self._app.size)
 
     def explain(self, event: int) -> None:
-        """Show what led to an event."""
+        """Show the causes of an event in the message diagram."""
         if self._state.causes.find(event) is None:
-            self._state.notice = "that is no longer remembered: go back to it with , or <"
+            self._state.notice = "that event is too old to explain: go back to it with , or <"
         else:
             self._panels.explain(event, self._app.size)
 
@@ -444,69 +483,8 @@ class Actions:
     def _press_light(self) -> None:
         self._app.theme = (DARK if self._app.theme == LIGHT.name else LIGHT).name
 
-    async def _compare(self, text: str) -> None:
-        """Show what is otherwise than in the cluster before."""
-        from raftviz.export.from_lab import comparison
-
-        if self.lab is None:
-            return
-        try:
-            self._say(text, Answer(True, await comparison(self.lab, self._fork)))
-        except LabError as error:
-            self._say(text, Answer(False, str(error)))
-        else:
-            self._read()
-
-    async def _save(self, file: str, text: str) -> None:
-        """Write what was done into a new file: as a scenario, or as a lesson that opens here."""
-        from raftviz.export.from_lab import clusters_of
-        from raftviz.export.scenario import scenario
-        from raftviz.lesson.library import SUFFIX
-
-        if self.lab is None:
-            return
-        is_lesson = file.endswith(SUFFIX)
-        try:
-            events = (await clusters_of(self.lab))[-1]
-            if is_lesson:
-                from raftviz.export.lesson import lesson
-
-                seen = self._state.view.sequence
-                lines = list(lesson(event for event in events if event.sequence <= seen))
-            else:
-                lines = list(scenario(events))
-            path = self._app.deliver_file(_write_new(file, "\n".join([*lines, ""])))
-        except OSError as error:
-            self._say(text, Answer(False, f"{file}: {error.strerror}"))
-        except (LabError, RecordingError) as error:
-            self._say(text, Answer(False, str(error)))
-        else:
-            what = "to open it" if is_lesson else "to tell it again"
-            self._say(
-                text, Answer(True, f"{what}: raftviz {'lesson' if is_lesson else 'run'} {path}")
-            )
-
     def _press_picture(self) -> None:
-        """Save the screen in the current directory."""
-        from raftviz.tui.output.screenshot import save, svg_of
-
-        svg = svg_of(self._app)
-        try:
-            path = self._app.deliver_file(save(self._app.state.virtual, svg))
-            self._state.notice = f"saved as {path.name}, in {path.parent}"
-            self._app.run_worker(self._save_pixels(path, svg), group="save")
-        except OSError as error:
-            self._state.notice = f"the picture cannot be saved: {error.strerror}"
-
-    async def _save_pixels(self, path: Path, svg: str) -> None:
-        """Save the picture as PNG, too, if that can be drawn here: it takes a while."""
-        from raftviz.tui.output.screenshot import ScreenshotError, png_of
-
-        with suppress(ScreenshotError, OSError):  # the other one is there
-            data = await asyncio.to_thread(png_of, svg)
-            with path.with_suffix(".png").open("xb") as stream:
-                stream.write(data)
-            self._state.notice = f"saved as {path.name} and .png, in {path.parent}"
+        self._files.screenshot()
 
     def _press_back(self) -> None:
         if self._panels.lesson is not None:
@@ -527,11 +505,3 @@ class Actions:
     def _press_steps(self) -> None:
         if self._panels.lesson is not None:
             self._panels.lesson.jump()
-
-
-def _write_new(file: str, text: str) -> Path:
-    """Write a file that is not there yet, and return its whole path. Raises OSError."""
-    path = Path(file).expanduser().absolute()
-    with path.open("x", encoding="utf-8") as stream:
-        stream.write(text)
-    return path

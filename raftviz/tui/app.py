@@ -1,4 +1,4 @@
-"""Starts the explorer and ends it, with everything that belongs to it."""
+"""Entry points that run the explorer on a terminal, and clean up after it."""
 
 from __future__ import annotations
 
@@ -19,15 +19,12 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lesson.progress import ProgressStore
 from raftviz.model.simulation import SIMULATION_VERSION
-from raftviz.tui.explorer import Explorer
-from raftviz.tui.output.screenshot import svg_of
-from raftviz.tui.state.moment import Moment
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.script.walkthrough import Walkthrough
 
-ENDING = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def run(
@@ -38,11 +35,10 @@ def run(
     in_class: bool = False,
     first: Trusted[str] | None = None,
 ) -> int:
-    """Show a laboratory on this terminal until the user leaves; return the exit status.
+    """Start a lab with ``start``, show it until the user quits, and return the exit status.
 
-    ``in_class`` shows the lesson to many. ``first``
-    is a command that is given at once, ``start`` starts a laboratory. All processes that were
-    started are gone on return, however the explorer ended.
+    ``in_class`` presents the lesson as slides. ``first`` is a command to run at startup. Every
+    process that was started has exited on return, however the explorer ended.
     """
     return asyncio.run(
         _explore(
@@ -52,12 +48,12 @@ def run(
 
 
 def attach(socket: Path, *, watching: bool = False) -> int:
-    """Show a laboratory that somebody else started, as ``run`` does; it goes on without us."""
+    """Show a lab that is already running, as ``run`` does. The lab keeps running afterwards."""
     return asyncio.run(_explore(LabClient.attach(socket, watching=watching), None))
 
 
 def show(lab: Coroutine[Any, Any, Lab]) -> int:
-    """Show any laboratory, as ``run`` does."""
+    """Show the lab that a coroutine returns, as ``run`` does."""
     return asyncio.run(_explore(lab, None))
 
 
@@ -70,10 +66,10 @@ async def _explore(
     simulation: int = SIMULATION_VERSION,
 ) -> int:
     for name in ("COLUMNS", "LINES"):
-        # Some shells export the size that their terminal once had, and Textual would believe them.
+        # Some shells export a stale terminal size, which Textual would prefer to the real one.
         os.environ.pop(name, None)
     lab = asyncio.create_task(start)
-    # Its process starts before the screen is loaded: both take a while, and at the same time.
+    # Start the lab's process before importing Textual: both are slow, and this way they overlap.
     await asyncio.sleep(0)
     gc.disable()  # as in raftviz.__main__
     from raftviz.tui.explorer import Explorer
@@ -90,23 +86,23 @@ async def _explore(
         first=first,
         simulation=simulation,
         pace=FrameRate(),
-        leaving=end_within,
+        before_exit=end_within,
         driver=Terminal,
     )
-    with ended_by(ENDING, explorer.end):
+    with ended_by(EXIT_SIGNALS, explorer.end):
         try:
             await explorer.run_async()
         finally:
             end_within()
             await _close(lab)
     if explorer.state.ended is not None:
-        print(f"the laboratory ended: {printable(explorer.state.ended)}", file=sys.stderr)
-    # None: Textual stopped although the user did not leave, as when its input thread crashes.
+        print(f"the lab ended: {printable(explorer.state.ended)}", file=sys.stderr)
+    # No return code means that Textual stopped by itself, as when its input thread crashes.
     return 1 if explorer.return_code is None else explorer.return_code
 
 
 async def _close(lab: asyncio.Task[Lab]) -> None:
-    """Close the laboratory, also one that has not quite started or could not."""
+    """Close the lab, even if it is still starting or failed to start."""
     lab.cancel()
     await asyncio.wait({lab})
     if not lab.cancelled() and lab.exception() is None:
@@ -114,18 +110,19 @@ async def _close(lab: asyncio.Task[Lab]) -> None:
 
 
 SIZE = (150, 44)
-"""Cells of a picture that nobody has on a terminal."""
+"""Columns and rows of a screenshot that is drawn without a terminal."""
 
 
 async def draw(past: Past, at: float) -> str:
-    """Return the picture of a moment as a large terminal would show it.
+    """Return an SVG screenshot of the cluster after ``past``, at simulated time ``at``."""
+    from raftviz.tui.explorer import Explorer
+    from raftviz.tui.output.screenshot import svg_of
+    from raftviz.tui.state.moment import Moment
 
-    ``past`` is what led to it, ``at`` its time by the cluster's clock.
-    """
     last = past.events[-1]
     now = last.monotonic_time + at - last.virtual_time
-    nobody: asyncio.Future[Lab] = asyncio.get_running_loop().create_future()
-    app = Explorer(nobody, now=lambda: now)
+    never: asyncio.Future[Lab] = asyncio.get_running_loop().create_future()
+    app = Explorer(never, now=lambda: now)
     async with app.run_test(size=SIZE) as pilot:
         app.state.live = Moment.after(past.events)
         app.travel.marks += past.marks

@@ -54,7 +54,7 @@ class Panels:
         self, state: ScreenState, travel: TimeTravel, progress: ProgressStore | None
     ) -> None:
         self.state = state
-        self._progress = progress
+        self.progress = progress
         self.tab = TABS[0]
         self._title = ClusterPanel.BORDER_TITLE
         self.cluster = ClusterPanel(state, id="cluster")
@@ -120,7 +120,7 @@ class Panels:
             from raftviz.tui.teaching.class_panel import ClassPanel
 
             return ClassPanel(self.state, lesson, None, id="lesson")
-        return LessonPanel(self.state, lesson, self._progress, id="lesson")
+        return LessonPanel(self.state, lesson, self.progress, id="lesson")
 
     def repaint(self) -> None:
         """Draw the moment, all of it."""

@@ -1,4 +1,4 @@
-"""The explorer before a room: who is let in, what they see, what they are asked."""
+"""Connects the explorer to a ``ShareServer``: sends screen, events and polls to the guests."""
 
 from __future__ import annotations
 
@@ -10,53 +10,61 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
 from rich.console import RenderableType
+from textual.app import App
 from textual.timer import Timer
 
 from raftviz.api.frames import encode_event
-from raftviz.api.lab import Answer
+from raftviz.api.lab import Answer, Lab
 from raftviz.model.events import Event, StepTaught
 from raftviz.tui.output.mirror import Mirror
+from raftviz.tui.panels import Panels
 
 if TYPE_CHECKING:
     from ssl import SSLContext
 
     from raftviz.share.files import PageFiles
     from raftviz.share.server import ShareServer
-    from raftviz.tui.explorer import Explorer
 
-PICTURE = 1 / 10
-"""Seconds from one picture to the next: two hundred telephones share a network."""
+FRAME_INTERVAL = 1 / 10
+"""Seconds between frames for guests. Two hundred phones may share one network."""
 CHAPTER = 1000
-"""Of so many events, and up to twice as many, guests can see the past."""
+"""Events per chapter. Guests can go back through the current chapter and the previous one."""
+NO_LAB = Answer(False, "the lab is not running")
 
 
 class _Chapter(NamedTuple):
-    before: list[Event]
-    """How all stood when it began."""
-    since: list[Event]
+    snapshot: list[Event]
+    """Events that rebuild the cluster's state at the start of the chapter."""
+    events: list[Event]
 
 
 class Sharing:
-    """Shows an explorer's screen to a room, as long as there is one."""
+    """Shares an app's screen. ``server`` is None while the screen is not shared.
 
-    def __init__(self, app: Explorer) -> None:
+    A guest either watches the mirrored screen, or runs an explorer in the browser and receives
+    the lab's events. ``lab`` executes the guests' commands; it is None until the lab has started.
+    """
+
+    def __init__(self, app: App[None], panels: Panels) -> None:
         self._app = app
-        self._pictures: Timer | None = None
+        self._panels = panels
+        self._state = panels.state
+        self._timer: Timer | None = None
         self._mirror: Mirror | None = None
         self._files: PageFiles | None = None
-        self._events: list[Event] = []
-        """What those who look around alone have not been told yet."""
-        self._past: deque[_Chapter] = deque(maxlen=2)
-        """What they are told first: to load the explorer takes a while, and they may go back."""
-        self.room: ShareServer | None = None
+        self._unsent: list[Event] = []
+        self._chapters: deque[_Chapter] = deque(maxlen=2)
+        """What a guest's own explorer receives first, so that it can show the recent past."""
+        self.server: ShareServer | None = None
+        self.lab: Lab | None = None
 
     async def start(self, address: str, page: str = "", tls: str | None = None) -> ShareServer:
-        """Open a room at an address, in place of the one before. Raises ShareError.
+        """Start a server at ``address``, replacing the current one. Raises ShareError.
 
-        ``page`` is the folder with the explorer's page, in which guests can look around alone;
-        without one it is the last one that was given. ``tls`` is as in the command ``share``.
+        ``page`` is the folder of the web page that lets guests run their own explorer; if it is
+        empty, the previous folder stays in use. ``tls`` is as in the ``share`` command.
         """
-        # What talks to browsers takes long to load, and few need it.
+        # The server is slow to import, and most sessions never share.
         from raftviz.share.endpoint import listen
         from raftviz.share.files import PageFiles
         from raftviz.share.server import ShareServer
@@ -64,91 +72,88 @@ class Sharing:
         context = None if tls is None else _tls(address, tls)
         if page:
             self._files = PageFiles(Path(page))
-        if self.room is not None and self.room.endpoint.address == address:
-            await self.end()  # two cannot listen at one port
-        place = listen(address, context)
-        await self.end()
-        self.room = await ShareServer.open(place, self._files)
-        self._app.state.guests = 0
-        self._past.clear()
-        self._begin_chapter()
-        self._pictures = self._app.set_interval(PICTURE, self._show)
-        return self.room
+        if self.server is not None and self.server.endpoint.address == address:
+            await self.stop()  # frees the port
+        endpoint = listen(address, context)
+        await self.stop()
+        self.server = await ShareServer.open(endpoint, self._files)
+        self._state.guests = 0
+        self._chapters.clear()
+        self._start_chapter()
+        self._timer = self._app.set_interval(FRAME_INTERVAL, self._broadcast)
+        return self.server
 
-    def hand_over(self, *, on: bool) -> Answer:
-        """Let guests give commands, or no longer."""
-        state = self._app.state
-        if self.room is None or (on and self.room.endpoint.tls is None):
-            return Answer(False, "guests' commands need an encrypted room: share ADDRESS tls")
+    def allow_commands(self, *, on: bool) -> Answer:
+        """Allow or forbid commands from guests. Allowing them requires TLS."""
+        state = self._state
+        if self.server is None or (on and self.server.endpoint.tls is None):
+            return Answer(False, "guests' commands need TLS: share ADDRESS tls")
         if on and state.watching:
             return Answer(False, state.refusal)
-        self.room.commands.handler = self._obey if on else None
+        self.server.commands.handler = self._execute if on else None
         state.guests_command = on
         return Answer(
             True,
-            "guests can give commands, until: share commands off" if on else "guests only watch",
+            "guests can run commands, until: share commands off" if on else "guests only watch",
         )
 
-    async def _obey(self, text: str) -> Answer:
-        lab = self._app.actions.lab
-        return (
-            Answer(False, "the laboratory is not there") if lab is None else await lab.command(text)
-        )
+    async def _execute(self, text: str) -> Answer:
+        return NO_LAB if self.lab is None else await self.lab.command(text)
 
-    async def end(self) -> None:
-        """Close the room."""
-        room, self.room, self._mirror = self.room, None, None
-        self._app.state.guests, self._app.state.votes = None, ()
-        self._app.state.guests_command = False
-        if self._pictures is not None:
-            self._pictures.stop()
-        if room is not None:
-            await room.close()
+    async def stop(self) -> None:
+        """Disconnect all guests and close the server."""
+        server, self.server, self._mirror = self.server, None, None
+        self._state.guests, self._state.votes = None, ()
+        self._state.guests_command = False
+        if self._timer is not None:
+            self._timer.stop()
+        if server is not None:
+            await server.close()
 
-    def _show(self) -> None:
-        """Send a picture to everybody; while nobody watches, none is made."""
-        room, mirror, app = self.room, self._mirror, self._app
-        if room is None:
+    def _broadcast(self) -> None:
+        """Send the poll, new events and the next frame. Without viewers no frame is built."""
+        server, mirror, app, state = self.server, self._mirror, self._app, self._state
+        if server is None:
             return
-        lesson = app.panels.lesson
-        room.ballot.ask(None if lesson is None else lesson.poll)
-        app.state.guests, app.state.votes = room.guests, room.ballot.votes
-        if room.event_audience:
-            events, self._events = self._events, []
-            room.send_events(lambda: _frames(self._all_that_is_known()), _frames(events))
-        if not room.screen_audience:
+        lesson = self._panels.lesson
+        server.ballot.ask(None if lesson is None else lesson.poll)
+        state.guests, state.votes = server.guests, server.ballot.votes
+        if server.event_audience:
+            events, self._unsent = self._unsent, []
+            server.send_events(lambda: _frames(self._backlog()), _frames(events))
+        if not server.screen_audience:
             self._mirror = None
-        elif mirror is None or not mirror.fits(*app.size, app.state.palette.text):
-            self._mirror = Mirror(*app.size, app.state.palette.text)
-            app.refresh(layout=True)  # from which it learns all that is there
+        elif mirror is None or not mirror.fits(*app.size, state.palette.text):
+            self._mirror = Mirror(*app.size, state.palette.text)
+            app.refresh(layout=True)  # a full repaint fills the new mirror
         else:
             covered = len(app.screen_stack) > 1
-            room.send_screen(mirror.whole, mirror.next(() if covered else app.panels.places))
+            server.send_screen(mirror.whole, mirror.next(() if covered else self._panels.places))
 
-    def tell(self, events: Iterable[Event]) -> None:
-        """Take note of what the laboratory has told, and the state has seen."""
-        if self.room is None or self._files is None:
+    def add_events(self, events: Iterable[Event]) -> None:
+        """Queue events for the guests. Call this after the screen's state has folded them."""
+        if self.server is None or self._files is None:
             return
-        if self.room.event_audience:
-            self._events += events
-        self._past[-1].since.extend(events)
-        if len(self._past[-1].since) > CHAPTER:
-            self._begin_chapter()
+        if self.server.event_audience:
+            self._unsent += events
+        self._chapters[-1].events.extend(events)
+        if len(self._chapters[-1].events) > CHAPTER:
+            self._start_chapter()
 
-    def _begin_chapter(self) -> None:
-        self._past.append(_Chapter(self._app.state.live.view.as_events(), []))
+    def _start_chapter(self) -> None:
+        self._chapters.append(_Chapter(self._state.live.view.as_events(), []))
 
-    def _all_that_is_known(self) -> Iterable[Event]:
-        return chain(self._past[0].before, *(chapter.since for chapter in self._past))
+    def _backlog(self) -> Iterable[Event]:
+        return chain(self._chapters[0].snapshot, *(chapter.events for chapter in self._chapters))
 
-    def take(self, update: RenderableType | None) -> None:
-        """Take note of what is written to the terminal."""
-        if self._mirror is not None and update is not None:
+    def mirror_update(self, update: RenderableType) -> None:
+        """Copy a screen update into the mirror, if any guest watches the screen."""
+        if self._mirror is not None:
             self._mirror.take(update, self._app.console)
 
 
 def _tls(address: str, file: str) -> SSLContext:
-    """Return TLS with the certificate in a file, or else with a new one. Raises ShareError."""
+    """Return a context for the certificate in ``file``, or a self-signed one. Raises ShareError."""
     from raftviz.share import endpoint, tls
 
     if file:
@@ -157,5 +162,5 @@ def _tls(address: str, file: str) -> SSLContext:
 
 
 def _frames(events: Iterable[Event]) -> bytes:
-    """Return events as viewers of a laboratory get them, without the teacher's notes."""
+    """Encode events as the lab does for its viewers, omitting the teacher's notes."""
     return b"".join(encode_event(one) for one in events if not isinstance(one.what, StepTaught))

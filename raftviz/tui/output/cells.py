@@ -1,8 +1,8 @@
-"""Changed cells on their way to the terminal, past the toolkit's compositor.
+"""Writes changed cells directly to the terminal, bypassing Textual's compositor.
 
-The compositor puts rows together from the pieces of all widgets, and sends what changed in a row
-from the left edge of the widget on. A panel knows which of its cells changed, and hardly ever does
-anything lie over them: then they are written as they are, and nothing else is.
+The compositor assembles each changed row from all widgets and sends it from the widget's left edge
+on. A panel knows exactly which of its cells changed, and is rarely covered by another widget, so
+writing only those cells takes less time and fewer bytes.
 """
 
 from __future__ import annotations
@@ -24,18 +24,23 @@ from raftviz.tui.draw.canvas import Span, width_of
 
 
 def write(widget: Widget, runs: Sequence[Span]) -> None:
-    """Write cells to the terminal on which a widget is shown, each run at its place there."""
+    """Write spans, in screen coordinates, to the terminal that shows ``widget``."""
     if runs:
-        # The toolkit's own way out: synchronized, and the cursor goes back to where it was.
+        # App._display synchronizes the output and restores the cursor's position.
         update: Any = _Update(widget, runs)
         widget.app._display(widget.screen, update)
 
 
-def writable(widget: Widget, changes: Iterable[Span]) -> list[Span]:
-    """Return which of a widget's changed cells to write, with their places on the screen.
+def clear_line_cache(widget: Widget) -> None:
+    """Discard the rows that Textual cached for a widget. A direct ``write`` leaves them stale."""
+    widget._styles_cache.clear()
 
-    Those that lie beneath something else are drawn when that goes. Where the toolkit must put a
-    row together, it is told so: beneath the edge of something, and while another screen is shown.
+
+def writable(widget: Widget, changes: Iterable[Span]) -> list[Span]:
+    """Return the changed spans that can be written directly, in screen coordinates.
+
+    Covered spans are dropped: Textual draws them when they are uncovered. Partly covered spans are
+    left to the compositor, as are all spans during a batch update or below another screen.
     """
     app, screen = widget.app, widget.screen
     if app.screen is not screen or app._batch_count:
@@ -61,7 +66,7 @@ def _region(run: Span) -> Region:
 
 
 def _above(widget: Widget) -> list[Region]:
-    """Return where something lies over a widget: what is seen of it, not what is scrolled away."""
+    """Return the visible regions of the widgets in front of ``widget`` that overlap it."""
     front_to_back = widget.screen._compositor.visible_widgets.items()
     in_front = takewhile(lambda item: item[0] is not widget, front_to_back)
     seen = (region.intersection(clip) for _, (region, clip) in in_front)
@@ -69,20 +74,20 @@ def _above(widget: Widget) -> list[Region]:
 
 
 class _Update(CompositorUpdate):
-    """Runs of cells, as the toolkit wants an update."""
+    """Spans in the form of a compositor update."""
 
     def __init__(self, widget: Widget, runs: Sequence[Span]) -> None:
         self._widget = widget
         self._runs = runs
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """Yield each run behind its place, as the toolkit's updates do."""
+        """Yield a cursor move and a segment for each span, as Textual's own updates do."""
         for x, y, text, style in self._runs:
             yield Control.move_to(x, y).segment
             yield Segment(text, style)
 
     def render_segments(self, console: Console) -> str:
-        """Return the bytes. A colour takes more of them than a place, so each is said once."""
+        """Return the escape sequences, grouped by style: a colour is longer than a cursor move."""
         by_style: dict[Style, list[str]] = {}
         for x, y, text, style in self._runs:
             by_style.setdefault(style, []).append(f"\x1b[{y + 1};{x + 1}H{text}")

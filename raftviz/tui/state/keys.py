@@ -216,6 +216,7 @@ KEYS: tuple[Key, ...] = (
         "copy the text that was marked with the mouse; without any, leave",
         HELP_ONLY,
     ),
+    Key("suspend", ("ctrl+z",), "Ctrl-Z", "suspend", "suspend to the shell; fg resumes", HELP_ONLY),
     Key("help", ("question_mark",), "?", "help", "this help", 0),
     Key("quit", ("q",), "q", "quit", "leave; the servers end with the one who started them", 0),
 )

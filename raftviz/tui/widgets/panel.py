@@ -1,4 +1,4 @@
-"""A panel: a rectangle drawn with a canvas, of which only changed cells go to the terminal."""
+"""The base of all panels: a widget that draws on a canvas and writes only the changed cells."""
 
 from __future__ import annotations
 
@@ -15,22 +15,22 @@ from textual.widget import Widget
 
 from raft.core.messages import ServerId
 from raftviz.tui.draw.canvas import Canvas, Span, width_of
-from raftviz.tui.output.cells import writable, write
+from raftviz.tui.output.cells import clear_line_cache, writable, write
 from raftviz.tui.state.screen import ScreenState
 
 
 class Panel(Widget):
     """A widget whose whole content is what ``draw`` puts on a canvas.
 
-    Its text can be marked with the mouse. As long as some is, the panel stands still: what one
-    wants to copy would else move away under the mouse.
+    Its text can be selected with the mouse. The panel is not redrawn while it has a selection,
+    because the text would move away under the pointer.
     """
 
     FADES: ClassVar[bool] = False
-    """Whether it shows the present, so that its colours go when the laboratory has gone."""
+    """Whether the panel shows live state, and so loses its colours when the lab has ended."""
 
     MOVES: ClassVar[bool] = False
-    """Whether it looks different as time goes by, without an event and without the user."""
+    """Whether the panel changes with time alone, without an event or input."""
 
     class ServerClicked(Message):
         """A server was clicked."""
@@ -40,14 +40,14 @@ class Panel(Widget):
             self.server = server
 
     class Pressed(Message):
-        """Something was clicked that stands for a key (``raftviz.tui.state.keys``)."""
+        """A button was clicked. ``name`` is the name of its key in ``raftviz.tui.state.keys``."""
 
         def __init__(self, name: str) -> None:
             super().__init__()
             self.name = name
 
     class Asked(Message):
-        """Somebody wants to know what led to an event."""
+        """The user asked for the causes of an event."""
 
         def __init__(self, event: int) -> None:
             super().__init__()
@@ -60,17 +60,17 @@ class Panel(Widget):
         self._is_stale = False
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the content of this moment; a panel of no kind has none."""
+        """Draw the content. Subclasses override this."""
 
     def clicked(self, at: Offset) -> None:
-        """Do what a click on this cell of the content does: nothing in most panels."""
+        """Handle a click on a cell of the content. The default does nothing."""
 
     def repaint(self) -> None:
         """Draw, and write the cells that changed."""
         write(self, self.changes())
 
     def changes(self) -> list[Span]:
-        """Draw; return the cells that are to be written, with their places on the screen."""
+        """Draw, and return the spans to write, in screen coordinates."""
         width, height = self.content_size if self.display else (0, 0)
         if width <= 0 or height <= 0:
             return []
@@ -92,62 +92,60 @@ class Panel(Widget):
     # --- The mouse ---------------------------------------------------------------------------
 
     def on_click(self, event: Click) -> None:
-        """Do what a click there does, unless it is the end of marking text."""
-        event.prevent_default()  # at the second click the toolkit would mark the whole panel
+        """Call ``clicked``, unless the click ends a text selection."""
+        event.prevent_default()  # Textual would select the whole panel on a double click
         at = event.get_content_offset(self)
         if at is not None and self.text_selection is None:
             self.clicked(at)
 
-    def cell_at(self, place: Offset) -> Offset:
-        """Return the cell of the content that is nearest to a place on the screen."""
+    def cell_at(self, point: Offset) -> Offset:
+        """Return the content cell that is nearest to a point on the screen."""
         inside = self.content_region
-        x = min(max(place.x, inside.x), inside.right - 1) - inside.x
-        return Offset(x, min(max(place.y, inside.y), inside.bottom - 1) - inside.y)
+        x = min(max(point.x, inside.x), inside.right - 1) - inside.x
+        return Offset(x, min(max(point.y, inside.y), inside.bottom - 1) - inside.y)
 
     def selection_updated(self, selection: Selection | None) -> None:
-        """Show what is marked, or the present again."""
         self.repaint()
 
     def get_selection(self, selection: Selection) -> tuple[str, str]:
-        """Return the marked text, and what parts it from that of the next panel."""
+        """Return the selected text, and the separator between it and the next widget's."""
         spans = _spans(self._picture, selection)
         return "\n".join(self._picture.read(*span).rstrip() for span in spans), "\n"
 
     def _with_mark(self, canvas: Canvas, selection: Selection) -> Canvas:
-        """Return a copy in which one sees what is marked."""
+        """Return a copy of the canvas with the selection highlighted."""
         canvas = canvas.copy()
         for span in _spans(canvas, selection):
             canvas.paint(*span, self.state.palette.marked)
         return canvas
 
-    # --- What the toolkit asks for -----------------------------------------------------------
+    # --- Textual's hooks ---------------------------------------------------------------------
 
     def on_resize(self, event: Resize) -> None:
-        """Fill the new size at once."""
         self.repaint()
 
     def render_line(self, y: int) -> Strip:
         """Return a row as it was last drawn."""
         if y < self._shown.height:
             return self._shown.strip(y)
-        # With a style even where nothing was drawn yet: without colours the toolkit needs one.
+        # Textual's NO_COLOR filter needs a style, even on a row that has not been drawn yet.
         return Strip.blank(self.content_size.width, self.state.palette.text)
 
     def render_lines(self, crop: Region) -> list[Strip]:
-        """Return rows with their border. The toolkit keeps them, and does not see us write."""
+        """Return rows with their border, without using rows cached before a direct write."""
         if self._is_stale:
-            self._styles_cache.clear()
+            clear_line_cache(self)
             self._is_stale = False
         return super().render_lines(crop)
 
 
 def draw_note(canvas: Canvas, y: int, text: str, style: Style) -> None:
-    """Say at the end of row ``y`` that there is more than is seen."""
+    """Draw a short note, such as "↓ 3 newer", at the right end of row ``y``."""
     canvas.text(canvas.width - width_of(text) - 2, y, f" {text} ", style)
 
 
 def _spans(canvas: Canvas, selection: Selection) -> Iterator[tuple[int, int, int]]:
-    """Yield which cells of which rows are marked, as (y, start, end)."""
+    """Yield the selected cells of each row as (y, start, end)."""
     for y in range(canvas.height):
         if (span := selection.get_span(y)) is not None:
             start, end = span

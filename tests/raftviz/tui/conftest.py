@@ -83,7 +83,7 @@ def _only_if_seen(compositor, full=False, *more, **how):
     A test that looks at the screen asks for all of it.
     """
     shown = active_app.get()
-    is_shared = isinstance(shown, Explorer) and shown.sharing.room is not None
+    is_shared = isinstance(shown, Explorer) and shown.sharing.server is not None
     if full or is_shared or not shown.is_headless or len(shown.screen_stack) > 1:
         return _render_update(compositor, full, *more, **how)
     compositor._dirty_regions.clear()

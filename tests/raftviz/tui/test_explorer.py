@@ -14,7 +14,7 @@ from raft.core.events import Role, RoleChanged, RoleReason, TermChanged
 from raft.core.messages import Term
 from raftviz.api.lab import Lab, LabError
 from raftviz.model.events import Verdict, Warned
-from raftviz.tui.explorer import EVENTS_AT_ONCE, Explorer
+from raftviz.tui.explorer import BATCH_SIZE, Explorer
 from raftviz.tui.output.frame_rate import FrameRate
 from tests.fake_lab import FakeLab, cluster, started
 from tests.raftviz.tui.harness import WIDE, explorer, lab_of, show, text_of
@@ -82,7 +82,7 @@ async def test_a_flood_of_events_is_taken_in_portions() -> None:
     lab = FakeLab(*cluster(5))
     async with explorer(lab) as pilot:
         change = (1, RoleChanged(Role.CANDIDATE, Term(1), RoleReason.ELECTION_TIMEOUT))
-        lab.feed(*[change] * (EVENTS_AT_ONCE + 10), Warned("last"))
+        lab.feed(*[change] * (BATCH_SIZE + 10), Warned("last"))
         screen = pilot.app
         assert isinstance(screen, Explorer)
         await show(pilot)

@@ -34,8 +34,8 @@ async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
         await pilot.press(*":share", "enter")
         while "http://" not in text_of(pilot):
             await pilot.pause()
-        assert sharing.room.place.link in text_of(pilot)
-        async with guest(sharing.room.place) as one:
+        assert sharing.server.endpoint.link in text_of(pilot)
+        async with guest(sharing.server.endpoint) as one:
             # The link, too: who sits far behind can scan it from a neighbour's screen.
             await until(pilot, one, lambda: one.text == text_of(pilot) and "http://" in one.text)
             await pilot.press("escape")
@@ -49,7 +49,7 @@ async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
         await pilot.press(*":share off", "enter")
         while "nobody else sees this screen" not in text_of(pilot):
             await show(pilot)
-        assert sharing.room is None
+        assert sharing.server is None
         assert "Let them guess." in text_of(pilot)
 
 

@@ -1,0 +1,98 @@
+"""Actions that export the run or the screen: ``save``, ``compare`` and screenshots."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+
+from textual.app import App
+
+from raftviz.api.lab import Answer, Lab, LabError, RecordingError
+from raftviz.api.trust import Trusted
+from raftviz.commands import language
+from raftviz.tui.state.screen import ScreenState
+
+
+class FileActions:
+    """Saves and compares runs, and takes screenshots. No existing file is ever overwritten.
+
+    ``deliver`` receives the path of each new file and returns where the user will find it.
+    """
+
+    def __init__(self, app: App[None], state: ScreenState, deliver: Callable[[Path], Path]) -> None:
+        self._app = app
+        self._state = state
+        self._deliver = deliver
+
+    async def compare(self, lab: Lab, fork: tuple[int, int]) -> Answer:
+        """Compare the current run with the previous one.
+
+        ``fork`` is the event that the last fork started from, and the event at which it finished.
+        """
+        from raftviz.export.from_lab import comparison
+
+        try:
+            return Answer(True, await comparison(lab, fork))
+        except LabError as error:
+            return Answer(False, str(error))
+
+    async def save(self, lab: Lab, line: Trusted[str]) -> Answer:
+        """Execute a typed ``save`` command.
+
+        The file's suffix selects the format: a lesson that opens at the moment on screen, or a
+        scenario of the whole run.
+        """
+        from raftviz.export.from_lab import clusters_of
+        from raftviz.export.scenario import scenario
+        from raftviz.lesson.library import SUFFIX
+
+        command = language.parse(line.value)
+        assert isinstance(command, language.Save)
+        is_lesson = command.file.endswith(SUFFIX)
+        try:
+            events = (await clusters_of(lab))[-1]
+            if is_lesson:
+                from raftviz.export.lesson import lesson
+
+                shown = self._state.view.sequence
+                lines = list(lesson(event for event in events if event.sequence <= shown))
+            else:
+                lines = list(scenario(events))
+            path = self._deliver(_write_new(command.file, "\n".join([*lines, ""])))
+        except OSError as error:
+            return Answer(False, f"{command.file}: {error.strerror}")
+        except (LabError, RecordingError) as error:
+            return Answer(False, str(error))
+        usage = "to open it: raftviz lesson" if is_lesson else "to replay it: raftviz run"
+        return Answer(True, f"{usage} {path}")
+
+    def screenshot(self) -> None:
+        """Save the screen in the current directory as SVG, and also as PNG if possible."""
+        from raftviz.tui.output.screenshot import save, svg_of
+
+        svg = svg_of(self._app)
+        try:
+            path = self._deliver(save(self._state.virtual, svg))
+            self._state.notice = f"saved as {path.name}, in {path.parent}"
+            self._app.run_worker(self._save_png(path, svg), group="save")
+        except OSError as error:
+            self._state.notice = f"cannot save the screenshot: {error.strerror}"
+
+    async def _save_png(self, path: Path, svg: str) -> None:
+        from raftviz.tui.output.screenshot import ScreenshotError, png_of
+
+        with suppress(ScreenshotError, OSError):  # the SVG is already saved
+            data = await asyncio.to_thread(png_of, svg)
+            with path.with_suffix(".png").open("xb") as stream:
+                stream.write(data)
+            self._state.notice = f"saved as {path.name} and .png, in {path.parent}"
+
+
+def _write_new(file: str, text: str) -> Path:
+    """Create a file and return its absolute path. Raises OSError, also if the file exists."""
+    path = Path(file).expanduser().absolute()
+    with path.open("x", encoding="utf-8") as stream:
+        stream.write(text)
+    return path

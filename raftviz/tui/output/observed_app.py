@@ -1,0 +1,22 @@
+"""A Textual app that can observe its own output."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from rich.console import RenderableType
+from textual.app import App
+from textual.screen import Screen
+
+
+class ObservedApp(App[None]):
+    """Passes every screen update to ``observe_update`` before writing it to the terminal."""
+
+    def observe_update(self, update: RenderableType) -> None:
+        """Receive an update. Subclasses override this."""
+
+    def _display(self, screen: Screen[Any], renderable: RenderableType | None) -> None:
+        # Textual discards updates during a batch, and repaints when the batch ends.
+        if renderable is not None and not self._batch_count:
+            self.observe_update(renderable)
+        super()._display(screen, renderable)
