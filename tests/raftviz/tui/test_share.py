@@ -55,9 +55,9 @@ async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
 
 async def test_the_room_votes_before_it_learns_the_answer() -> None:
     async with explorer(whole_cluster(), WIDE, TAUGHT, in_class=True) as pilot:
-        room = await pilot.app.sharing.begin("127.0.0.1")
+        room = await pilot.app.sharing.start("127.0.0.1")
         await settle(pilot)
-        async with guest(room.place) as one, guest(room.place) as other:
+        async with guest(room.endpoint) as one, guest(room.endpoint) as other:
             await press(pilot, "n")
             await until(pilot, one, lambda: QUESTION.text in one.text)
             assert one.ask is None, "the choices are not there yet"
@@ -81,8 +81,8 @@ async def test_the_room_votes_before_it_learns_the_answer() -> None:
 async def test_a_room_can_be_opened_anew_at_the_same_port() -> None:
     async with explorer(FakeLab(*cluster(3, leader=1, term=1))) as pilot:
         sharing = pilot.app.sharing
-        first = (await sharing.begin("127.0.0.1")).place
+        first = (await sharing.start("127.0.0.1")).endpoint
         async with guest(first):
-            again = (await sharing.begin(first.address)).place
+            again = (await sharing.start(first.address)).endpoint
         assert again.address == first.address
         assert again.secret != first.secret

@@ -130,7 +130,7 @@ async def caught_up(pilot):
     app = pilot.app
     while True:
         await show(pilot)
-        busy = [one for one in app.workers if one.name != "_attend" and not one.is_finished]
+        busy = [one for one in app.workers if one.name != "_receive_events" and not one.is_finished]
         if not busy and not app._unread:
             return
         await asyncio.gather(*(worker.wait() for worker in busy))
@@ -151,14 +151,14 @@ async def test_conditions_are_judged_of_whole_clusters_in_any_chapter(long_run):
     await back_until("s9.term == 1")
     assert (state.past, "there is no s9" in state.notice) == (None, True)
     border = (await app.travel.lab.recall(600)).events[0].sequence
-    await app.travel.go(border + 1)
+    await app.travel.seek(border + 1)
     assert state.history.everything[0].event < border - 50, "what led to it is told, too"
 
 
 async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_run(long_run):
     app, state = long_run.app, long_run.app.state
     for _ in range(2):  # the second time, that moment is of the run before
-        await app.travel.go(700)
+        await app.travel.seek(700)
         await press(long_run, "F")
         await caught_up(long_run)
         assert state.last_command.answer.text.startswith("without kill 2, ")
