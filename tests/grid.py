@@ -1,4 +1,4 @@
-"""What stands on a terminal, by all that was written to it."""
+"""A minimal terminal emulator: the cells that result from the output written to it."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ PIECE = re.compile(
 GROUND = re.compile(r"48;2;\d+;\d+;\d+")
 
 Cell = tuple[str, str]
-"""A character (none in the second half of a wide one) and its colours; of a blank its ground."""
+"""A character (empty in a wide one's second cell) and its style; a blank keeps only background."""
 
 
 class Grid:
-    """Cells, as far as programs like the explorer use a terminal: places, colours and text."""
+    """Emulates what the explorer uses of a terminal: cursor moves, colours and text."""
 
     def __init__(self) -> None:
         self.rows: list[list[Cell]] = []
@@ -27,13 +27,13 @@ class Grid:
         self._style = ""
         self._text: str | None = None
         self._rest = ""
-        """A sequence of which the end has not been written yet."""
+        """An incomplete escape sequence."""
 
     def write(self, data: str) -> None:
-        """Take in what a program writes."""
-        data, place, self._text = self._rest + data, 0, None
-        while piece := PIECE.match(data, place):
-            place = piece.end()
+        """Process a program's output."""
+        data, position, self._text = self._rest + data, 0, None
+        while piece := PIECE.match(data, position):
+            position = piece.end()
             if text := piece["text"]:
                 self._put(text)
             elif piece["y"]:
@@ -44,7 +44,7 @@ class Grid:
                 self._x = 0
             elif piece["move"]:
                 self._y += 1
-        self._rest = data[place:]
+        self._rest = data[position:]
 
     def _put(self, text: str) -> None:
         while len(self.rows) <= self._y:
@@ -65,6 +65,6 @@ class Grid:
     @property
     def text(self) -> str:
         """All rows without their colours."""
-        if self._text is None:  # it is asked for a thousand times a second
+        if self._text is None:  # cached: it is polled a thousand times a second
             self._text = "\n".join(["".join([char for char, _ in row]) for row in self.rows])
         return self._text

@@ -1,1 +1,4 @@
-"""The screen: Textual panels that draw what a laboratory tells (design §10)."""
+"""What does the user see, and what does a key do?
+
+The Textual interface. It knows a lab only through ``raftviz.api``; see ``docs/architecture.md``.
+"""

@@ -47,7 +47,7 @@ from raftviz.tui.screens.messages import MessagesScreen
 from raftviz.tui.screens.text import AnswerScreen
 from raftviz.tui.sharing import NO_LAB, Sharing
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, offered
-from raftviz.tui.state.screen import Aim, Said
+from raftviz.tui.state.screen import CommandStatus, PendingCut
 from raftviz.tui.state.time_travel import TimeTravel
 
 if TYPE_CHECKING:
@@ -137,7 +137,7 @@ class Actions:
             case Compare():
                 self._app.run_worker(self._compare(text), group="save", exclusive=True)
             case Find(words):
-                self._state.wanted = words
+                self._state.search = words
             case Live():
                 self._show_present()
             case Back(condition):
@@ -182,16 +182,16 @@ class Actions:
             if answer.ok:
                 self._show_answer()
 
-    def _report(self, text: str, answer: Answer | None) -> Said:
+    def _report(self, text: str, answer: Answer | None) -> CommandStatus:
         """Show a command and its answer in the status line."""
-        self._state.last_command = status = Said(text, answer)
+        self._state.last_command = status = CommandStatus(text, answer)
         self._state.notice = ""
         return status
 
     def _show_answer(self) -> None:
         """Open the status line's full text in a dialog, unless a dialog or the : line is open."""
         if len(self._app.screen_stack) == 1 and not self._state.typing:
-            self._app.push_screen(AnswerScreen(*self._panels.status.whole))
+            self._app.push_screen(AnswerScreen(*self._panels.status.full_text))
 
     def _press_read(self) -> None:
         if self._panels.status.is_cut:
@@ -258,13 +258,13 @@ class Actions:
     def point_at(self, server: ServerId) -> None:
         """Select a server or, if a cut is pending, cut the link to it."""
         state = self._state
-        aim, state.aim = state.aim, None
-        if aim is None:
+        pending_cut, state.pending_cut = state.pending_cut, None
+        if pending_cut is None:
             self._select(server if server in state.view.servers else None, f"select {server}")
-        elif server == aim.server or server not in state.view.servers:
-            self._report(aim.command(server), Answer(False, "there is no such link"))
+        elif server == pending_cut.server or server not in state.view.servers:
+            self._report(pending_cut.command(server), Answer(False, "there is no such link"))
         else:
-            self.run(aim.command(server))
+            self.run(pending_cut.command(server))
 
     def _select(self, server: ServerId | None, text: str) -> None:
         if server is None:
@@ -285,7 +285,7 @@ class Actions:
         key = self._keys.get(name)
         if key is None:
             return
-        self._state.aim = None
+        self._state.pending_cut = None
         if name in ("step", "event") and self._state.past is not None:
             self._step_in_past(name)
         elif key.command is None:
@@ -329,7 +329,7 @@ class Actions:
 
     def _begin_cut(self, *, both_ways: bool) -> None:
         if self._state.selected is not None:
-            self._state.aim = Aim(self._state.selected, both_ways)
+            self._state.pending_cut = PendingCut(self._state.selected, both_ways)
 
     def _press_leave(self) -> None:
         """Handle Esc: cancel a fork, close a panel, clear the search, or return to the present.
@@ -342,8 +342,8 @@ class Actions:
             self._press_why()
         elif self._panels.diagram.display:
             self._press_diagram()
-        elif self._state.wanted:
-            self._state.wanted = ""
+        elif self._state.search:
+            self._state.search = ""
         else:
             self._show_present()
 
@@ -413,9 +413,9 @@ class Actions:
         else:
             self._state.notice = message_line(flight.message)
 
-    def _pick_message(self, marked: int | None) -> None:
+    def _pick_message(self, highlighted: int | None) -> None:
         state = self._state
-        self._app.push_screen(MessagesScreen(state, self.run, marked))
+        self._app.push_screen(MessagesScreen(state, self.run, highlighted))
 
     def _press_copy(self) -> None:
         """Copy the selected text of the command line, or else of the topmost screen."""
@@ -424,8 +424,8 @@ class Actions:
         if not text:
             raise SkipAction  # the next binding of Ctrl-C quits
         self._app.copy_to_clipboard(text)
-        if self._state.marked:
-            self._state.marked = COPIED
+        if self._state.selection_hint:
+            self._state.selection_hint = COPIED
 
     def _press_put(self) -> None:
         self._open_line("put ")
@@ -466,10 +466,10 @@ class Actions:
             self._panels.logs.scroll(-1)
 
     def _press_up(self) -> None:
-        self._panels.reader.scroll(1)
+        self._panels.scroll_target.scroll(1)
 
     def _press_down(self) -> None:
-        self._panels.reader.scroll(-1)
+        self._panels.scroll_target.scroll(-1)
 
     def _press_earlier(self) -> None:
         self._panels.feed.scroll(1)
@@ -478,7 +478,7 @@ class Actions:
         self._panels.feed.scroll(-1)
 
     def _press_noise(self) -> None:
-        self._state.all_of_it = not self._state.all_of_it
+        self._state.verbose = not self._state.verbose
 
     def _press_light(self) -> None:
         self._app.theme = (DARK if self._app.theme == LIGHT.name else LIGHT).name

@@ -121,11 +121,11 @@ class Explorer(ObservedApp):
         driver: type[Driver] | None = None,
     ) -> None:
         super().__init__(driver)
-        self.state = ScreenState(moving=self.animation_level != "none")
+        self.state = ScreenState(animated=self.animation_level != "none")
         self.state.in_class = in_class
         self.travel = TimeTravel(self.state)
         self.panels = Panels(self.state, self.travel, progress)
-        self.panels.lead(lesson)
+        self.panels.set_lesson(lesson)
         self.sharing = Sharing(self, self.panels)
         self.actions = Actions(
             self,
@@ -225,7 +225,7 @@ class Explorer(ObservedApp):
     async def _switch_lesson(self, lesson: Lesson | None) -> None:
         if self.panels.lesson is not None:
             await self.panels.lesson.remove()
-        panel = self.panels.lead(lesson)
+        panel = self.panels.set_lesson(lesson)
         if panel is None and self.actions.lab is not None:
             await self.actions.lab.command("teach off")
         if panel is not None:
@@ -291,17 +291,17 @@ class Explorer(ObservedApp):
             self._fold(part)
 
     def _fold(self, events: list[Event]) -> None:
-        state, known = self.state, (len(self.state.view.servers), self.panels.led)
+        state, known = self.state, (len(self.state.view.servers), self.panels.has_lesson)
         now = self._now()
         # Only a recording's clock equals the time of its newest event. Folding those events as if
         # they happened now would show minutes of messages arriving in one frame.
         newest = (self._unread or events)[-1:]
         is_past = self._custom_now is None and [event.monotonic_time for event in newest] == [now]
         state.fold(events, now, is_past=is_past)
-        self.travel.note(events)
+        self.travel.add_events(events)
         if (self.travel.has_missed or (events and state.recorded)) and not self._unread:
             self.travel.has_missed = False
-            self.run_worker(self._survey())
+            self.run_worker(self._catch_up())
         self.sharing.add_events(events)
         if self._custom_now is None:
             runs = not state.recorded and state.forking == NOT_FORKING
@@ -309,17 +309,17 @@ class Explorer(ObservedApp):
         self._has_new_events |= bool(events)
         if events and self.panels.lesson is not None:
             self.panels.lesson.view_changed()
-        if (len(state.view.servers), self.panels.led) != known:
+        if (len(state.view.servers), self.panels.has_lesson) != known:
             self.panels.arrange(self.size)
 
-    async def _survey(self) -> None:
-        await self.travel.survey()
+    async def _catch_up(self) -> None:
+        await self.travel.catch_up()
         self._has_new_events = True
         self._wake()
 
     def draw(self) -> None:
         """Draw a frame. While time runs, only the panels that are due are redrawn."""
-        drawn, self._drawn = self._drawn, (self.state.user_state, self.state.moment)
+        drawn, self._drawn = self._drawn, (self.state.user_state, self.state.time_key)
         has_new_events, self._has_new_events = self._has_new_events, False
         if has_new_events or drawn != self._drawn:
             self._wake()
@@ -333,7 +333,7 @@ class Explorer(ObservedApp):
             self.panels.repaint()
         else:
             moved = drawn != self._drawn or self.panels.lesson is not None
-            self.panels.animate(news=has_new_events, moved=moved)
+            self.panels.animate(new_events=has_new_events, moved=moved)
 
     def observe_update(self, update: RenderableType) -> None:
         self.sharing.mirror_update(update)
@@ -378,7 +378,7 @@ class Explorer(ObservedApp):
     def on_panel_pressed(self, event: Panel.Pressed) -> None:
         self.actions.press(event.name)
 
-    def on_panel_asked(self, event: Panel.Asked) -> None:
+    def on_panel_explain_requested(self, event: Panel.ExplainRequested) -> None:
         self.actions.explain(event.event)
 
     def on_cluster_panel_link_clicked(self, event: ClusterPanel.LinkClicked) -> None:
@@ -419,7 +419,7 @@ class Explorer(ObservedApp):
                 self.panels.line.complete()
             case "escape":
                 if FIND.match(self.panels.line.value):
-                    self.state.wanted = ""
+                    self.state.search = ""
                 self._close_line()
 
     def _submit_line(self) -> None:
@@ -473,11 +473,11 @@ class Explorer(ObservedApp):
     def _line_changed(self) -> None:
         """Update the hint, and apply a ``find`` command while it is typed."""
         if found := FIND.match(self.panels.line.value):
-            self.state.wanted = found[1].strip()
+            self.state.search = found[1].strip()
         self._update_hint()
 
     def _update_hint(self, error: CommandError | None = None) -> None:
-        self.panels.hint.say(self.panels.line.value, error, self.panels.line.behind)
+        self.panels.hint.show(self.panels.line.value, error, self.panels.line.queued)
         self.panels.arrange_line(self.size)
 
 

@@ -1,4 +1,4 @@
-"""All panels, and the place of each at the terminal's size."""
+"""Owns all panels, positions them for the terminal's size, and schedules their drawing."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from raftviz.tui.bars.footer import KeysLine
 from raftviz.tui.bars.header import Header
 from raftviz.tui.bars.hint import Hint
 from raftviz.tui.bars.status import Status
-from raftviz.tui.draw.layout import DIAGRAM, TABS, WHY, arrange, arrange_class, turns
+from raftviz.tui.draw.layout import DIAGRAM, TABS, WHY, arrange, arrange_class, tabs
 from raftviz.tui.output.cells import write
 from raftviz.tui.output.mirror import Part
 from raftviz.tui.state.screen import ScreenState
@@ -37,16 +37,16 @@ if TYPE_CHECKING:
     from raftviz.tui.teaching.lesson import LessonPanel
     from raftviz.tui.teaching.walkthrough import WalkthroughPanel
 
-FROZEN_TITLE = "cluster · ❄ time stands still"
-PAST_TITLE = "cluster · ◀ THE PAST · , . go · f begin again here · Esc"
-WATCHED_PAST_TITLE = PAST_TITLE.replace(" · f begin again here", "")
+FROZEN_TITLE = "cluster · ❄ time is frozen"
+PAST_TITLE = "cluster · ◀ THE PAST · , . move · f fork here · Esc"
+WATCHED_PAST_TITLE = PAST_TITLE.replace(" · f fork here", "")
 ENDED_TITLE = "cluster · last known"
-TEXTS_AT_ONCE = 3
-"""Panels with text that are drawn in one picture of a film: each about ten times a second."""
+TEXTS_PER_FRAME = 3
+"""Text panels that are drawn in one animation frame, so each about ten times a second."""
 
 
 class Panels:
-    """What stands on the screen. Each panel's id is its name in ``arrange``."""
+    """The panels of the main screen. A panel's id is the name of its region in ``draw.layout``."""
 
     lesson: LessonPanel | WalkthroughPanel | None = None
 
@@ -66,8 +66,8 @@ class Panels:
         self.server = ServerPanel(state, id="server")
         self.why = WhyPanel(state, id=WHY)
         self.diagram = Diagram(state, id=DIAGRAM)
-        self._before = self.tab
-        """Whose turn it was before one of those two took the place."""
+        self._previous_tab = self.tab
+        """The tab to return to when the why panel or the diagram closes."""
         self.too_small = TooSmall(state, id="too-small")
         self._header = Header(state, id="header")
         self._keys = KeysLine(state, id="keys")
@@ -87,33 +87,35 @@ class Panels:
             self._notes,
         ]
         self._stale: dict[Panel | LessonPanel | WalkthroughPanel, None] = {}
-        """Those that wait for their turn to be drawn, in its order."""
+        """The queue of text panels that are waiting to be redrawn."""
         self.hint.display = self.line.display = False
 
     @property
     def widgets(self) -> list[Widget]:
-        """All widgets, those that lie over others last."""
+        """All widgets, from back to front."""
         return [*self._panels, self.too_small, self.hint, self.line]
 
-    def lead(self, lesson: Lesson | Walkthrough | None) -> LessonPanel | WalkthroughPanel | None:
-        """Lead through a lesson, or a story, or nothing, in place of what was; return its panel."""
+    def set_lesson(
+        self, lesson: Lesson | Walkthrough | None
+    ) -> LessonPanel | WalkthroughPanel | None:
+        """Replace the lesson or walkthrough, and return its panel. The caller mounts the panel."""
         if self.lesson is not None:
             self._panels.remove(self.lesson)
-        self.lesson = None if lesson is None else self._guide(lesson)
+        self.lesson = None if lesson is None else self._panel_for(lesson)
         if self.lesson is not None:
             self._panels.append(self.lesson)
         self._keys.lesson = self._header.lesson = self.lesson is not None
         self.tab = TABS[0]
         return self.lesson
 
-    def _guide(self, lesson: Lesson | Walkthrough) -> LessonPanel | WalkthroughPanel:
+    def _panel_for(self, lesson: Lesson | Walkthrough) -> LessonPanel | WalkthroughPanel:
         from raftviz.script.walkthrough import Walkthrough
 
         if isinstance(lesson, Walkthrough):
             from raftviz.tui.teaching.walkthrough import WalkthroughPanel
 
             return WalkthroughPanel(self.state, lesson, id="lesson")
-        # What reads Markdown takes long to load, and only lessons need it.
+        # The Markdown parser is slow to import, and only lessons need it.
         from raftviz.tui.teaching.lesson import LessonPanel
 
         if self.state.in_class:
@@ -123,20 +125,20 @@ class Panels:
         return LessonPanel(self.state, lesson, self.progress, id="lesson")
 
     def repaint(self) -> None:
-        """Draw the moment, all of it."""
+        """Redraw every panel."""
         self._stale.clear()
         self._draw(self._panels)
 
-    def animate(self, *, news: bool, moved: bool) -> None:
-        """Draw the next picture of a film: there were ``news``, or time has ``moved``, or neither.
+    def animate(self, *, new_events: bool, moved: bool) -> None:
+        """Draw an animation frame. ``new_events`` arrived, and time ``moved``, since the last one.
 
-        Nobody reads thirty texts a second. So the panels with text take turns, and the time that
-        this saves is left to what people follow with their eyes.
+        Text cannot be read at thirty frames a second, so the text panels take turns. The cluster,
+        the diagram and the lesson are drawn whenever they are due.
         """
-        due = [panel for panel in self._panels if news or (moved and panel.MOVES)]
+        due = [panel for panel in self._panels if new_events or (moved and panel.MOVES)]
         followed = (self.cluster, self.diagram, self.lesson)
         self._stale |= {panel: None for panel in due if panel.display and panel not in followed}
-        texts = list(self._stale)[:TEXTS_AT_ONCE]
+        texts = list(self._stale)[:TEXTS_PER_FRAME]
         for panel in texts:
             del self._stale[panel]
         if due or texts:
@@ -155,11 +157,15 @@ class Panels:
         write(self.cluster, [run for panel in drawn for run in panel.changes()])
 
     @property
-    def led(self) -> bool:
-        """Whether there is a lesson, or a story, or notes on one that others see."""
+    def has_lesson(self) -> bool:
+        """Whether a lesson, a walkthrough or the teacher's notes need a place on the screen."""
         state = self.state
-        for_me = not state.watching and state.guests is None  # a room must not read the answers
-        return self.lesson is not None or (for_me and state.live.view.lesson_step is not None)
+        may_see_notes = (
+            not state.watching and state.guests is None
+        )  # guests must not see the answers
+        return self.lesson is not None or (
+            may_see_notes and state.live.view.lesson_step is not None
+        )
 
     @property
     def _for_class(self) -> bool:
@@ -167,13 +173,15 @@ class Panels:
 
     @property
     def places(self) -> tuple[Part, ...]:
-        """Where each panel stands that is seen."""
+        """The region of each visible panel."""
         seen = (panel for panel in self._panels if panel.display)
         return tuple(Part(panel.id or "", *panel.region) for panel in seen)
 
     @property
-    def reader(self) -> LessonPanel | WalkthroughPanel | ServerPanel | Feed | WhyPanel | Diagram:
-        """The panel that the keys up and down scroll: of those that are seen, what one reads."""
+    def scroll_target(
+        self,
+    ) -> LessonPanel | WalkthroughPanel | ServerPanel | Feed | WhyPanel | Diagram:
+        """The visible panel that the up and down keys scroll."""
         for panel in (self.why, self.diagram):
             if panel.display:
                 return panel
@@ -182,54 +190,54 @@ class Panels:
         return self.feed if self.feed.display else self.server
 
     def next_tab(self, size: Size) -> None:
-        """Let the next panel have the room that they share."""
-        order = turns(size.width, self.led, in_class=self._for_class)
+        """Show the next of the panels that share one region."""
+        order = tabs(size.width, self.has_lesson, in_class=self._for_class)
         here = order.index(self.tab) if self.tab in order else 0
         self.tab = order[(here + 1) % len(order)]
         self.arrange(size)
 
     def show_feed(self, size: Size) -> None:
-        """Let one see what happened."""
+        """Show the event feed, unless it or the diagram is visible."""
         if not (self.feed.display or self.diagram.display):
             self.tab = self.feed.id or ""
             self.arrange(size)
 
     def toggle_why(self, size: Size) -> None:
-        """Show why a server decided as it did, in place of other panels, or these again."""
+        """Open or close the panel that explains a server's decisions."""
         self.why.follow()
         self._toggle(WHY, size)
 
     def toggle_diagram(self, size: Size) -> None:
-        """Show the messages over time, or the cluster again.
+        """Switch between the message diagram and the cluster.
 
-        Who looks back in what happened sees what led to the last line there.
+        If the feed is scrolled back, the diagram selects the event of its bottom line.
         """
-        looked_at = self.feed.looked_at
+        bottom_event = self.feed.bottom_event
         self._toggle(DIAGRAM, size)
-        self.diagram.select(looked_at)
+        self.diagram.select(bottom_event)
 
     def explain(self, event: int, size: Size) -> None:
-        """Show what led to an event."""
+        """Open the message diagram with an event selected."""
         if self.tab != DIAGRAM:
             self._toggle(DIAGRAM, size)
         self.diagram.select(event)
 
     def _toggle(self, tab: str, size: Size) -> None:
         if self.tab == tab:
-            self.tab = self._before
+            self.tab = self._previous_tab
         else:
-            self._before = self._before if self.tab in (WHY, DIAGRAM) else self.tab
+            self._previous_tab = self._previous_tab if self.tab in (WHY, DIAGRAM) else self.tab
             self.tab = tab
         self.arrange(size)
 
     def arrange(self, size: Size) -> None:
-        """Put every panel in its place on a terminal of this size."""
+        """Position every panel for a terminal of this size."""
         servers = max(len(self.state.view.servers), 1)
         past = self.state.past is not None
         if self._for_class:
             found = arrange_class(*size, self.tab, past=past)
         else:
-            found = arrange(*size, self.tab, self.led, servers, past=past)
+            found = arrange(*size, self.tab, self.has_lesson, servers, past=past)
         regions = {} if found is None else found.regions
         if self.lesson is None and "lesson" in regions:
             regions["notes"] = regions.pop("lesson")
@@ -246,7 +254,7 @@ class Panels:
         self.arrange_line(size)
 
     def arrange_line(self, size: Size) -> None:
-        """Put the command line over the status, and what is said about it above."""
+        """Place the command line over the status line, and the hint above it."""
         rows = min(self.hint.rows(size.width), max(size.height - 3, 0))
         _place(self.line, Region(2, size.height - 2, size.width - 2, 1))
         _place(self.hint, Region(0, size.height - 2 - rows, size.width, rows))

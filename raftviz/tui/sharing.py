@@ -149,7 +149,7 @@ class Sharing:
     def mirror_update(self, update: RenderableType) -> None:
         """Copy a screen update into the mirror, if any guest watches the screen."""
         if self._mirror is not None:
-            self._mirror.take(update, self._app.console)
+            self._mirror.apply(update, self._app.console)
 
 
 def _tls(address: str, file: str) -> SSLContext:

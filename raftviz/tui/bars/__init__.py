@@ -1,1 +1,1 @@
-"""What stands in the rows above and below the panels?"""
+"""What is shown in the rows above and below the panels?"""

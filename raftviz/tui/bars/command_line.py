@@ -1,4 +1,4 @@
-"""The ``:`` line: types any command, completes it and remembers it."""
+"""The ``:`` line, with completion and history."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ MAX_HISTORY = 200
 
 
 class CommandLine(Input):
-    """One line of text, out of sight until it is opened.
+    """The input for commands. It is hidden until opened.
 
-    Textual gives it a queue of its own, so a key that the explorer already looks at may come
-    after others that the line has not read yet: a paste, a slow connection or a busy machine
-    bring several at once. Await ``caught_up`` before you read, complete or close the line.
+    Textual gives the widget its own message queue, so in a burst of input the app can handle a key
+    before the widget has read the earlier ones. Await ``caught_up`` before reading, completing or
+    closing the line.
     """
 
     def __init__(self, completions: Callable[[str], list[str]], *, id: str) -> None:
@@ -35,10 +35,10 @@ class CommandLine(Input):
         )
         self._completions = completions
         self._history: list[str] = []
-        self._place = 0
+        self._history_index = 0
         self._draft = ""
-        self._behind: list[str] = []
-        """The pasted lines that follow. The last one is not given before somebody presses Enter."""
+        self._queued: list[str] = []
+        """Pasted lines that follow the current one. The last is unterminated and needs Enter."""
 
     async def caught_up(self) -> None:
         """Wait until the line has read every key that was pressed before."""
@@ -48,38 +48,38 @@ class CommandLine(Input):
 
     def open(self, text: str = "") -> None:
         """Show the line with ``text`` already in it."""
-        self._place = len(self._history)
-        self._behind = []
+        self._history_index = len(self._history)
+        self._queued = []
         self.value = text
         self.cursor_position = len(text)
         self.screen.set_focus(self)  # at once; focus() waits for its turn
 
     def validate_value(self, value: str) -> str:
-        """Let nothing into the line that a terminal would obey: somebody may paste anything."""
+        """Sanitize the value: pasted text may contain control characters."""
         return printable(value)
 
     def paste(self, text: str) -> bool:
-        """Insert the first line of ``text``; the others wait until it has been taken.
+        """Insert the first line of ``text``, and queue the others.
 
-        Return whether any line ends in ``text``.
+        Return whether ``text`` contains a line break.
         """
-        first, *behind = text.replace("\r\n", "\n").replace("\r", "\n").split("\n")
+        first, *queued = text.replace("\r\n", "\n").replace("\r", "\n").split("\n")
         if not self.value:
             first = _command(first)
         self.insert_text_at_cursor(first)
-        self._behind = [*map(_command, behind), *self._behind]
-        return bool(behind)
+        self._queued = [*map(_command, queued), *self._queued]
+        return bool(queued)
 
     @property
-    def behind(self) -> int:
-        """How many pasted lines wait until the one that is seen has been taken."""
-        return sum(not language.is_blank(line) for line in self._behind)
+    def queued(self) -> int:
+        """The number of non-blank pasted lines in the queue."""
+        return sum(not language.is_blank(line) for line in self._queued)
 
     def take(self) -> tuple[list[str], CommandError | None]:
-        """Return the command, and those that were pasted after it; add them to the history.
+        """Remove and return the command and the pasted lines after it, adding them to the history.
 
-        The last line of a paste stays in the line, for Enter was not pressed after it. If a line is
-        wrong, it stays, too, with all lines after it; the error says why.
+        The unterminated last line of a paste stays in the input. So does an invalid line, with all
+        lines after it still queued; its error is returned too.
         """
         taken: list[str] = []
         while True:
@@ -89,38 +89,38 @@ class CommandLine(Input):
                 except CommandError as error:
                     return taken, error
                 taken.append(self.value.strip())
-                self._remember(taken[-1])
-            self.value = self._behind.pop(0) if self._behind else ""
+                self._add_to_history(taken[-1])
+            self.value = self._queued.pop(0) if self._queued else ""
             self.cursor_position = len(self.value)
-            if not self._behind:
+            if not self._queued:
                 return taken, None
 
-    def _remember(self, text: str) -> None:
+    def _add_to_history(self, text: str) -> None:
         if text in self._history:
             self._history.remove(text)
         self._history = [*self._history, text][-MAX_HISTORY:]
 
     async def on_key(self, event: events.Key) -> None:
-        """Walk through what was typed before."""
+        """Browse the history with the up and down keys."""
         match event.key:
             case "up":
-                self._walk(-1)
+                self._browse(-1)
             case "down":
-                self._walk(1)
+                self._browse(1)
             case _:
                 return
         event.stop()
         event.prevent_default()
 
-    def _walk(self, by: int) -> None:
-        if self._place == len(self._history):
+    def _browse(self, by: int) -> None:
+        if self._history_index == len(self._history):
             self._draft = self.value
-        self._place = min(max(self._place + by, 0), len(self._history))
-        self.value = [*self._history, self._draft][self._place]
+        self._history_index = min(max(self._history_index + by, 0), len(self._history))
+        self.value = [*self._history, self._draft][self._history_index]
         self.cursor_position = len(self.value)
 
     def complete(self) -> None:
-        """Take what all completions have in common, or the only one; else the nearest right one."""
+        """Complete to the common prefix or the first match; without one, to the nearest command."""
         found = self._completions(self.value)
         if found:
             self.value = _common(found) if _common(found) != self.value else found[0]
@@ -133,7 +133,7 @@ class CommandLine(Input):
 
 
 class _Completer(Suggester):
-    """Shows the likeliest completion in grey behind the cursor."""
+    """Shows the first completion in grey after the cursor."""
 
     def __init__(self, completions: Callable[[str], list[str]]) -> None:
         super().__init__(use_cache=False, case_sensitive=True)

@@ -1,4 +1,4 @@
-"""The bottom line: the keys that matter most, each also a button."""
+"""The footer: the most important keys, each of which is also a button."""
 
 from __future__ import annotations
 
@@ -14,32 +14,31 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 STEPPING = ("event", "messages")
-"""The keys that have an effect in frozen time, and only then."""
+"""Keys that matter only while time is frozen, and rank higher then."""
 
 
 class KeysLine(Panel):
-    """As many keys as fit, by rank; in the order of their table."""
+    """Shows as many keys as fit, chosen by rank and listed in table order."""
 
     ALLOW_SELECT = False
 
     lesson = False
-    """Whether there is one, which has keys of its own."""
+    """Whether a lesson is open, which adds its own keys."""
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
-        self._places: list[tuple[int, int, str]] = []
+        self._buttons: list[tuple[int, int, str]] = []
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw each key and what it does."""
         palette = self.state.palette
         canvas.text(0, 0, " " * canvas.width, palette.fill_panel)
-        self._places = []
+        self._buttons = []
         gap = 2 if canvas.width >= 100 else 1
         x = 1
         for key in self._keys(canvas.width - 1, gap):
             end = canvas.text(x, 0, key.shown, palette.fill_key)
             end = canvas.text(end, 0, f" {key.label}", palette.fill_panel)
-            self._places.append((x, end, key.name))
+            self._buttons.append((x, end, key.name))
             x = end + gap
 
     def _keys(self, width: int, gap: int) -> list[Key]:
@@ -49,7 +48,7 @@ class KeysLine(Panel):
         return _present(width, gap, self.lesson, state.watching, state.frozen, self._labels())
 
     def _labels(self) -> tuple[tuple[str, str], ...]:
-        """Return what those keys do now that go to and fro, by their names."""
+        """Return (name, label) for each toggle key that currently has its other label."""
         state, server = self.state, self.state.selected_server
         resume = server is not None and server.paused
         thaw = state.view.clock.rate == 0 and bool(state.view.servers)
@@ -57,7 +56,7 @@ class KeysLine(Panel):
 
     def clicked(self, at: Offset) -> None:
         """Press the key that was clicked."""
-        for start, end, name in self._places:
+        for start, end, name in self._buttons:
             if start <= at.x < end:
                 self.post_message(self.Pressed(name))
 
@@ -71,7 +70,7 @@ def _present(
     frozen: bool,
     labels: tuple[tuple[str, str], ...],
 ) -> list[Key]:
-    """Return the keys of the present; they are the same in picture after picture."""
+    """Return the keys to show in the present. Cached, since they rarely change between frames."""
     now = dict(labels)
     keys = [
         replace(key, label=now.get(key.name, key.label))
@@ -83,7 +82,7 @@ def _present(
 
 
 def _fitting(keys: Sequence[Key], width: int, gap: int) -> list[Key]:
-    """Return the keys that have room, in their order."""
+    """Return the best-ranked keys that fit, in their original order."""
     chosen = []
     for key in sorted(keys, key=lambda key: key.rank):
         if key.rank == HELP_ONLY:

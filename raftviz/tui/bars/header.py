@@ -1,4 +1,4 @@
-"""The top of the screen: who is alive, who leads, what time it is, and whether Raft is safe."""
+"""The header: live servers, term, leader, time, and the state of the safety properties."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ Span = tuple[str, Style]
 GAP = 2
 FIGURE_3 = [one.value for one in SafetyProperty]
 WIDE = 120
-"""Cells from which on there is room for all words."""
+"""The minimum width for unabbreviated labels."""
 
 
 class Header(Panel):
@@ -24,43 +24,43 @@ class Header(Panel):
 
     MOVES = True
     lesson = False
-    """Whether one is open: it may ask which rule was broken."""
+    """Whether a lesson is open. It may ask which rule is broken, so the header must not say."""
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the state of the whole cluster; where there is no room, what matters least goes."""
+        """Draw the items that fit, in order of priority."""
         palette = self.state.palette
         for y in range(canvas.height):
             canvas.text(0, y, " " * canvas.width, palette.fill_panel)
         name, alive, term, leader = self._state()
-        marks, time, rate, behind = self._marks(), self._time(), self._rate(), self._behind()
-        broken, goings_on = self._broken(canvas.width), self._goings_on(canvas.width)
+        marks, time, rate, lag = self._marks(), self._time(), self._rate(), self._lag()
+        broken, activity = self._broken(canvas.width), self._activity(canvas.width)
         settings = self._settings()
         verdict = self._verdict(canvas.width)
-        by_weight = [
+        by_priority = [
             rate,
             broken,
             verdict,
-            behind,
+            lag,
             term,
             leader,
             alive,
             marks,
             time,
-            goings_on,
+            activity,
             name,
         ]
-        by_weight.append(settings)
+        by_priority.append(settings)
         if not self.state.view.verdicts.keys().isdisjoint(FIGURE_3):
-            by_weight.sort(key=lambda item: item is not marks)
+            by_priority.sort(key=lambda item: item is not marks)
         if canvas.height > 1:
-            by_weight.remove(marks)  # the second row says it in words
+            by_priority.remove(marks)  # the second row names each property
             if not self.state.starting:
                 x = canvas.spans(1, 1, self._properties())
                 rules = self._rules()
                 if x + _width(rules) < canvas.width:
                     canvas.spans(canvas.width - 1 - _width(rules), 1, rules)
         room, shown = canvas.width - 2, []
-        for item in by_weight:
+        for item in by_priority:
             if item and _width(item) + GAP <= room:
                 shown.append(item)
                 room -= _width(item) + GAP
@@ -69,14 +69,14 @@ class Header(Panel):
             if item in shown:
                 x = canvas.spans(x, 0, item) + GAP
         x = canvas.width - 1
-        for item in (rate, behind, time, marks, verdict, goings_on):
+        for item in (rate, lag, time, marks, verdict, activity):
             if item in shown:
                 x -= _width(item)
                 canvas.spans(x, 0, item)
                 x -= GAP
 
     def _state(self) -> tuple[list[Span], list[Span], list[Span], list[Span]]:
-        """Return the program's name, how many servers live, the term, and who leads."""
+        """Return the program's name, the count of live servers, the term and the leader."""
         state, palette = self.state, self.state.palette
         name: list[Span] = [("raftviz", palette.fill_key)]
         if state.lab:
@@ -95,7 +95,7 @@ class Header(Panel):
         )
 
     def _leader(self) -> str:
-        """Return who leads; a leader that has missed a newer term leads its own only."""
+        """Name the leader, with its term if that is not the newest."""
         view = self.state.view
         if view.leader is None:
             return "no leader"
@@ -125,27 +125,27 @@ class Header(Panel):
         reached = "" if state.reached is None else f"(reached: ×{state.reached:g}) "
         return [(f" ▶ {rate_text(state.view.clock.rate)} {reached}", palette.fill_accent)]
 
-    def _behind(self) -> list[Span]:
-        """Return how old the picture is, where that is not the present any more."""
+    def _lag(self) -> list[Span]:
+        """Return the warning that the screen lags behind the lab, if it does."""
         state = self.state
-        if state.behind == 0 or state.ended is not None:
+        if state.lag == 0 or state.ended is not None:
             return []
-        return [(f" behind by {state.behind:.0f} s ", state.palette.fill_bad)]
+        return [(f" behind by {state.lag:.0f} s ", state.palette.fill_bad)]
 
     def _settings(self) -> list[Span]:
-        """Return what this laboratory was asked to do: the same commands may end otherwise."""
+        """Return the lab's enabled options, which affect the outcome of commands."""
         text = ", ".join(enabled_options(self.state.view.settings))
         return [(text, self.state.palette.fill_faint)] if text else []
 
     def _broken(self, width: int) -> list[Span]:
-        """Say that this cluster breaks rules on purpose, whatever else there is room for."""
+        """Return the warning that this cluster breaks rules on purpose."""
         if not self.state.view.broken:
             return []
         text = " BROKEN ON PURPOSE " if width >= WIDE else " BROKEN "
         return [(text, self.state.palette.fill_bad)]
 
     def _verdict(self, width: int) -> list[Span]:
-        """Name one more promise that is violated: that to clients, else the first one."""
+        """Name one violated invariant beyond Figure 3: linearizability, or else the first."""
         verdicts, palette = self.state.view.verdicts, self.state.palette
         names = [
             name for name, (_, one) in verdicts.items() if one.violated and name not in FIGURE_3
@@ -168,11 +168,11 @@ class Header(Panel):
         broken = self.state.view.broken
         return [(f" {broken_text(broken)} ", self.state.palette.fill_bad)] if broken else []
 
-    def _goings_on(self, width: int) -> list[Span]:
-        """Return how much is recorded, who watches, and how load and chaos go."""
+    def _activity(self, width: int) -> list[Span]:
+        """Return the recording's size, the number of guests, and the state of chaos and load."""
         view, palette = self.state.view, self.state.palette
         spans: list[Span] = []
-        if self.state.past is not None and (size := self.state.remembered):
+        if self.state.past is not None and (size := self.state.recorded_bytes):
             amount = f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.0f} kB"
             spans.append((f" {amount} recorded ", palette.fill_faint))
         if self.state.guests_command:

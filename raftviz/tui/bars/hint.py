@@ -1,4 +1,4 @@
-"""What stands above the command line while one types: how to go on, or what is wrong and where."""
+"""The hint above the command line: syntax and completions, or an error and its position."""
 
 from __future__ import annotations
 
@@ -18,34 +18,33 @@ MAX_COMPLETIONS = 40
 
 
 class Hint(Panel):
-    """Lines above the command line; the last may point down at a column of it."""
+    """The rows above the command line. The last one may point at the column of an error."""
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
         self._text = ""
         self._error: CommandError | None = None
-        self._behind = 0
+        self._queued = 0
 
-    def say(self, text: str, error: CommandError | None, behind: int = 0) -> None:
-        """Show the help for this text. ``behind`` pasted lines wait until it has been given."""
-        self._text, self._error, self._behind = text, error, behind
+    def show(self, text: str, error: CommandError | None, queued: int = 0) -> None:
+        """Show the hint for ``text``. ``queued`` is the number of pasted lines after it."""
+        self._text, self._error, self._queued = text, error, queued
         self.repaint()
 
     def rows(self, width: int) -> int:
-        """Return how many rows are needed on a terminal so wide."""
+        """Return the number of rows needed at this width."""
         return len(self._lines(width))
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the lines on a raised ground."""
         for y, line in enumerate(self._lines(canvas.width)):
             canvas.text(0, y, " " * canvas.width, self.state.palette.fill_panel)
             canvas.spans(0, y, line)
 
     def _lines(self, width: int) -> list[list[Span]]:
-        return self._mistake(width) if self._error else self._way_on(width)
+        return self._error_lines(width) if self._error else self._syntax_lines(width)
 
-    def _mistake(self, width: int) -> list[list[Span]]:
-        """Return what is wrong, what would be right, and a pointer at the place."""
+    def _error_lines(self, width: int) -> list[list[Span]]:
+        """Return the error, the nearest valid command, and a pointer to the column."""
         palette, error = self.state.palette, self._error
         assert error is not None
         lines = [
@@ -56,20 +55,20 @@ class Hint(Panel):
             [
                 ("  nearest: ", palette.fill_panel),
                 (error.nearest, palette.fill_key),
-                ("  (Tab takes it)", palette.fill_panel),
+                ("  (Tab accepts)", palette.fill_panel),
             ]
         )
-        if self._behind:
+        if self._queued:
             lines.append(
-                [(f"  not given yet: {self._behind} more pasted after it", palette.fill_panel)]
+                [(f"  not run yet: {self._queued} more pasted after it", palette.fill_panel)]
             )
         column = PROMPT + width_of(error.text[: error.column - 1])
         if column < width:
             lines.append([(" " * column + "▼", palette.fill_error)])
         return lines
 
-    def _way_on(self, width: int) -> list[list[Span]]:
-        """Return the syntax of the command that was begun, and what could come next."""
+    def _syntax_lines(self, width: int) -> list[list[Span]]:
+        """Return the syntax of the command being typed, and its completions."""
         palette = self.state.palette
         words = self._text.split()
         spec = next((s for s in language.TABLE if words and s.name == words[0].lower()), None)
@@ -87,7 +86,7 @@ class Hint(Panel):
             names = "  ".join(text.split()[-1] if text.split() else text for text in found)
             lines += self._wrapped(names, width, most=2)
         return lines or [
-            [("  Enter gives the command · Tab completes · ↑ history · Esc", palette.fill_panel)]
+            [("  Enter runs the command · Tab completes · ↑ history · Esc", palette.fill_panel)]
         ]
 
     def _wrapped(self, text: str, width: int, most: int | None = None) -> list[list[Span]]:

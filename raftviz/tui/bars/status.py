@@ -1,4 +1,4 @@
-"""The line above the keys: what was done last and how it went, or what is asked for now."""
+"""The status line: the last command and its answer, or a prompt."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from raftviz.tui.widgets.panel import Panel
 Span = tuple[str, Style]
 MORE = "⏎ all"
 BAR = 20
-"""Cells of the bar that tells how much is done."""
+"""The width of the fork's progress bar, in cells."""
 KINDS = {
     "RequestVote": "RequestVote",
     "RequestVoteReply": "vote",
@@ -29,32 +29,31 @@ KINDS = {
 
 
 class Status(Panel):
-    """One line; the command line lies over it while one types.
+    """One row, which the command line covers while it is open.
 
-    What does not fit can be read with a key, or a click on the line.
+    Enter or a click opens a text that does not fit in a dialog.
     """
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
         self.is_cut = False
-        """Whether not all of it was seen when it was last drawn."""
+        """Whether the text was truncated when it was last drawn."""
 
     def clicked(self, at: Offset) -> None:
-        """Show all of it."""
         self.post_message(self.Pressed("read"))
 
     @property
-    def whole(self) -> tuple[str, str]:
-        """What the line says: the command, if that is what it speaks of, and all of the text."""
+    def full_text(self) -> tuple[str, str]:
+        """The title and the untruncated text for the dialog."""
         state = self.state
         if state.ended is not None:
-            return "the laboratory ended", state.ended
+            return "the lab ended", state.ended
         if state.notice or state.last_command is None or state.last_command.answer is None:
             return "", state.notice
         return f": {state.last_command.text}", state.last_command.answer.text
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw what matters most now."""
+        """Draw the status on the left and, while time is frozen, the next step on the right."""
         state, palette = self.state, self.state.palette
         if state.typing:
             canvas.text(0, 0, ":", palette.key)
@@ -64,29 +63,29 @@ class Status(Panel):
         if width + 20 > canvas.width:
             right, width = [], 0
         canvas.spans(canvas.width - width - 1, 0, right)
-        news = self._news()
+        status = self._status()
         room = canvas.width - width - 3
-        self.is_cut = sum(width_of(text) for text, _ in news) > room
+        self.is_cut = sum(width_of(text) for text, _ in status) > room
         if self.is_cut:
             room -= width_of(MORE) + 1
             canvas.text(room + 2, 0, MORE, palette.key)
         x = 1
-        for text, style in news:
+        for text, style in status:
             x = canvas.text(x, 0, clip(text, max(room + 1 - x, 0)), style)
 
-    def _news(self) -> list[Span]:
+    def _status(self) -> list[Span]:
         state, palette = self.state, self.state.palette
         if state.ended is not None:
             return [
-                (" the laboratory ended ", palette.fill_bad),
+                (" the lab ended ", palette.fill_bad),
                 (f" {state.ended}", palette.bad),
-                (" · q leaves", palette.dim),
+                (" · q quits", palette.dim),
             ]
-        if state.marked:
-            return [(state.marked, palette.text)]
-        if state.aim is not None:
-            way = "both ways" if state.aim.both_ways else "one way"
-            text = f" cut S{state.aim.server} from … "
+        if state.selection_hint:
+            return [(state.selection_hint, palette.text)]
+        if state.pending_cut is not None:
+            way = "both ways" if state.pending_cut.both_ways else "one way"
+            text = f" cut S{state.pending_cut.server} from … "
             return [
                 (text, palette.fill_frozen),
                 (f" press or click the other server ({way}) · Esc", palette.text),
@@ -94,44 +93,44 @@ class Status(Panel):
         if state.forking != NOT_FORKING:
             done = round(BAR * state.forking)
             return [
-                ("what was happens once more ", palette.text),
+                ("replaying ", palette.text),
                 ("━" * done, palette.key),
                 ("─" * (BAR - done), palette.faint),
                 (f" {state.forking:.0%}", palette.text),
-                ("" if state.watching else " · Esc stops it", palette.dim),
+                ("" if state.watching else " · Esc cancels", palette.dim),
             ]
         if state.notice:
             return [(state.notice, palette.text)]
         if state.last_command is None:
             offer = f"{state.refusal} · ?" if state.watching else "press : for a command, ?"
             return [(f"{offer} for help", palette.faint)]
-        return self._said()
+        return self._last_command()
 
-    def _said(self) -> list[Span]:
-        said, palette = self.state.last_command, self.state.palette
-        assert said is not None
-        command: Span = (f": {said.text}  ", palette.key)
-        if said.answer is None:
-            return [command, (f"… {self._why_it_waits()}", palette.dim)]
-        if not said.answer.ok:
-            return [command, ("✗ ", palette.bad), (said.answer.text, palette.bad)]
-        mark = self._mark(said.text)
-        in_one_line = said.answer.text.replace("\n", " · ")
+    def _last_command(self) -> list[Span]:
+        last, palette = self.state.last_command, self.state.palette
+        assert last is not None
+        command: Span = (f": {last.text}  ", palette.key)
+        if last.answer is None:
+            return [command, (f"… {self._wait_reason()}", palette.dim)]
+        if not last.answer.ok:
+            return [command, ("✗ ", palette.bad), (last.answer.text, palette.bad)]
+        mark = self._mark(last.text)
+        in_one_line = last.answer.text.replace("\n", " · ")
         return [command, mark, (f" {in_one_line}", palette.text)]
 
-    def _why_it_waits(self) -> str:
-        """Say what a client waits for, if it can be long."""
+    def _wait_reason(self) -> str:
+        """Return why a client operation is still pending, if the wait may be long."""
         if all(operation.outcome is not None for operation in self.state.view.operations):
             return ""
         if self.state.frozen:
-            return "time stands still: ␣ lets it go on"
+            return "time is frozen: ␣ resumes it"
         servers = self.state.view.servers.values()
         if 2 * sum(server.is_running for server in servers) <= len(servers):
-            return "too few servers run: there is no majority"
-        return "" if self.state.view.leader else "nobody leads: the client asks again and again"
+            return "too few servers are running for a majority"
+        return "" if self.state.view.leader else "no leader: the client keeps retrying"
 
     def _mark(self, text: str) -> Span:
-        """Return how a command went that was carried out: an operation may have failed even so."""
+        """Return the symbol for an accepted command. A client operation may still have failed."""
         palette, command = self.state.palette, language.parse(text)
         if not isinstance(command, language.Put | language.Get | language.Delete):
             return "✓", palette.good
@@ -154,7 +153,7 @@ class Status(Panel):
         return "…", palette.dim
 
     def _next_due(self) -> list[Span]:
-        """Return what a step would do: while time is frozen that is the question."""
+        """Describe the message or timer that the next step will process."""
         state, palette = self.state, self.state.palette
         due = next_due(state.view)
         if due is None:
@@ -165,8 +164,8 @@ class Status(Panel):
             message = what.message
             kind = KINDS.get(type(message).__name__, type(message).__name__)
             look = look_of(message, state.view)
-            said = f" {look.face}" if look.label or look.face not in "●○" else ""
-            text = f"S{message.src} → S{message.dst} {kind}{said}"
+            face = f" {look.face}" if look.label or look.face not in "●○" else ""
+            text = f"S{message.src} → S{message.dst} {kind}{face}"
         elif isinstance(what, RequestFlight):
             text = f"{end_text(what.src)} → {end_text(what.dst)} {what.kind}"
         else:

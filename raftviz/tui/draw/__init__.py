@@ -1,1 +1,1 @@
-"""What is drawing done with: cells, shapes and colours?"""
+"""Which primitives do panels draw with? The canvas, geometry, layout and colours."""

@@ -1,8 +1,7 @@
-"""A grid of character cells with braille dots beneath: the one way onto this screen.
+"""A grid of character cells that also holds braille dots. All panels draw on one.
 
-Everything the panels show is drawn with a ``Canvas``, so its ``text`` is the one gate that
-foreign text must pass: it goes through ``raft.printable`` there and nothing ever parses it.
-A canvas tells which of its cells look different than in the picture before: only these are sent.
+``Canvas.text`` passes all text through ``raft.printable`` and never parses markup, so untrusted
+text is safe to draw. ``Canvas.changes`` compares two frames, so that only changed cells are sent.
 """
 
 from __future__ import annotations
@@ -23,7 +22,7 @@ from raft.printable import printable
 _BRAILLE = [chr(0x2800 + mask) for mask in range(256)]
 """The character for each set of dots."""
 _MASKS = {" ": 0} | {char: mask for mask, char in enumerate(_BRAILLE)}
-"""The dots of each character that more can be added to."""
+"""The dot mask of each character to which dots can be added."""
 _DOT = ((0x01, 0x08), (0x02, 0x10), (0x04, 0x20), (0x40, 0x80))
 """The bit of the dot at [y][x] of a braille character, two wide and four high."""
 
@@ -33,7 +32,7 @@ Dots = Sequence[tuple[int, int, int]]
 
 
 class Span(NamedTuple):
-    """Cells of one style beside each other, of which the first is at (x, y)."""
+    """Adjacent cells of one style, starting at (x, y)."""
 
     x: int
     y: int
@@ -43,9 +42,9 @@ class Span(NamedTuple):
 
 @lru_cache(maxsize=8192)
 def glyphs(text: str) -> tuple[tuple[str, int], ...]:
-    """Split text into what stands in one place, with its width in cells (1 or 2).
+    """Split text into glyphs, each with its width in cells (1 or 2).
 
-    Marks of width zero stay with the character they sit on, or else get a blank to sit on.
+    A zero-width mark joins the preceding character, or a blank if there is none.
     """
     parts: list[tuple[str, int]] = []
     for character in printable(text):
@@ -83,31 +82,31 @@ def clip(text: str, width: int) -> str:
 
 @lru_cache(maxsize=8192)
 def _cells(text: str) -> tuple[str, ...]:
-    """Return what stands in each cell of a text: nothing in the second one of a wide character."""
+    """Return the content of each cell. The second cell of a wide character is empty."""
     if text.isascii() and text.isprintable():
         return tuple(text)
     return tuple(cell for glyph, width in glyphs(text) for cell in (glyph, "")[:width])
 
 
 def _inside(cells: tuple[str, ...], x: int, width: int) -> tuple[int, tuple[str, ...]]:
-    """Return which whole characters of cells from ``x`` on lie in a row, and where they begin."""
+    """Clip cells that start at ``x`` to a row, keeping whole characters. Also return the new x."""
     first, last = max(-x, 0), max(width - x, 0)
     first += cells[first : first + 1] == ("",)
     last -= cells[last : last + 1] == ("",)
     return x + first, cells[first:last]
 
 
-def dots_at(places: Iterable[tuple[int, int]]) -> Dots:
-    """Return braille dots by their cells; (x, y) counts dots, two a cell across and four down."""
+def dots_at(points: Iterable[tuple[int, int]]) -> Dots:
+    """Group dots by cell. Coordinates are in dots: two per column and four per row."""
     masks: dict[tuple[int, int], int] = {}
-    for x, y in places:
+    for x, y in points:
         cell = x >> 1, y >> 2
         masks[cell] = masks.get(cell, 0) | _DOT[y & 3][x & 1]
     return [(*cell, mask) for cell, mask in masks.items()]
 
 
 class Canvas:
-    """Cells of one character and one style each. Whatever lies outside is not drawn."""
+    """Cells of one character and one style each. Drawing outside the canvas is clipped."""
 
     __slots__ = ("ground", "height", "rows", "width")
 
@@ -118,7 +117,7 @@ class Canvas:
         self.rows: list[Row] = [([" "] * width, [ground] * width) for _ in range(height)]
 
     def copy(self) -> Canvas:
-        """Return a canvas with the same cells, for drawing over a layer that stays."""
+        """Return an independent copy, for drawing over a cached layer."""
         twin = object.__new__(Canvas)
         twin.width, twin.height, twin.ground = self.width, self.height, self.ground
         twin.rows = [(chars[:], styles[:]) for chars, styles in self.rows]
@@ -163,20 +162,20 @@ class Canvas:
                     styles[column] = style
 
     def fade(self, ink: Style, filled: Style) -> None:
-        """Take the colours away: ``filled`` is for cells that have a ground of their own."""
+        """Remove the colours. Cells with their own background get ``filled``, the rest ``ink``."""
         for _, styles in self.rows:
             styles[:] = [ink if s.bgcolor == self.ground.bgcolor else filled for s in styles]
 
     def paint(self, y: int, start: int, end: int, style: Style) -> None:
-        """Give one style to the cells of row ``y`` from ``start`` to before ``end``."""
+        """Set the style of the cells ``start:end`` of row ``y``."""
         self.rows[y][1][start:end] = [style] * (end - start)
 
     def read(self, y: int, start: int, end: int) -> str:
-        """Return what stands in the cells of row ``y`` from ``start`` to before ``end``."""
+        """Return the text in the cells ``start:end`` of row ``y``."""
         return "".join(self.rows[y][0][start:end])
 
     def is_free(self, x: int, y: int, width: int) -> bool:
-        """Tell whether these cells lie inside and hold no text (lines may run through them)."""
+        """Return whether the cells are on the canvas and hold no text. Dots do not count."""
         if not (0 <= y < self.height and x >= 0 and x + width <= self.width):
             return False
         return all(char in _MASKS for char in self.rows[y][0][x : x + width])
@@ -206,15 +205,15 @@ class Canvas:
 def _changes(y: int, row: Row, old: Row) -> Iterator[Span]:
     """Find the cells of a row that differ.
 
-    Equal styles are one object, except those of an earlier theme: then more is sent, not less.
+    Styles are compared by identity. After a theme change that may overreport, which is harmless.
     """
     chars, styles = row
     start = end = 0
-    was, wore = old
-    differs = map(or_, map(ne, chars, was), map(is_not, styles, wore))
-    for x in compress(count(), differs):  # few do, and the others cost no line of Python
+    old_chars, old_styles = old
+    differs = map(or_, map(ne, chars, old_chars), map(is_not, styles, old_styles))
+    for x in compress(count(), differs):  # skips the equal cells at C speed
         char, style = chars[x], styles[x]
-        if char == was[x] and _is_alike(char, style, wore[x]):
+        if char == old_chars[x] and _is_alike(char, style, old_styles[x]):
             continue
         if not char:
             continue  # the second half of a wide character comes with the first
@@ -228,5 +227,5 @@ def _changes(y: int, row: Row, old: Row) -> Iterator[Span]:
 
 
 def _is_alike(char: str, one: Style, other: Style) -> bool:
-    """Tell whether a character looks the same in both styles: nobody sees the ink of a blank."""
+    """Return whether a character looks the same in both styles. A blank shows only background."""
     return one is other or (char == " " and one.bgcolor == other.bgcolor)

@@ -1,4 +1,4 @@
-"""Where servers stand and how messages travel between them: arithmetic in braille dots.
+"""The positions of servers and the paths of messages, measured in braille dots.
 
 A character cell is two dots wide and four high, which makes dots about square, so circles
 look round. Angles run clockwise from the top, as on a clock.
@@ -16,7 +16,7 @@ DOTS_X, DOTS_Y = 2, 4
 LANE = 3.0
 """Messages keep to the right of their link by this many dots, as on a road."""
 CARD_WIDTH, CARD_ROWS = 10, 2
-"""Cells of a server where there is no room for circles, only for two lines of text."""
+"""The size of a card: the two lines of text that replace a circle when space is short."""
 
 Box = tuple[int, int, int, int]
 """(left, top, width, height) in cells."""
@@ -24,7 +24,7 @@ Box = tuple[int, int, int, int]
 
 @value
 class Point:
-    """A place, in dots."""
+    """A position, in dots."""
 
     x: float
     y: float
@@ -40,33 +40,33 @@ class Point:
 
 
 @value
-class Seating:
-    """Servers on an ellipse, each a circle ``rows`` cells high (or two lines of text)."""
+class RingLayout:
+    """Servers on an ellipse. Each is a circle ``rows`` cells high, or a card."""
 
     centres: tuple[Point, ...]
     rows: int
     _paths: dict[tuple[int, int, float], tuple[Point, Point]] = field(
         default_factory=dict, compare=False, repr=False
     )
-    """Those that were asked for: every message takes one, in every picture."""
+    """The cache of ``path``, which is called for every message in every frame."""
 
     @property
     def is_round(self) -> bool:
-        """Whether servers are circles, not two lines of text."""
+        """Whether servers are drawn as circles rather than cards."""
         return self.rows > CARD_ROWS
 
     @property
     def shortest_link(self) -> float:
         """The length of the shortest link, in dots."""
-        places = range(len(self.centres))
+        slots = range(len(self.centres))
         return min(
-            (math.dist(*map(_xy, self.path(i, j))) for i in places for j in places if i < j),
+            (math.dist(*map(_xy, self.path(i, j))) for i in slots for j in slots if i < j),
             default=math.inf,
         )
 
     @property
     def columns(self) -> int:
-        """A circle's width in cells."""
+        """A server's width in cells."""
         return self.rows * 2 if self.is_round else CARD_WIDTH
 
     @property
@@ -74,34 +74,34 @@ class Seating:
         """A circle's radius in dots."""
         return self.rows * DOTS_Y / 2
 
-    def box(self, place: int) -> Box:
-        """Return (left, top, width, height) in cells of the server at ``place``."""
-        centre = self.centres[place]
+    def box(self, slot: int) -> Box:
+        """Return the bounding box of the server in a slot."""
+        centre = self.centres[slot]
         left = round(centre.x / DOTS_X - self.columns / 2)
         top = round(centre.y / DOTS_Y - self.rows / 2)
         return left, top, self.columns, self.rows
 
     def at(self, column: int, row: int) -> int | None:
-        """Return the place of the server drawn at a cell, None when there is none."""
-        for place in range(len(self.centres)):
-            left, top, width, height = self.box(place)
+        """Return the slot of the server whose box contains a cell, or None."""
+        for slot in range(len(self.centres)):
+            left, top, width, height = self.box(slot)
             if left <= column < left + width and top <= row < top + height:
-                return place
+                return slot
         return None
 
     def covers(self, column: int, row: int) -> bool:
-        """Tell whether a server is drawn at a cell: of a circle's box, only the circle."""
-        place = self.at(column, row)
-        if place is None or not self.is_round:
-            return place is not None
-        left, top, _, height = self.box(place)
+        """Return whether a server covers a cell. The corners of a circle's box do not count."""
+        slot = self.at(column, row)
+        if slot is None or not self.is_round:
+            return slot is not None
+        left, top, _, height = self.box(slot)
         first, end = disc(height)[row - top]
         return first <= column - left < end
 
     def path(self, src: int, dst: int, lane: float = 0.0) -> tuple[Point, Point]:
-        """Return where the way from one server to another leaves the first and meets the other.
+        """Return the start and the end of the path between two servers' edges.
 
-        ``lane`` shifts it to the traveller's right, in dots.
+        ``lane`` shifts the path to the right of the direction of travel, in dots.
         """
         way = src, dst, lane
         if way not in self._paths:
@@ -135,25 +135,25 @@ def _xy(point: Point) -> tuple[float, float]:
 
 
 SIZES = (11, 9, 7, 5)
-"""Heights of a server's circle in cells: the largest that fits is taken."""
+"""Heights of a server's circle in cells. The largest that fits is used."""
 SHAPES = ((1.25, 1.0), (1.6, 1.0), (2.0, 1.0), (2.8, 1.3), (4.0, 1.6), (6.0, 1.6))
-"""How much wider than high the ring may be, and how far it is drawn in above and below; the
-roundest is taken in which all links can be seen."""
-CLEAR, HARDLY = 30.0, 12.0
-"""Dots of the shortest link: so long is good, and shorter than the other is too short."""
+"""Ring shapes: the greatest ratio of width to height, and an exponent that narrows the top and
+the bottom. The roundest shape whose links are all long enough is used."""
+GOOD_LINK, MIN_LINK = 30.0, 12.0
+"""The preferred and the minimum length of the shortest link, in dots."""
 
 
 @lru_cache(maxsize=32)
-def ring(count: int, width: int, height: int) -> Seating:
+def ring(count: int, width: int, height: int) -> RingLayout:
     """Place ``count`` servers in ``width`` × ``height`` cells, as large as they fit."""
     for rows in SIZES:
         rings = [_ring(count, width, height, rows, *shape) for shape in SHAPES]
         fitting = [one for one in rings if _fits(one, width, height)]
         if fitting:
-            clear = (one for one in fitting if one.shortest_link >= CLEAR)
+            clear = (one for one in fitting if one.shortest_link >= GOOD_LINK)
             best = max(fitting, key=lambda one: one.shortest_link)
             found = next(clear, best)
-            if found.shortest_link >= HARDLY:
+            if found.shortest_link >= MIN_LINK:
                 return found
     cards = (
         _ring(count, width, height, rows, SHAPES[-1][0], pull)
@@ -164,17 +164,17 @@ def ring(count: int, width: int, height: int) -> Seating:
     return next((one for one in cards if _fits(one, width, height)), last)
 
 
-def _ring(count: int, width: int, height: int, rows: int, shape: float, pull: float) -> Seating:
+def _ring(count: int, width: int, height: int, rows: int, shape: float, pull: float) -> RingLayout:
     columns = rows * 2 if rows > CARD_ROWS else CARD_WIDTH
     radius_y = max((height - rows) / 2, 0) * DOTS_Y
     radius_x = min(max((width - columns - 1) / 2, 0) * DOTS_X, radius_y * shape)
-    angles = [2 * math.pi * place / count for place in range(count)]
+    angles = [2 * math.pi * slot / count for slot in range(count)]
     deepest = max(1 - math.cos(angle) for angle in angles)
-    # A ring of an odd number does not reach the bottom of its circle: stretch it until it does.
+    # With an odd count no server is at the bottom, so stretch the ring to use the full height.
     stretch = 2 / deepest if count > 1 else 0.0
     middle = width * DOTS_X / 2
     top = rows * DOTS_Y / 2 if count > 1 else height * DOTS_Y / 2
-    return Seating(
+    return RingLayout(
         tuple(
             Point(
                 middle + radius_x * math.copysign(abs(math.sin(angle)) ** pull, math.sin(angle)),
@@ -186,15 +186,15 @@ def _ring(count: int, width: int, height: int, rows: int, shape: float, pull: fl
     )
 
 
-def _fits(ring: Seating, width: int, height: int) -> bool:
+def _fits(ring: RingLayout, width: int, height: int) -> bool:
     if ring.rows > height or ring.columns > width:
         return False
-    boxes = [ring.box(place) for place in range(len(ring.centres))]
+    boxes = [ring.box(slot) for slot in range(len(ring.centres))]
     return all(not _too_close(one, two) for i, one in enumerate(boxes) for two in boxes[i + 1 :])
 
 
 def _too_close(one: Box, two: Box) -> bool:
-    """Tell whether two boxes come closer than a message needs to be seen between them."""
+    """Return whether two boxes leave too little space for a message between them."""
     (x1, y1, w1, h1), (x2, y2, w2, h2) = one, two
     margin_x, margin_y = (6, 1) if h1 > SIZES[-1] else (2, 0) if h1 > CARD_ROWS else (0, 0)
     return (
@@ -207,7 +207,7 @@ def _too_close(one: Box, two: Box) -> bool:
 
 @value
 class Arc:
-    """One cell of a circle: the dots in it and the angle at which it lies (0 … 1 of a turn)."""
+    """One cell of a circle: its dots, and its angle as a fraction of a turn."""
 
     column: int
     row: int
@@ -217,7 +217,7 @@ class Arc:
 
 @lru_cache(maxsize=64)
 def circle(rows: int, inset: float, thickness: float) -> tuple[Arc, ...]:
-    """Return the cells of a circle: its height in ``rows``, the others in dots."""
+    """Return the cells of a circle ``rows`` cells high. The other arguments are in dots."""
     size = rows * DOTS_Y
     middle = (size - 1) / 2
     outer = size / 2 - inset
@@ -237,7 +237,7 @@ def circle(rows: int, inset: float, thickness: float) -> tuple[Arc, ...]:
 
 @lru_cache(maxsize=16)
 def disc(rows: int) -> tuple[tuple[int, int], ...]:
-    """Return which cells, from first to before last, a filled circle covers in each row."""
+    """Return the half-open range of columns that a filled circle covers in each row."""
     columns: dict[int, list[int]] = {}
     for arc in circle(rows, 0, rows * DOTS_Y):
         columns.setdefault(arc.row, []).append(arc.column)

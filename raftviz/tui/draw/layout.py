@@ -1,7 +1,7 @@
-"""Which panel stands where at which size: one pure function.
+"""Computes the region of each panel from the terminal's size.
 
-Wide terminals show everything. Smaller ones keep the cluster and give the rest of the room to
-one panel at a time, which the user switches; a lesson always stays beside the cluster.
+Wide terminals show every panel. Smaller ones keep the cluster and give the remaining space to one
+tab at a time. A lesson stays beside the cluster if the width allows.
 """
 
 from __future__ import annotations
@@ -11,59 +11,58 @@ from textual.geometry import Region
 from raft.core.value import value
 
 TABS = ("lesson", "logs", "feed", "server")
-"""The panels that take turns where there is no room for all."""
+"""The panels that share one region when they do not all fit."""
 WHY = "why"
-"""The panel that has its place in the others' stead while somebody asks why."""
+"""The panel that explains decisions. While open, it replaces another panel."""
 DIAGRAM = "diagram"
-"""The panel that has the place of the cluster while one looks at its messages over time, and on a
-small terminal all of the room."""
+"""The message diagram. It replaces the cluster and, on a small terminal, the tabs too."""
 WHY_ROWS = 12
-"""Rows in which a broken rule and the right one have room, one below the other."""
+"""The rows needed to show a broken rule above the correct one."""
 MIN_WIDTH, MIN_HEIGHT = 40, 12
 WIDE, HIGH = 120, 34
-BESIDE = 72
-"""From this width on a lesson stands beside the cluster; below it takes turns with the rest."""
-MANY, SOME = 40, 20
-"""Rows from which on one is for the timeline alone: always, and while the past is shown."""
-BOTH = 100
-"""From this width on a class sees cluster and logs side by side."""
-LEAST_CLUSTER = 8
-"""Rows in which five servers can still be told apart, with the messages between them."""
+LESSON_BESIDE_WIDTH = 72
+"""The minimum width for a lesson beside the cluster. Below it, the lesson is a tab."""
+TIMELINE_HEIGHT, PAST_TIMELINE_HEIGHT = 40, 20
+"""The minimum heights at which the timeline gets its own row: always, and in the past."""
+SIDE_BY_SIDE_WIDTH = 100
+"""The minimum width at which class mode shows cluster and logs side by side."""
+MIN_CLUSTER_ROWS = 8
+"""The fewest rows in which five servers and their messages are distinguishable."""
 SERVER_ROWS, FEED_ROWS, TALL = 8, 7, 30
 
 
 @value
 class Arrangement:
-    """Where each visible panel stands; with ``framed`` they have a border all around."""
+    """The region of each visible panel. If ``framed``, panels have a border on all sides."""
 
     regions: dict[str, Region]
     framed: bool
 
 
-def turns(width: int, lesson: bool, *, in_class: bool = False) -> tuple[str, ...]:
-    """Return the panels that take turns on a narrow terminal, the first one first.
+def tabs(width: int, lesson: bool, *, in_class: bool = False) -> tuple[str, ...]:
+    """Return the tabs of a narrow terminal, starting with the default.
 
-    In a class the cluster's turn means that nothing stands beside it.
+    In class mode, the tab "cluster" shows the cluster with nothing beside it.
     """
     if in_class:
-        return ("logs", "cluster") if width >= BOTH else ("cluster", "logs")
-    return TABS if lesson and width < BESIDE else TABS[1:]
+        return ("logs", "cluster") if width >= SIDE_BY_SIDE_WIDTH else ("cluster", "logs")
+    return TABS if lesson and width < LESSON_BESIDE_WIDTH else TABS[1:]
 
 
 def arrange(
     width: int, height: int, tab: str, lesson: bool, servers: int, *, past: bool = False
 ) -> Arrangement | None:
-    """Arrange the panels on a terminal of this size; None when it is too small for any.
+    """Arrange the panels for a terminal of this size. Return None if it is too small.
 
-    ``tab`` is whose turn it is: one of ``TABS``, ``WHY`` or ``DIAGRAM``. ``servers`` is how
-    many rows the logs need. The timeline has a row of its own where there is room, else it takes
-    that of the status while the ``past`` is shown.
+    ``tab`` is the active tab: one of ``TABS``, ``WHY`` or ``DIAGRAM``. ``servers`` determines the
+    height of the logs. If the timeline has no row of its own, it replaces the status line while
+    the ``past`` is shown.
     """
     if width < MIN_WIDTH or height < MIN_HEIGHT:
         return None
     wide = width >= WIDE and height >= HIGH
     head = 2 if wide else 1
-    has_timeline = height >= (SOME if past else MANY)
+    has_timeline = height >= (PAST_TIMELINE_HEIGHT if past else TIMELINE_HEIGHT)
     foot = 3 if has_timeline else 2
     regions = {
         "header": Region(0, 0, width, head),
@@ -83,20 +82,20 @@ def arrange(
             regions[DIAGRAM] = regions.pop("cluster")
     else:
         regions |= _narrow(body, tab, lesson, servers)
-        if tab != DIAGRAM:  # There it stands in the place of the cluster's border.
+        if tab != DIAGRAM:  # the caption replaces the cluster's top border
             regions["caption"], regions["cluster"] = regions["cluster"].split_horizontal(1)
     return Arrangement(regions, framed=wide)
 
 
 def arrange_class(width: int, height: int, tab: str, *, past: bool = False) -> Arrangement | None:
-    """Arrange the few panels that a whole class sees: cluster and logs above a lesson.
+    """Arrange the panels for class mode: cluster and logs above the lesson.
 
-    Where there is no room for both of them they take turns.
+    If cluster and logs do not fit side by side, they are tabs.
     """
     if width < MIN_WIDTH or height < MIN_HEIGHT:
         return None
     body = Region(0, 1, width, height - 3)
-    above, lesson = body.split_horizontal(max(LEAST_CLUSTER + 2, body.height * 9 // 20))
+    above, lesson = body.split_horizontal(max(MIN_CLUSTER_ROWS + 2, body.height * 9 // 20))
     caption, cluster = above.split_horizontal(1)
     regions = {
         "header": Region(0, 0, width, 1),
@@ -107,9 +106,9 @@ def arrange_class(width: int, height: int, tab: str, *, past: bool = False) -> A
     }
     if past:
         regions["timeline"] = Region(0, height - 1, width, 1)
-    order = turns(width, True, in_class=True)
+    order = tabs(width, True, in_class=True)
     shown = tab if tab in (*order, WHY, DIAGRAM) else order[0]
-    if shown != "cluster" and width >= BOTH and shown != DIAGRAM:
+    if shown != "cluster" and width >= SIDE_BY_SIDE_WIDTH and shown != DIAGRAM:
         regions["cluster"], regions[shown] = cluster.split_vertical(width * 11 // 20)
     elif shown != "cluster":
         regions[shown] = regions.pop("cluster")
@@ -126,8 +125,8 @@ def _wide(body: Region, why: bool, lesson: bool, servers: int) -> dict[str, Regi
         return {"cluster": cluster, WHY if why else "feed": feed, "lesson": text, "logs": logs}
     logs, rest = right.split_horizontal(logs_height)
     if why:
-        asked, feed = rest.split_horizontal(min(WHY_ROWS + 4, rest.height - FEED_ROWS))
-        return {"cluster": left, "logs": logs, WHY: asked, "feed": feed}
+        explanation, feed = rest.split_horizontal(min(WHY_ROWS + 4, rest.height - FEED_ROWS))
+        return {"cluster": left, "logs": logs, WHY: explanation, "feed": feed}
     rows = min(SERVER_ROWS + servers, rest.height - FEED_ROWS)
     server, feed = rest.split_horizontal(rows)
     return {"cluster": left, "logs": logs, "server": server, "feed": feed}
@@ -135,7 +134,7 @@ def _wide(body: Region, why: bool, lesson: bool, servers: int) -> dict[str, Regi
 
 def _narrow(body: Region, tab: str, lesson: bool, servers: int) -> dict[str, Region]:
     regions = {}
-    order = turns(body.width, lesson)
+    order = tabs(body.width, lesson)
     if lesson and "lesson" not in order:
         body, regions["lesson"] = body.split_vertical(body.width - max(36, body.width * 2 // 5))
     if tab == DIAGRAM:
@@ -145,8 +144,8 @@ def _narrow(body: Region, tab: str, lesson: bool, servers: int) -> dict[str, Reg
         rows = max(rows, body.height * 2 // 5)
     shown = tab if tab in (*order, WHY) else order[0]
     if shown == WHY:
-        rows = max(rows, body.height // 2, min(WHY_ROWS, body.height - LEAST_CLUSTER))
+        rows = max(rows, body.height // 2, min(WHY_ROWS, body.height - MIN_CLUSTER_ROWS))
     if shown == "lesson":
-        rows = max(rows, body.height - max(LEAST_CLUSTER, body.height * 2 // 5))
+        rows = max(rows, body.height - max(MIN_CLUSTER_ROWS, body.height * 2 // 5))
     regions["cluster"], regions[shown] = body.split_horizontal(body.height - rows)
     return regions

@@ -1,10 +1,10 @@
 """Colours: a dark and a light theme, and the styles that the panels draw with.
 
-The colours of terms derive from Okabe and Ito's palette, which people with any kind of colour
-blindness can tell apart; each theme has its own set, because those that shine on black vanish
-on white. Every colour that carries text has a contrast of at least 4.5 on its background
-(a test computes it). Colour never stands alone: roles have shapes and words, terms have
-numbers, messages have glyphs.
+The term colours derive from Okabe and Ito's palette, which stays distinguishable with any kind of
+colour blindness. Each theme has its own set, because colours that are bright on black vanish on
+white. Every text colour has a contrast ratio of at least 4.5 against its background, which a test
+checks. Colour is never the only cue: roles have shapes and names, terms have numbers, and messages
+have glyphs.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from textual.theme import Theme
 
 TERM_COLOURS = 6
 TINT = 0.35
-"""How much of a term's colour is in the ground of what is not committed."""
+"""The share of the term's colour in the background of an uncommitted entry."""
 
 DARK = Theme(
     name="raftviz-dark",
@@ -96,16 +96,16 @@ def _named(theme: Theme) -> dict[str, str]:
 
 @dataclass(frozen=True)
 class Palette:
-    """The styles of one theme. Made once when the theme changes; every style is one object.
+    """The styles of one theme.
 
-    That matters: a canvas row becomes segments by comparing styles by identity.
+    Each style is created once and cached, because a canvas compares styles by identity.
     """
 
     variables: Mapping[str, str]
 
     @classmethod
     def of(cls, theme: Theme) -> Palette:
-        """Return a theme's styles; what a foreign theme does not say comes from ours."""
+        """Return a theme's palette. Colours that the theme lacks come from raftviz's own."""
         ours = DARK if theme.dark else LIGHT
         return cls({**_named(ours), **ours.variables, **_named(theme), **theme.variables})
 
@@ -120,12 +120,12 @@ class Palette:
 
     @cached_property
     def strong(self) -> Style:
-        """What matters most."""
+        """Emphasized text."""
         return self._ink("foreground", bold=True)
 
     @cached_property
     def marked(self) -> Style:
-        """Text that the mouse has marked."""
+        """Text selected with the mouse."""
         return self._ink("background", on="foreground")
 
     @cached_property
@@ -135,7 +135,7 @@ class Palette:
 
     @cached_property
     def faint(self) -> Style:
-        """Remarks one may overlook."""
+        """Secondary remarks."""
         return self._ink("rv-faint")
 
     @cached_property
@@ -155,17 +155,17 @@ class Palette:
 
     @cached_property
     def good(self) -> Style:
-        """Yes: granted, stored, holds."""
+        """Success: granted, stored, holds."""
         return self._ink("success")
 
     @cached_property
     def bad(self) -> Style:
-        """No: refused, lost, dead, violated."""
+        """Failure: refused, lost, dead, violated."""
         return self._ink("error")
 
     @cached_property
     def bad_bold(self) -> Style:
-        """A no that a whole room must see."""
+        """A failure that must stand out."""
         return self._ink("error", bold=True)
 
     @cached_property
@@ -175,32 +175,32 @@ class Palette:
 
     @cached_property
     def frozen(self) -> Style:
-        """Time stands still."""
+        """Frozen time."""
         return self._ink("rv-frozen")
 
     @cached_property
     def fill_good(self) -> Style:
-        """A filled shape that says yes."""
+        """A badge for success."""
         return self._ink("rv-ink", bold=True, on="success")
 
     @cached_property
     def fill_bad(self) -> Style:
-        """A filled shape that says no."""
+        """A badge for failure."""
         return self._ink("rv-ink", bold=True, on="error")
 
     @cached_property
     def fill_ask(self) -> Style:
-        """A filled shape that asks."""
+        """A badge for a request."""
         return self._ink("rv-ink", bold=True, on="foreground")
 
     @cached_property
     def fill_frozen(self) -> Style:
-        """A filled shape: time stands still."""
+        """A badge for frozen time."""
         return self._ink("rv-ink", bold=True, on="rv-frozen")
 
     @cached_property
     def fill_accent(self) -> Style:
-        """A filled shape: time runs."""
+        """A badge for running time."""
         return self._ink("rv-ink", bold=True, on="primary")
 
     @cached_property
@@ -210,17 +210,17 @@ class Palette:
 
     @cached_property
     def fill_faint(self) -> Style:
-        """What was so once, on a raised surface."""
+        """Dimmed text on a raised surface."""
         return self._ink("rv-dim", on="panel")
 
     @cached_property
     def panel_good(self) -> Style:
-        """A yes on a raised surface."""
+        """Success on a raised surface."""
         return self._ink("success", bold=True, on="panel")
 
     @cached_property
     def fill_error(self) -> Style:
-        """A mistake on a raised surface."""
+        """An error on a raised surface."""
         return self._ink("error", on="panel")
 
     @cached_property
@@ -246,7 +246,7 @@ class Palette:
         return tuple(self._tinted(f"rv-term-{n + 1}") for n in range(TERM_COLOURS))
 
     def _tinted(self, name: str) -> tuple[Style, Style]:
-        """Return strong text, and something in the colour itself, on a ground with a tint of it."""
+        """Return the styles of bold text and of the colour itself, on a tint of that colour."""
         ground = Color.from_rgb(
             *blend_rgb(
                 Color.parse(self.variables["background"]).get_truecolor(),
@@ -268,9 +268,9 @@ class Palette:
         return self._filled_terms[(term - 1) % TERM_COLOURS] if term else self.fill_panel
 
     def open_text(self, term: int) -> Style:
-        """Return the style of text on what may still vanish, a surface with a tint of the term."""
+        """Return the style of an uncommitted entry's text, on a tint of the term's colour."""
         return self._open_terms[(term - 1) % TERM_COLOURS][0] if term else self.fill_panel
 
     def open_term(self, term: int) -> Style:
-        """Return the style of the edge of such a surface, in the term's colour."""
+        """Return the style of an uncommitted entry's edge."""
         return self._open_terms[(term - 1) % TERM_COLOURS][1] if term else self.fill_panel

@@ -1,4 +1,4 @@
-"""How often to draw, and how fast time really runs: as well as the machine can."""
+"""Adapts the frame rate to the CPU load, and measures the actual rate of simulated time."""
 
 from __future__ import annotations
 
@@ -9,39 +9,39 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 TICK = 1 / 30
-"""Seconds between two moments at which a picture may be drawn."""
+"""Seconds between ticks. At most one frame is drawn per tick."""
 AWAKE, DOZE = 30, 0.25
-"""After this many ticks in which nothing happened, ticks are this many seconds apart."""
+"""After ``AWAKE`` idle ticks, ticks are ``DOZE`` seconds apart."""
 SLOWEST = 8
-"""Ticks from one picture to the next, at most."""
+"""The most ticks between two frames."""
 BUSY = 0.5
-"""The share of one core above which to draw less often ..."""
+"""Above this share of one core, the frame rate falls."""
 IDLE = 0.6
-"""... and the part of that share below which to draw more often."""
+"""Below this fraction of ``BUSY``, the frame rate rises."""
 WINDOW = 1.0
 NEARLY = 0.8
-"""Of the rate that was asked for: what is reached is told when it is less."""
+"""The measured rate is shown when it is below this fraction of the requested rate."""
 SWEEPS = 9000
-"""Looks at new objects before one at all of them: five minutes of a picture that moves."""
+"""Young collections between two full ones: about five minutes of animation."""
 
 
 def sweep() -> None:
-    """Look for garbage among the objects that are new since the last tick.
+    """Collect the young generations of garbage. Call this once per tick.
 
-    Python would wait until there are many, and keys would wait for it. To look at all objects takes
-    a tenth of a second in a busy cluster, and hardly finds any: that is done seldom.
+    Left alone, Python collects in large batches that delay keys. A full collection takes a tenth
+    of a second with a busy cluster and finds little, so it runs rarely.
     """
     gc.collect(2 if gc.get_count()[2] >= SWEEPS else 1)
 
 
 @dataclass(slots=True)
 class FrameRate:
-    """Decides which ticks bring a picture, by what this process cost in the last second."""
+    """Decides which ticks draw a frame, from the CPU time used in the last second."""
 
     clock: Callable[[], float] = time.monotonic
     cost: Callable[[], float] = time.process_time
     every: int = 1
-    """Ticks from one picture to the next."""
+    """Ticks from one frame to the next."""
     busy: float = BUSY
     _ticks: int = 0
     _since: float = field(init=False)
@@ -53,7 +53,7 @@ class FrameRate:
     def tick(self, *, covered: bool = False) -> bool:
         """Count a tick; return whether to draw now.
 
-        A picture that is ``covered`` moves as seldom as it may: all eyes are on what lies over it.
+        A screen that is ``covered`` by a dialog is drawn at the lowest rate.
         """
         now = self.clock()
         if now - self._since >= WINDOW:
@@ -70,27 +70,27 @@ class FrameRate:
 
 @dataclass(slots=True)
 class ReachedRate:
-    """How much faster than real time a laboratory's time has run, measured once a second."""
+    """Measures, once a second, how fast a lab's time runs relative to real time."""
 
     clock: Callable[[], float] = time.monotonic
-    _asked: float = 0.0
-    _machine: float = 0.0
+    _requested: float = 0.0
+    _lab_time: float = 0.0
     _since: float = 0.0
     _reached: float | None = None
 
-    def measure(self, asked: float, machine: float) -> float | None:
-        """Return it, to two digits, for a machine whose clock shows this.
+    def measure(self, requested: float, lab_time: float) -> float | None:
+        """Return the rate to two significant digits. ``lab_time`` is the lab's current clock.
 
-        None if it is about what was ``asked`` for, or not known yet.
+        Return None if the rate is close to the ``requested`` one, or not yet known.
         """
         now = self.clock()
-        if asked != self._asked:
-            self._asked, self._reached = asked, None
+        if requested != self._requested:
+            self._requested, self._reached = requested, None
         elif now - self._since < WINDOW:
             return self._reached
         else:
-            reached = (machine - self._machine) / (now - self._since)
-            is_worth_telling = asked == math.inf or 0 <= reached < NEARLY * asked
-            self._reached = float(f"{reached:.2g}") if is_worth_telling else None
-        self._machine, self._since = machine, now
+            reached = (lab_time - self._lab_time) / (now - self._since)
+            is_notable = requested == math.inf or 0 <= reached < NEARLY * requested
+            self._reached = float(f"{reached:.2g}") if is_notable else None
+        self._lab_time, self._since = lab_time, now
         return self._reached

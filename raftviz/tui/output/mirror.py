@@ -1,7 +1,7 @@
-"""The screen once more, as a grid of cells: for those who see it from afar.
+"""A copy of the screen as a grid of cells, for the guests of a shared screen.
 
-It is told what goes to the terminal, so nothing is drawn for it. What it returns is JSON, which the
-page of ``raftviz.share`` paints.
+The mirror receives the same updates as the terminal, so nothing is drawn twice. It produces JSON
+frames, which the page in ``raftviz.share`` paints.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from rich.style import Style
 
 from raftviz.tui.draw.canvas import Canvas, Span, glyphs
 
-MANY = 4096
-"""Styles that are known again without a look at their colours."""
+MAX_STYLES = 4096
+"""The size at which the cache of canonical styles is cleared."""
 
 Look = tuple[str, str, int]
-"""Ink and ground, as CSS names colours, and what else: 1 is bold, 2 italic, 4 underlined."""
+"""Foreground and background as CSS colours, and flags: 1 is bold, 2 italic, 4 underlined."""
 
 
 class Part(NamedTuple):
-    """A panel and its place, for screens on which the whole picture is too small."""
+    """A panel's name and region, so that a small screen can show one panel at a time."""
 
     name: str
     x: int
@@ -35,7 +35,7 @@ class Part(NamedTuple):
 
 
 class Mirror:
-    """Tells the whole picture, or what has changed since the last one. ``ground`` is a blank's."""
+    """Encodes the screen as whole frames or as differences. ``ground`` is the style of a blank."""
 
     def __init__(self, width: int, height: int, ground: Style) -> None:
         self._now = Canvas(width, height, ground)
@@ -43,33 +43,35 @@ class Mirror:
         self._parts: tuple[Part, ...] = ()
         self._known: dict[Style, Style] = {}
         self._by_look: dict[Look, Style] = {}
-        """One style for each look: a canvas tells styles apart by identity."""
+        """The canonical style of each look. A canvas compares styles by identity."""
         self._numbers: dict[Style, int] = {}
-        """Their places among the looks that are told."""
-        self._told = 0
-        """How many of them everybody knows."""
+        """Each style's index in the guests' table of looks."""
+        self._sent = 0
+        """How many looks the guests have received."""
 
     def fits(self, width: int, height: int, ground: Style) -> bool:
-        """Tell whether this is still how the screen is."""
+        """Return whether the screen still has this mirror's size and background."""
         now = self._now
         return (now.width, now.height, now.ground) == (width, height, ground)
 
-    def take(self, update: RenderableType, console: Console) -> None:
-        """Take in what is written to the terminal."""
+    def apply(self, update: RenderableType, console: Console) -> None:
+        """Apply an update that is being written to the terminal."""
         x = y = 0
         for segment in console.render(update):
             for code in segment.control or ():
                 if code[0] is ControlType.CURSOR_MOVE_TO:
                     x, y = int(code[1]), int(code[2])  # type: ignore[misc]
             if not segment.control and segment.text != "\n":
-                style = self._now.ground if segment.style is None else self._alike(segment.style)
+                style = (
+                    self._now.ground if segment.style is None else self._canonical(segment.style)
+                )
                 x = self._now.text(x, y, segment.text, style)
 
-    def _alike(self, style: Style) -> Style:
-        """Return the one style that looks like this."""
+    def _canonical(self, style: Style) -> Style:
+        """Return the canonical style that looks like ``style``."""
         known = self._known.get(style)
         if known is None:
-            if len(self._known) == MANY:
+            if len(self._known) == MAX_STYLES:
                 self._known.clear()
             known = self._by_look.setdefault(self._look(style), style)
             self._known[style] = known
@@ -86,20 +88,20 @@ class Mirror:
         return ink, back, bool(style.bold) + 2 * bool(style.italic) + 4 * bool(style.underline)
 
     def next(self, parts: Iterable[Part]) -> str | None:
-        """Return what has changed since the last call; None: where the panels stand, too.
+        """Return the difference since the last call, or an empty string if nothing changed.
 
-        Then everybody needs the whole picture.
+        Return None if the panels moved: every guest then needs a whole frame.
         """
         before, self._shown = self._shown, self._now.copy()
         last, self._parts = self._parts, tuple(parts)
         runs = self._encode(self._shown.changes(before))
         if last == self._parts and not runs:
             return ""
-        told, self._told = self._told, len(self._numbers)
-        return self._frame(told, runs) if last == self._parts else None
+        sent, self._sent = self._sent, len(self._numbers)
+        return self._frame(sent, runs) if last == self._parts else None
 
     def whole(self) -> str:
-        """Return all of the picture as it was at the last call of ``next``."""
+        """Return the whole frame as of the last call of ``next``."""
         shown = self._shown
         blank = Canvas(shown.width, shown.height, shown.ground)
         runs = self._encode(shown.changes(blank))
@@ -108,7 +110,7 @@ class Mirror:
         return self._frame(0, runs, size=size, ground=ground, parts=self._parts)
 
     def _encode(self, runs: Iterable[Span]) -> list[Any]:
-        """Return x, y, look and text of each run, one after the other."""
+        """Return a flat list with the x, y, look and text of each span."""
         cells: list[Any] = []
         for x, y, text, style in runs:
             cells += x, y, self._numbers.setdefault(style, len(self._numbers)), _cells(text)
@@ -125,7 +127,7 @@ def _css(color: Color | None) -> str:
 
 
 def _cells(text: str) -> str | list[str]:
-    """Return a text with one character for each cell, or else what stands in each of them."""
+    """Return ``text`` itself if each character takes one cell, else a list of its cells."""
     if text.isascii():
         return text
     parts = glyphs(text)

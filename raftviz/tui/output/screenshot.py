@@ -1,4 +1,4 @@
-"""Pictures of the explorer that stay: one moment, as SVG."""
+"""Screenshots of the explorer, as SVG and PNG."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from typing import Any
 from textual.app import App
 
 CELL = 12.2
-"""A cell's width in the picture's units."""
+"""A cell's width in SVG units."""
 FONTS = '"Fira Code", "DejaVu Sans Mono", Menlo, Consolas, monospace'
 PIECE = re.compile(r"[!-~]+|[^!-~\s\xa0]")
 
 
 def save(time: float, svg: str) -> Path:
-    """Write a picture into a new file, which bears the cluster's time. Raises OSError."""
+    """Write a screenshot to a new file named after the simulated time. Raises OSError."""
     stem = f"raftviz-{time:.3f}s"
     names = itertools.chain([stem], (f"{stem}-{number}" for number in itertools.count(2)))
     paths = (Path(f"{name}.svg") for name in names)
@@ -28,10 +28,10 @@ def save(time: float, svg: str) -> Path:
 
 
 def svg_of(app: App[Any]) -> str:
-    """Return what is on the screen. It looks the same everywhere.
+    """Return the screen as an SVG that needs no web font and keeps its columns aligned.
 
-    It names no font that has to be loaded, and text cannot drift: a viewer takes glyphs that its
-    font lacks from another one, with another width, so whatever is not plain gets its own place.
+    An SVG viewer takes missing glyphs from fallback fonts with other widths, so every non-ASCII
+    character is positioned individually.
     """
     svg = re.sub(r"@font-face\s*{[^}]*}", "", app.export_screenshot(title="raftviz"))
     svg = svg.replace("Fira Code, monospace", FONTS)
@@ -51,11 +51,11 @@ def _placed(found: re.Match[str]) -> str:
 
 
 class ScreenshotError(Exception):
-    """The picture cannot be drawn; the message says what to do."""
+    """A screenshot cannot be rendered. The message says what to do."""
 
 
 def png_of(svg: str) -> bytes:
-    """Draw an SVG, which takes about a second. Raises PictureError."""
+    """Render an SVG as PNG, which takes about a second. Raises ScreenshotError."""
     try:
         from resvg_py import svg_to_bytes
     except ImportError:

@@ -1,4 +1,4 @@
-"""The terminal that the explorer is shown on, where the toolkit's own driver does not suffice."""
+"""The terminal driver: Textual's, plus handling of hang-ups, stalls, encodings and Ctrl-Z."""
 
 from __future__ import annotations
 
@@ -20,39 +20,39 @@ from textual.drivers.linux_driver import LinuxDriver
 from raft.process.streams import PLAIN_CELLS
 
 HUNG_UP = 129
-"""The exit status of a program whose terminal is gone, as shells count it."""
+"""The exit status after the terminal is closed: 128 + SIGHUP, as in shells."""
 ENCODING = sys.__stdout__.encoding if sys.__stdout__ else "utf-8"
-"""What the terminal understands, as far as its user's environment says."""
-PATIENCE = 1.0
-"""Seconds without a byte taken after which a terminal does not read."""
+"""The terminal's encoding, according to the user's environment."""
+STALL_TIMEOUT = 1.0
+"""A terminal that accepts no byte for this many seconds counts as stalled."""
 
 
 class Terminal(LinuxDriver):
-    """Drives the terminal that standard input and output are."""
+    """Drives the terminal on standard input and output."""
 
     _file: Any
-    """What the toolkit writes to, from a thread of its own."""
+    """The file that Textual's writer thread writes to."""
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
-        self._goodbye: list[str] | None = None
-        self._file = Output(1, self._draw_anew, ENCODING)  # standard output
-        threading.Thread(target=self._end_with_it, name="hang-up", daemon=True).start()
+        self._restore_output: list[str] | None = None
+        self._file = Output(1, self._repaint, ENCODING)  # standard output
+        threading.Thread(target=self._exit_on_hang_up, name="hang-up", daemon=True).start()
 
     def run_input_thread(self) -> None:
-        """Hear what is typed; bytes that mean nothing in the terminal's encoding end nobody."""
+        """Read input, replacing bytes that are invalid in the terminal's encoding."""
         decoder = partial(codecs.getincrementaldecoder(ENCODING), "replace")
-        # The toolkit takes it from there, and has no other way to say which.
+        # Textual hard-codes strict UTF-8, so patching its module is the only way to choose.
         vars(linux_driver)["getincrementaldecoder"] = lambda name: decoder
         super().run_input_thread()
 
-    def _draw_anew(self) -> None:
+    def _repaint(self) -> None:
         self._loop.call_soon_threadsafe(lambda: self._app.refresh(layout=True))
 
-    def _end_with_it(self) -> None:
-        """End this process at once when the terminal is closed: nothing is left to put in order.
+    def _exit_on_hang_up(self) -> None:
+        """Exit at once when the terminal is closed, since there is nothing left to restore.
 
-        Not every terminal sends a signal then, and the toolkit would go on reading from it.
+        Not every terminal sends SIGHUP, and Textual would keep reading from it.
         """
         hang_up = select.poll()
         hang_up.register(self.fileno, 0)
@@ -81,62 +81,63 @@ class Terminal(LinuxDriver):
                 termios.tcdrain(self.fileno)  # after `bg`, this stops the job until `fg`
 
     def write(self, data: str) -> None:
-        """Write, and keep what puts the terminal in order."""
-        if self._goodbye is not None:
-            self._goodbye.append(data)
+        """Write data. During shutdown, also keep it for ``close`` to resend."""
+        if self._restore_output is not None:
+            self._restore_output.append(data)
         super().write(data)
 
     def stop_application_mode(self) -> None:
-        """Put the terminal in order."""
-        self._goodbye = []
+        """Restore the terminal, and record the sequences that do so."""
+        self._restore_output = []
         super().stop_application_mode()
 
     def close(self) -> None:
-        """Stop writing, when the terminal was put in order, or will be as soon as it reads."""
+        """Stop writing. A stalled terminal is restored as soon as it reads again."""
         super().close()
-        self._file.insist("".join(self._goodbye or ()))
-        self._goodbye = None
+        self._file.write_if_stalled("".join(self._restore_output or ()))
+        self._restore_output = None
 
 
 class Output:
-    """Writes to a terminal, and waits for none that does not read: it may be paused for hours.
+    """Writes to a terminal without blocking on a stalled one, which may be paused for hours.
 
-    What such a terminal misses is lost. ``missed`` is called when it reads again.
+    Output to a stalled terminal is discarded. ``missed`` is called when it reads again.
     """
 
     def __init__(self, descriptor: int, missed: Callable[[], None], encoding: str) -> None:
         try:
-            # Opened anew: not to wait is a property that other programs would share.
+            # Reopen it: O_NONBLOCK on the inherited descriptor would affect other programs.
             flags = os.O_WRONLY | os.O_NOCTTY | os.O_NONBLOCK
             self._terminal = os.open(os.ttyname(descriptor), flags)
-        except OSError:  # a container need not know the names of terminals outside
+        except OSError:  # in a container, the host's terminal may have no name
             self._terminal = descriptor
         self._missed = missed
         self._encoding = encoding
-        self._reads = True
+        self._is_reading = True
 
     def write(self, text: str) -> None:
-        """Write as much as the terminal takes."""
+        """Write as much as the terminal accepts."""
         data = text.encode(self._encoding, PLAIN_CELLS)
         while data:
-            if not select.select([], [self._terminal], [], PATIENCE if self._reads else 0)[1]:
-                self._reads = False
+            if not select.select(
+                [], [self._terminal], [], STALL_TIMEOUT if self._is_reading else 0
+            )[1]:
+                self._is_reading = False
                 return
-            with suppress(BlockingIOError):  # somebody else filled it first
+            with suppress(BlockingIOError):  # another writer filled the buffer first
                 data = data[os.write(self._terminal, data) :]
-        if not self._reads:
-            self._reads = True
+        if not self._is_reading:
+            self._is_reading = True
             self._missed()
 
-    def insist(self, text: str) -> None:
-        """If the terminal does not read, write this in place of what it has not read."""
-        if not self._reads:
+    def write_if_stalled(self, text: str) -> None:
+        """If the terminal is stalled, discard its pending output and write ``text`` instead."""
+        if not self._is_reading:
             termios.tcflush(self._terminal, termios.TCOFLUSH)
             self.write(text)
 
     def flush(self) -> None:
-        """Do nothing: all is written at once."""
+        """Do nothing: ``write`` does not buffer."""
 
     def fileno(self) -> int:
-        """Return the terminal's descriptor."""
         return self._terminal

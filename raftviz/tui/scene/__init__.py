@@ -1,1 +1,1 @@
-"""The cluster as a picture: pure functions from a view and a moment to cells of a canvas."""
+"""How are servers, links and messages drawn? Pure functions from a view to a canvas."""

@@ -1,30 +1,30 @@
-"""One moment to draw: what holds then, and where things stand on the canvas."""
+"""The inputs for drawing one frame of the cluster."""
 
 from __future__ import annotations
 
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.model.view import ClusterView
-from raftviz.tui.draw.geometry import Seating
+from raftviz.tui.draw.geometry import RingLayout
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.messages import SLOW, MessageLooks
 
 
 @value
 class Frame:
-    """A view at a moment: ``now`` on the machine's clock, ``virtual`` on the cluster's."""
+    """A view and its layout. ``now`` is the host's time, and ``virtual`` the simulated time."""
 
     view: ClusterView
     traffic: MessageLooks
     palette: Palette
-    ring: Seating
+    ring: RingLayout
     order: tuple[ServerId, ...]
-    """The servers as they stand on the ring."""
+    """The servers in ring order."""
     now: float
     virtual: float
     selected: ServerId | None
-    moving: bool
-    """False where the user wants no animation: messages then stand in the middle."""
+    animated: bool
+    """False if the user has turned animation off. Messages are then drawn mid-path."""
 
     @property
     def rate(self) -> float:
@@ -36,6 +36,6 @@ class Frame:
         """Whether time runs slowly enough to read what a message says."""
         return self.rate <= SLOW
 
-    def place(self, server: ServerId) -> int:
-        """Return the server's place on the ring."""
+    def slot(self, server: ServerId) -> int:
+        """Return the server's index on the ring."""
         return self.order.index(server)

@@ -1,6 +1,6 @@
-"""Groups of servers that nothing connects: each has an outline, and between two is a wall.
+"""Draws a network partition as an outline around each group of connected servers.
 
-A partition is one thing to look at, not a cross on each of the links that it cuts.
+One outline per group is easier to read than a cross on every cut link.
 """
 
 from __future__ import annotations
@@ -12,18 +12,18 @@ from functools import lru_cache
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
 from raftviz.tui.draw.canvas import Canvas, dots_at, width_of
-from raftviz.tui.draw.geometry import DOTS_X, DOTS_Y, Point, Seating
+from raftviz.tui.draw.geometry import DOTS_X, DOTS_Y, Point, RingLayout
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.frame import Frame
 
 Groups = tuple[tuple[ServerId, ...], ...]
 
 MARGIN, THICK = 5.0, 1.6
-"""Dots between a server and the outline of its group, and across that line."""
+"""The gap between a server and its group's outline, and the outline's thickness, in dots."""
 
 
 def groups_of(view: ClusterView) -> Groups:
-    """Return who can reach whom, even if only one way or through others: one group, or several."""
+    """Return the connected components. A link that works in either direction connects."""
     groups: list[set[ServerId]] = [{server} for server in view.servers]
     for (src, dst), link in view.links.items():
         if not link.blocked:
@@ -35,7 +35,7 @@ def groups_of(view: ClusterView) -> Groups:
 
 
 def ring_order(view: ClusterView, groups: Groups) -> tuple[ServerId, ...]:
-    """Return the servers as they stand on the ring: in their order, if no group is torn apart."""
+    """Return the servers in ring order. They are reordered only to keep each group adjacent."""
     order = tuple(view.servers)
     home = {server: group for group in groups for server in group}
     pairs = zip(order, order[1:] + order[:1], strict=True)
@@ -45,35 +45,35 @@ def ring_order(view: ClusterView, groups: Groups) -> tuple[ServerId, ...]:
 
 
 def draw_groups(
-    canvas: Canvas, ring: Seating, order: Sequence[ServerId], groups: Groups, palette: Palette
+    canvas: Canvas, ring: RingLayout, order: Sequence[ServerId], groups: Groups, palette: Palette
 ) -> None:
-    """Draw the outlines, on the layer that stays until a link changes."""
-    places = tuple(tuple(map(order.index, group)) for group in groups)
-    canvas.dots(dots_at(outlines(ring, places, canvas.width, canvas.height)), palette.bad)
+    """Draw the groups' outlines on the cached static layer."""
+    slots = tuple(tuple(map(order.index, group)) for group in groups)
+    canvas.dots(dots_at(outlines(ring, slots, canvas.width, canvas.height)), palette.bad)
 
 
 def draw_sizes(canvas: Canvas, frame: Frame, groups: Groups) -> None:
-    """Say within each group how many of all voters run there: what it can do depends on that."""
+    """Label each group with its number of running voters, and whether that is a majority."""
     known = frame.view.configuration
     voters = known.voters or frame.order
     if known.outgoing:
-        return  # two majorities are needed then
+        return  # a joint configuration needs two majorities
     for group in groups:
         running = (server for server in group if frame.view.servers[server].is_running)
         count = sum(server in voters for server in running)
         wins = 2 * count > len(voters)
         brief = f" {count} of {len(voters)} "
-        middle = _middle([frame.ring.centres[frame.place(server)] for server in group])
+        middle = _middle([frame.ring.centres[frame.slot(server)] for server in group])
         for text in (f"{brief[:-1]}: {'a' if wins else 'no'} majority ", brief):
-            if (place := _room(canvas, frame.ring, middle, width_of(text))) is not None:
-                canvas.text(*place, text, frame.palette.strong if wins else frame.palette.dim)
+            if (cell := _room(canvas, frame.ring, middle, width_of(text))) is not None:
+                canvas.text(*cell, text, frame.palette.strong if wins else frame.palette.dim)
                 break
 
 
 def _room(
-    canvas: Canvas, ring: Seating, middle: tuple[int, int], width: int
+    canvas: Canvas, ring: RingLayout, middle: tuple[int, int], width: int
 ) -> tuple[int, int] | None:
-    """Return where a text can stand near a place without hiding a part of a server."""
+    """Return a free position for a text near ``middle`` that covers no server, or None."""
     x, middle_row = middle[0] - width // 2, middle[1]
     for y in (middle_row + step for step in (0, 1, -1, 2, -2, 3, -3)):
         if canvas.is_free(x, y, width) and not any(ring.covers(x + n, y) for n in range(width)):
@@ -89,16 +89,16 @@ def _middle(centres: Sequence[Point]) -> tuple[int, int]:
 
 @lru_cache(maxsize=16)
 def outlines(
-    ring: Seating, places: tuple[tuple[int, ...], ...], width: int, height: int
+    ring: RingLayout, slots: tuple[tuple[int, ...], ...], width: int, height: int
 ) -> tuple[tuple[int, int], ...]:
     """Return the dots of the lines around groups, on a canvas of so many cells."""
-    shapes = [_Shape([ring.centres[place] for place in group], ring.columns) for group in places]
+    shapes = [_Shape([ring.centres[slot] for slot in group], ring.columns) for group in slots]
     size = 1 << (max(width * DOTS_X, height * DOTS_Y) - 1).bit_length()
     return tuple(_border(shapes, 0, 0, size))
 
 
 class _Shape:
-    """The servers of a group, and the lines around them, clockwise."""
+    """The polygon through the centres of a group's servers, in clockwise order."""
 
     def __init__(self, centres: list[Point], radius: float) -> None:
         self._radius = radius
@@ -110,7 +110,7 @@ class _Shape:
         ]
 
     def distances(self, x: float, y: float) -> tuple[float, float]:
-        """Return how far it is to what the group needs, and to the line around it."""
+        """Return a point's distance to the group, and its signed distance to the outline."""
         nearest, inside = math.inf, len(self._sides) > 2
         for from_x, from_y, dx, dy, square in self._sides:
             to_x, to_y = x - from_x, y - from_y
@@ -124,7 +124,7 @@ class _Shape:
 
 
 def _border(shapes: list[_Shape], x: int, y: int, size: int) -> Iterator[tuple[int, int]]:
-    """Yield the dots on a border in a square; where there can be none nobody looks closer."""
+    """Yield the outline dots in a square, subdividing only where an outline can pass."""
     half = size / 2
     blur = half * math.sqrt(2) if size > 1 else 0.0
     found = [shape.distances(x + half, y + half) for shape in shapes]

@@ -1,9 +1,9 @@
-"""Messages over time: a lane for each server, an arrow for each message.
+"""Draws a sequence diagram: a lane for each server and an arrow for each message.
 
-Time runs down. It is not to scale: every moment at which something happened has a row, and the rows
-between two of them are for the arrows. A request runs along the row on which it was sent, and falls
-beside the lane of its receiver; a reply falls beside the lane of its sender. So what one server
-says to all others, and what they answer, is a comb and not a tangle.
+Time runs downwards and is not to scale: each instant with an event gets a row, and the rows between
+hold the arrows. A request runs horizontally and then slopes down beside its receiver's lane. A
+reply slopes down beside its sender's lane first. A broadcast and its replies thus form a comb
+instead of crossing each other.
 """
 
 from __future__ import annotations
@@ -26,13 +26,13 @@ from raftviz.tui.draw.canvas import Canvas, clip, dots_at, width_of
 from raftviz.tui.draw.theme import Palette
 
 TIMES = 11
-"""Columns for the times."""
+"""The width of the time column."""
 NAME = 4
-"""Columns for a server's name: where lanes are closer, only some have theirs above them."""
+"""The width of a server's name. If lanes are closer than this, only some are labelled."""
 FALL = 10
-"""Columns in which a message falls, at most."""
+"""The most columns over which an arrow slopes."""
 LONG_WAIT = 0.02
-"""So many seconds between two moments are worth a note."""
+"""Gaps longer than this many seconds are labelled."""
 
 LABELS = {
     MessageKind.REQUEST_VOTE: "vote?",
@@ -60,14 +60,14 @@ _REPLIES = (
     MessageKind.SNAPSHOT_OK,
     MessageKind.READ_INDEX_OK,
 )
-Place = tuple[int, int]
+Cell = tuple[int, int]
 
 
 @dataclass(slots=True)
 class Lanes:
-    """A picture of some moments; ``first`` is the place of the one in the top row.
+    """Draws a window of the diagram. ``moments[first]`` is the time in the top row.
 
-    ``bright`` are the events that are seen well; None: all are.
+    Events outside ``bright`` are dimmed. If ``bright`` is None, none are.
     """
 
     canvas: Canvas
@@ -82,7 +82,7 @@ class Lanes:
     now: float
     selected: int
     bright: Container[int] | None = None
-    events: dict[Place, int] = field(default_factory=dict)
+    events: dict[Cell, int] = field(default_factory=dict)
     """Which event is drawn at a cell."""
 
     @property
@@ -91,11 +91,11 @@ class Lanes:
         return max((self.canvas.width - TIMES) // max(len(self.servers), 1), 2)
 
     def column(self, server: ServerId) -> int:
-        """Return where the lane of a server is."""
+        """Return the column of a server's lane."""
         return TIMES + 1 + self.servers.index(server) * self.width
 
     def row(self, at: float) -> int:
-        """Return the row of a moment, which may lie above or below what is seen."""
+        """Return the row of a time, which may be outside the visible window."""
         return 1 + (bisect_left(self.moments, at) - self.first) * self.pitch
 
     # --- Servers -----------------------------------------------------------------------------
@@ -106,41 +106,41 @@ class Lanes:
         steps: Iterable[CausalEvent],
         chosen: ServerId | None,
     ) -> None:
-        """Draw the times, and what each server was at every moment.
+        """Draw the time column and each server's lane, styled by its role and term at each row.
 
-        Whose steps are no longer remembered has been what it is ``known`` as.
+        A server has its state from ``known`` until one of ``steps`` changes it.
         """
-        lives = {server: _Life(known[server]) for server in self.servers}
+        lanes = {server: _LaneState(known[server]) for server in self.servers}
         coming = iter(steps)
         step = next(coming, None)
         for y in range(1, self.bottom):
-            place = self.first + (y - 1) // self.pitch
-            at = self.moments[min(place, len(self.moments) - 1)]
+            index = self.first + (y - 1) // self.pitch
+            at = self.moments[min(index, len(self.moments) - 1)]
             while step is not None and step.at <= at:
-                if step.server in lives:
-                    lives[step.server].take(step.what)
+                if step.server in lanes:
+                    lanes[step.server].apply(step.what)
                 step = next(coming, None)
-            for server, life in lives.items():
-                style = self.palette.term(life.term, bold=life.role is core.Role.LEADER)
-                style = style if life.is_up else self.palette.faint
-                self.canvas.text(self.column(server), y, life.sign, style)
+            for server, lane in lanes.items():
+                style = self.palette.term(lane.term, bold=lane.role is core.Role.LEADER)
+                style = style if lane.is_up else self.palette.faint
+                self.canvas.text(self.column(server), y, lane.sign, style)
             if self.row(at) == y:
-                self._draw_time(y, place)
+                self._draw_time(y, index)
         for server in self.servers[:: -(-NAME // self.width)]:
             self.canvas.text(self.column(server), 0, f"S{server}", self.palette.strong)
         if chosen in self.servers:
             self.canvas.text(self.column(chosen), 0, f"S{chosen}", self.palette.fill_key)
 
-    def _draw_time(self, y: int, place: int) -> None:
-        """Write when it was, and above it how long nothing had happened."""
-        at = self.moments[place]
+    def _draw_time(self, y: int, index: int) -> None:
+        """Draw a timestamp and, after a long gap, the gap's length above it."""
+        at = self.moments[index]
         self.canvas.text(1, y, clock_text(at), self.palette.dim)
-        if y > 1 and (wait := at - self.moments[place - 1]) > LONG_WAIT:
+        if y > 1 and (wait := at - self.moments[index - 1]) > LONG_WAIT:
             self.canvas.text(1, y - 1, f"+{duration_text(wait)}".rjust(9), self.palette.faint)
 
     def draw_steps(self, steps: Iterable[CausalEvent]) -> None:
-        """Write beside the lanes what servers did; what has no room in its row is in the next."""
-        ends: dict[Place, int] = {}
+        """Label the servers' events beside their lanes. A label that does not fit moves down."""
+        ends: dict[Cell, int] = {}
         for step in steps:
             y, text = self.row(step.at), mark_of(step)
             if not text or step.server not in self.servers or not 1 <= y < self.bottom:
@@ -156,7 +156,7 @@ class Lanes:
     # --- Messages ----------------------------------------------------------------------------
 
     def draw_message(self, one: Transmission) -> None:
-        """Draw where a message went, and what it says."""
+        """Draw a message's arrow and label."""
         message, kind = one.message, kind_of(one.message)
         if message.src not in self.servers or message.dst not in self.servers:
             return
@@ -171,7 +171,7 @@ class Lanes:
         if one.lost is not None and start[1] == end[1]:
             share, end = 0.5, (end[0], end[1] + 1)
         style = self._style(one.sent, self.palette.term(message.term))
-        knee, tip = _way(start, end, share, is_reply=kind in _REPLIES)
+        knee, tip = _route(start, end, share, is_reply=kind in _REPLIES)
         for a, b in ((start, knee), (knee, tip)):
             self._line(a, b, style, one.sent)
         ahead = 1 if end[0] > start[0] else -1
@@ -195,8 +195,8 @@ class Lanes:
             return self.palette.key
         return style if self.bright is None or event in self.bright else self.palette.faint
 
-    def _line(self, start: Place, end: Place, style: Style, event: int) -> None:
-        """Draw a line of dots between two cells, as far as it is seen."""
+    def _line(self, start: Cell, end: Cell, style: Style, event: int) -> None:
+        """Draw the visible part of a dotted line between two cells."""
         (x, y), (to_x, to_y) = start, end
         count = max(abs(to_x - x) * 2, abs(to_y - y) * 4, 1)
         dots = []
@@ -214,8 +214,8 @@ class Lanes:
             self.events |= {(column, y): event for column in range(x, end)}
 
 
-def _way(start: Place, end: Place, share: float, *, is_reply: bool) -> tuple[Place, Place]:
-    """Return where a message turns, and where it is when it has come ``share`` of its way."""
+def _route(start: Cell, end: Cell, share: float, *, is_reply: bool) -> tuple[Cell, Cell]:
+    """Return the bend and the tip of an arrow that has covered ``share`` of its path."""
     (x, y), (to_x, to_y) = start, end
     fall = min(max(to_x - x, -FALL), FALL)
     if is_reply:
@@ -224,14 +224,13 @@ def _way(start: Place, end: Place, share: float, *, is_reply: bool) -> tuple[Pla
     return (to_x - fall, y), (to_x - fall + round(fall * share), to_y)
 
 
-class _Life:
-    """What a server is at one moment of the picture."""
+class _LaneState:
+    """A server's state at one row of the diagram."""
 
     def __init__(self, known: ServerView) -> None:
         self.role, self.term, self.is_up = known.role, known.term, True
 
-    def take(self, what: ev.Payload) -> None:
-        """Take in what happened to it."""
+    def apply(self, what: ev.Payload) -> None:
         match what:
             case core.RoleChanged(role, term) | ServerState(role=role, term=term):
                 self.role, self.term = role, term
@@ -246,14 +245,14 @@ class _Life:
 
     @property
     def sign(self) -> str:
-        """Its lane: thick for a leader, broken for a candidate, dots for who does nothing."""
+        """The lane's glyph: thick for a leader, dashed for a candidate, a dot if not running."""
         if not self.is_up:
             return "·"
         return {core.Role.LEADER: "┃", core.Role.FOLLOWER: "│"}.get(self.role, "┆")
 
 
 def mark_of(step: CausalEvent) -> str:
-    """Say in two words what a server did, empty if that is not seen."""
+    """Return a short label for a server's event, or an empty string if it is not shown."""
     match step.what:
         case core.RoleChanged(role=core.Role.LEADER):
             return "★ leads"
@@ -270,7 +269,7 @@ def mark_of(step: CausalEvent) -> str:
         case ev.ServerPaused():
             return "‖ paused"
         case ev.ServerResumed():
-            return "│ goes on"
+            return "│ resumes"
     return ""
 
 

@@ -1,11 +1,11 @@
-"""What the shapes mean, in the corners that the ring leaves free."""
+"""The legend of symbols, drawn in the free corners beside the ring and in the help screen."""
 
 from __future__ import annotations
 
 from rich.style import Style
 
 from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.draw.geometry import Seating
+from raftviz.tui.draw.geometry import RingLayout
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.links import CUT, HELD, RESET, SHAPED, STALLED
 
@@ -55,7 +55,7 @@ def server_rows(palette: Palette) -> list[Row]:
 
 
 def link_rows(palette: Palette) -> list[Row]:
-    """Return the legend of links, and of what waits on them."""
+    """Return the legend of link faults and held messages."""
     return [
         [(f"{CUT} ", palette.bad), ("cut: messages are lost", palette.faint)],
         [(f"{RESET} ", palette.bad), ("reset: the connection is broken", palette.faint)],
@@ -66,8 +66,8 @@ def link_rows(palette: Palette) -> list[Row]:
     ]
 
 
-def draw_legend(canvas: Canvas, ring: Seating, palette: Palette) -> None:
-    """Draw the legend where it covers no server and no link; leave out what finds no room."""
+def draw_legend(canvas: Canvas, ring: RingLayout, palette: Palette) -> None:
+    """Draw each half of the legend only if it covers no server and no link."""
     left, right = message_rows(palette), server_rows(palette)
     _draw(canvas, ring, left, 1)
     _draw(canvas, ring, right, canvas.width - _width(right) - 1)
@@ -77,7 +77,7 @@ def _width(rows: list[Row]) -> int:
     return max(sum(width_of(text) for text, _ in row) for row in rows)
 
 
-def _draw(canvas: Canvas, ring: Seating, rows: list[Row], x: int) -> None:
+def _draw(canvas: Canvas, ring: RingLayout, rows: list[Row], x: int) -> None:
     width = _width(rows)
     blank = all(
         char == " " for chars, _ in canvas.rows[: len(rows)] for char in chars[x : x + width]

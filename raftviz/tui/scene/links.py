@@ -1,4 +1,4 @@
-"""Links between servers: a thin line; where nothing gets through, it is gone, and a mark stands."""
+"""Draws links as dotted lines. A blocked link is drawn as two stumps and a mark."""
 
 from __future__ import annotations
 
@@ -12,28 +12,28 @@ from rich.style import Style
 from raft.core.messages import ServerId
 from raftviz.model.view import ClusterView
 from raftviz.tui.draw.canvas import Canvas, Dots, dots_at
-from raftviz.tui.draw.geometry import Point, Seating
+from raftviz.tui.draw.geometry import Point, RingLayout
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.groups import Groups, ring_order
 
 ARROWS = "→↘↓↙←↖↑↗"
 SPACING = 2
 CUT, RESET, STALLED, HELD, SHAPED = "✕↯‖≡~"
-"""What stands on a link: its messages are lost, its connection is broken, they wait until that is
-over, or for somebody's hand; or it is slower, lossier or otherwise not like most others."""
+"""The marks on a link: messages are lost, the connection is reset, messages wait until it heals,
+messages wait for ``release``, or the link's delay, loss or the like differs from most others."""
 BLOCKED = {CUT, RESET, STALLED, HELD}
 STUMP = 0.16
-"""How much of a cut link's ends is still drawn."""
+"""The fraction of a blocked link that is drawn at each end."""
 MOST_SERVERS = 12
-"""With more of them all links would be a grey disk: then only the unusual ones are drawn."""
+"""With more servers the links would merge into a grey disc, so only faulty ones are drawn."""
 
 
 def draw_links(
-    canvas: Canvas, view: ClusterView, ring: Seating, palette: Palette, groups: Groups
+    canvas: Canvas, view: ClusterView, ring: RingLayout, palette: Palette, groups: Groups
 ) -> None:
-    """Draw every link within a group; the canvas is the layer that stays until a link changes.
+    """Draw the links within each group on the cached static layer.
 
-    Between groups nothing gets through. Only where messages are not lost there is a mark.
+    A link between groups gets no line, and a mark only if it is blocked by something but a cut.
     """
     home = {server: group for group in groups for server in group}
     for one, two in itertools.combinations(enumerate(ring_order(view, groups)), 2):
@@ -46,7 +46,7 @@ def draw_links(
 
 
 def link_at(
-    order: Sequence[ServerId], ring: Seating, column: int, row: int
+    order: Sequence[ServerId], ring: RingLayout, column: int, row: int
 ) -> tuple[ServerId, ServerId] | None:
     """Return the link whose middle is at a cell or beside it, None when there is none."""
     for (i, one), (j, two) in itertools.combinations(enumerate(order), 2):
@@ -56,8 +56,8 @@ def link_at(
     return None
 
 
-def middle(ring: Seating, one: int, two: int) -> Point:
-    """Return where a link's mark stands: in its middle, moved off the crossings of an even ring."""
+def middle(ring: RingLayout, one: int, two: int) -> Point:
+    """Return where a link's mark goes: its middle, unless the ring's diameters meet there."""
     start, end = ring.path(one, two)
     count = len(ring.centres)
     opposite = count % 2 == 0 and abs(one - two) * 2 == count
@@ -67,7 +67,7 @@ def middle(ring: Seating, one: int, two: int) -> Point:
 def _draw_link(
     canvas: Canvas,
     view: ClusterView,
-    ring: Seating,
+    ring: RingLayout,
     palette: Palette,
     one: tuple[int, ServerId],
     two: tuple[int, ServerId],
@@ -98,7 +98,7 @@ def _draw_link(
 
 
 def mark_of(view: ClusterView, src: ServerId, dst: ServerId) -> str:
-    """Return the mark of a link's rules: how it lets nothing through, or that it is unusual."""
+    """Return the mark for one direction of a link, or an empty string if it has no fault."""
     rules = view.links.get((src, dst))
     if rules is None:
         return ""

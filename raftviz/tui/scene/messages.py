@@ -1,4 +1,4 @@
-"""Messages on their way: a face on a coloured ground, a trail behind it, a cross where one died."""
+"""Draws messages: a coloured face, a trail behind it, and a cross where one was dropped."""
 
 from __future__ import annotations
 
@@ -17,28 +17,27 @@ from raftviz.tui.scene.links import STALLED, draw_line, middle
 from raftviz.tui.state.messages import Ended, Look, LookKind, progress
 
 TRAIL = 0.22
-"""A trail's length as a share of the way."""
+"""A trail's length as a fraction of the path."""
 FADES = 32
-"""Steps in which a trail fades: so the same lines come again, and their dots are known."""
+"""The number of steps in which a trail fades. Few distinct lines keep the line cache effective."""
 MAX_LABELS = 14
 SMALL = 5
 WIDE_FACE, NARROW_FACE, TINY = 18, 8, 3
-"""Cells of a face, where servers are more than ``SMALL`` rows high, where they are not, and where
-they are only cards."""
+"""The widest face, in cells: for circles over ``SMALL`` rows high, other circles, and cards."""
 PUSH, PUSHES = 0.06, (0, 1, 2, 3, 4, 5, -1, -2, -3)
-"""Where a face is tried, in steps of a share of the way: first away from the nearest server."""
+"""Offsets at which a face is tried, in units of ``PUSH`` of the path, away from the nearer end."""
 _QUIET = (LookKind.BEAT, LookKind.BEAT_ANSWER)
 _NO = (LookKind.REFUSE, LookKind.MISMATCH)
 
 Cell = tuple[int, int]
 """(column, row)."""
 Line = tuple[Point, Point, Style, int]
-"""What ``draw_line`` draws: from where to where, how, and how many dots apart."""
+"""The arguments of ``draw_line``: start, end, style and spacing."""
 
 
 @value
-class Sight:
-    """A message as it is seen now: on the way from ``start`` to ``end``, ``share`` of it behind."""
+class Sprite:
+    """A message as drawn in one frame, ``share`` of the way from ``start`` to ``end``."""
 
     flight: Flight
     look: Look
@@ -47,16 +46,16 @@ class Sight:
     end: Point
     share: float
     lead: float = 0.0
-    """How far its face is drawn ahead of the place it has reached, as a share of the way."""
+    """How far the face is shifted along the path to avoid an overlap, as a fraction of it."""
 
     @property
-    def place(self) -> Point:
-        """The place it has reached."""
+    def point(self) -> Point:
+        """The point that the message has reached."""
         return self.start.towards(self.end, self.share)
 
     @property
-    def seen(self) -> float:
-        """The share of the way at which its face is drawn."""
+    def face_share(self) -> float:
+        """The fraction of the path at which the face is drawn."""
         return self.share + self.lead
 
     @property
@@ -69,60 +68,59 @@ class Sight:
     def box(self) -> tuple[int, int, int]:
         """The (column, row, width) of its face.
 
-        A face leaves with its near edge and arrives with its far one, so that it never covers
-        the servers at the ends.
+        The face's anchor moves from its trailing edge to its leading edge along the path, so that
+        it never covers the server at either end.
         """
-        x, y = self.start.towards(self.end, self.seen).cell
+        x, y = self.start.towards(self.end, self.face_share).cell
         width = width_of(self.face)
         length = abs(self.end.x - self.start.x) + abs(self.end.y - self.start.y) or 1.0
-        lean = (self.seen - 0.5) * (self.end.x - self.start.x) / length
+        lean = (self.face_share - 0.5) * (self.end.x - self.start.x) / length
         return x - round((width - 1) * (0.5 + lean)), y, width
 
 
-def sights(frame: Frame) -> list[Sight]:
-    """Return the messages on their way; the quiet many first, so that others lie over them."""
+def sprites(frame: Frame) -> list[Sprite]:
+    """Return the messages in flight in drawing order: heartbeats first, below the others."""
     found = [
-        _sight(frame, flight, look, progress(flight, frame.virtual) if frame.moving else 0.5)
+        _sprite(frame, flight, look, progress(flight, frame.virtual) if frame.animated else 0.5)
         for number, flight in frame.view.flights.items()
         if (look := frame.traffic.looks.get(number)) and _known(frame, flight.message)
     ]
-    quiet = [sight for sight in found if sight.look.kind in _QUIET]
-    return quiet + _apart(frame, [sight for sight in found if sight.look.kind not in _QUIET])
+    quiet = [sprite for sprite in found if sprite.look.kind in _QUIET]
+    return quiet + _separate(frame, [sprite for sprite in found if sprite.look.kind not in _QUIET])
 
 
-def last_sights(frame: Frame) -> list[tuple[Ended, Sight]]:
-    """Return the messages that are still seen after they ended, each as it was then.
+def ended_sprites(frame: Frame) -> list[tuple[Ended, Sprite]]:
+    """Return the ended messages that are still visible, each at its final position.
 
-    Of the heartbeats that arrived on one way only the last is: all of them look the same.
+    Delivered heartbeats all look the same, so only the last one per direction is kept.
     """
     seen: dict[object, Ended] = {}
     for ended in frame.traffic.ended:
         message, look = ended.flight.message, ended.look
-        is_one_of_many = ended.dropped is None and look.kind in _QUIET
-        key = (message.src, message.dst) if is_one_of_many else id(ended)
+        is_heartbeat = ended.dropped is None and look.kind in _QUIET
+        key = (message.src, message.dst) if is_heartbeat else id(ended)
         seen.pop(key, None)
         seen[key] = ended
     return [
-        (ended, _sight(frame, ended.flight, ended.look, ended.share))
+        (ended, _sprite(frame, ended.flight, ended.look, ended.share))
         for ended in seen.values()
         if _known(frame, ended.flight.message)
     ]
 
 
-def _apart(frame: Frame, found: list[Sight]) -> list[Sight]:
-    """Let no face hide a part of another or of a server: half a word says nothing.
+def _separate(frame: Frame, found: list[Sprite]) -> list[Sprite]:
+    """Shift faces along their paths so that none overlaps another face or a server.
 
-    Near a server, where ways meet, a face goes ahead or stays behind to where there is room;
-    where there is none its glyph alone is drawn.
+    A face that finds no free position is reduced to its one-cell glyph.
     """
     taken: set[Cell] = set()
     placed = []
-    for sight in found:
-        away = PUSH if sight.share < 0.5 else -PUSH
-        tries = (replace(sight, lead=away * n) for n in PUSHES)
-        within = (one for one in tries if 0 <= one.seen <= 1)
+    for sprite in found:
+        away = PUSH if sprite.share < 0.5 else -PUSH
+        tries = (replace(sprite, lead=away * n) for n in PUSHES)
+        within = (one for one in tries if 0 <= one.face_share <= 1)
         free = (one for one in within if not any(_taken(frame, taken, cell) for cell in one.cells))
-        chosen = next(free, replace(sight, face=sight.look.kind.value))
+        chosen = next(free, replace(sprite, face=sprite.look.kind.value))
         taken.update(chosen.cells)
         placed.append(chosen)
     return placed
@@ -134,50 +132,50 @@ def _taken(frame: Frame, taken: set[Cell], cell: Cell) -> bool:
 
 def message_at(frame: Frame, column: int, row: int) -> Flight | None:
     """Return the message whose face is drawn at a cell, None when there is none."""
-    for sight in reversed(sights(frame)):
-        x, y, width = sight.box
+    for sprite in reversed(sprites(frame)):
+        x, y, width = sprite.box
         if y == row and x <= column < x + width:
-            return sight.flight
+            return sprite.flight
     return None
 
 
 def draw_trails(
-    canvas: Canvas, frame: Frame, moving: list[Sight], over: list[tuple[Ended, Sight]]
+    canvas: Canvas, frame: Frame, moving: list[Sprite], over: list[tuple[Ended, Sprite]]
 ) -> None:
-    """Draw the ways that messages have come; what has arrived fades from its beginning."""
-    if not frame.moving:
+    """Draw the messages' trails. A delivered message's trail fades from its start."""
+    if not frame.animated:
         return
-    for ended, sight in over:
+    for ended, sprite in over:
         if ended.dropped is None:
-            draw_line(canvas, *_afterglow(frame, ended, sight))
-    for sight in moving:
-        tail = sight.start.towards(sight.end, max(sight.share - TRAIL, 0.0))
-        draw_line(canvas, tail, sight.place, _trail_style(sight.look, frame.palette), 2)
+            draw_line(canvas, *_afterglow(frame, ended, sprite))
+    for sprite in moving:
+        tail = sprite.start.towards(sprite.end, max(sprite.share - TRAIL, 0.0))
+        draw_line(canvas, tail, sprite.point, _trail_style(sprite.look, frame.palette), 2)
 
 
 def draw_faces(
-    canvas: Canvas, frame: Frame, moving: list[Sight], over: list[tuple[Ended, Sight]]
+    canvas: Canvas, frame: Frame, moving: list[Sprite], over: list[tuple[Ended, Sprite]]
 ) -> None:
-    """Draw the messages themselves, and what they say where time runs slowly enough to read it."""
-    taken = {cell for sight in moving for cell in sight.cells}
-    for ended, sight in over:
+    """Draw the messages' faces, and their labels if time runs slowly enough to read them."""
+    taken = {cell for sprite in moving for cell in sprite.cells}
+    for ended, sprite in over:
         if ended.dropped is not None:
-            _draw_death(canvas, frame, ended, sight)
-        elif sight.look.kind not in _QUIET and taken.isdisjoint(cells := sight.cells):
+            _draw_drop(canvas, frame, ended, sprite)
+        elif sprite.look.kind not in _QUIET and taken.isdisjoint(cells := sprite.cells):
             taken.update(cells)
-            _draw_face(canvas, frame, sight)
-    for sight in moving:
-        _draw_face(canvas, frame, sight)
+            _draw_face(canvas, frame, sprite)
+    for sprite in moving:
+        _draw_face(canvas, frame, sprite)
     if frame.followable and frame.ring.is_round and len(moving) <= MAX_LABELS:
-        for sight in moving:
-            _draw_label(canvas, frame, sight)
+        for sprite in moving:
+            _draw_label(canvas, frame, sprite)
 
 
-def _sight(frame: Frame, flight: Flight, look: Look, share: float) -> Sight:
+def _sprite(frame: Frame, flight: Flight, look: Look, share: float) -> Sprite:
     message = flight.message
-    start, end = frame.ring.path(frame.place(message.src), frame.place(message.dst), LANE)
+    start, end = frame.ring.path(frame.slot(message.src), frame.slot(message.dst), LANE)
     face = _face(look, frame)
-    return Sight(flight, look, f"{STALLED}{face}" if flight.held else face, start, end, share)
+    return Sprite(flight, look, f"{STALLED}{face}" if flight.held else face, start, end, share)
 
 
 def _known(frame: Frame, message: Message) -> bool:
@@ -185,12 +183,12 @@ def _known(frame: Frame, message: Message) -> bool:
 
 
 def _face(look: Look, frame: Frame) -> str:
-    """Return what stands on the message: one glyph for a quiet one, a framed face for the rest."""
+    """Return a message's face: one glyph for a heartbeat, otherwise padded text."""
     if look.kind in _QUIET:
         return look.face
     width = WIDE_FACE if frame.ring.rows > SMALL else NARROW_FACE if frame.ring.is_round else TINY
     if width == TINY and width_of(look.face) > width:
-        return look.kind.value  # of a word that is cut so short nothing could be read
+        return look.kind.value  # a word cut this short would be unreadable
     return f" {clip(look.face, width)} "
 
 
@@ -222,21 +220,21 @@ def _trail_style(look: Look, palette: Palette) -> Style:
     return palette.term(look.term)
 
 
-def _afterglow(frame: Frame, ended: Ended, sight: Sight) -> Line:
-    """Heartbeats come too often to fade: theirs stays, so that a leader's links are lit."""
-    quiet = sight.look.kind in _QUIET
+def _afterglow(frame: Frame, ended: Ended, sprite: Sprite) -> Line:
+    """Return a delivered message's trail. Heartbeat trails do not fade, so they light the link."""
+    quiet = sprite.look.kind in _QUIET
     faded = 0.0 if quiet else min(max(ended.age(frame.now), 0.0), 1.0)
-    start = sight.start.towards(sight.end, round(faded * FADES) / FADES)
-    return start, sight.end, _trail_style(sight.look, frame.palette), 3 if quiet else 2
+    start = sprite.start.towards(sprite.end, round(faded * FADES) / FADES)
+    return start, sprite.end, _trail_style(sprite.look, frame.palette), 3 if quiet else 2
 
 
-def _draw_death(canvas: Canvas, frame: Frame, ended: Ended, sight: Sight) -> None:
-    """Draw how a lost message bursts, where its link is cut or where it had come to."""
-    message = sight.flight.message
-    place = sight.place
+def _draw_drop(canvas: Canvas, frame: Frame, ended: Ended, sprite: Sprite) -> None:
+    """Draw a dropped message as a burst: at the cut if its link is blocked, else where it was."""
+    message = sprite.flight.message
+    place = sprite.point
     link = frame.view.links.get((message.src, message.dst))
     if link is not None and link.blocked:
-        place = middle(frame.ring, *sorted((frame.place(message.src), frame.place(message.dst))))
+        place = middle(frame.ring, *sorted((frame.slot(message.src), frame.slot(message.dst))))
     x, y = place.cell
     age = ended.age(frame.now)
     if age < 0.4:
@@ -245,20 +243,20 @@ def _draw_death(canvas: Canvas, frame: Frame, ended: Ended, sight: Sight) -> Non
         canvas.text(x, y, "✕" if age < 0.7 else "·", frame.palette.bad)
 
 
-def _draw_face(canvas: Canvas, frame: Frame, sight: Sight) -> None:
-    x, y, _ = sight.box
-    style = _face_style(sight.look, frame.palette)
-    canvas.text(x, y, sight.face, frame.palette.fill_frozen if sight.flight.held else style)
+def _draw_face(canvas: Canvas, frame: Frame, sprite: Sprite) -> None:
+    x, y, _ = sprite.box
+    style = _face_style(sprite.look, frame.palette)
+    canvas.text(x, y, sprite.face, frame.palette.fill_frozen if sprite.flight.held else style)
 
 
-def _draw_label(canvas: Canvas, frame: Frame, sight: Sight) -> None:
-    """Put what the message says beside it, where nothing else stands."""
-    if not sight.look.label:
+def _draw_label(canvas: Canvas, frame: Frame, sprite: Sprite) -> None:
+    """Draw a message's label on whichever side of its face is free."""
+    if not sprite.look.label:
         return
-    x, y, face = sight.box
-    text = f" {sight.look.label}"
+    x, y, face = sprite.box
+    text = f" {sprite.look.label}"
     width = width_of(text)
-    style = frame.palette.bad if sight.look.kind in _NO else frame.palette.dim
+    style = frame.palette.bad if sprite.look.kind in _NO else frame.palette.dim
     for left in (x + face, x - width):
         on_server = any(frame.ring.at(left + cell, y) is not None for cell in range(width))
         if not on_server and canvas.is_free(left, y, width):

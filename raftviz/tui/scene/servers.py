@@ -1,9 +1,8 @@
-"""Servers: a circle whose shape is the role, whose colour is the term, whose rim is the timer.
+"""Draws a server as a circle: the rim shows its role and timer, and the colour its term.
 
-A follower's rim is its election timer: the thick part is the time that is left, it shrinks
-clockwise and jumps back to full with each heartbeat. A candidate's rim is dashed (also that of
-one which only asks whether it could win), a leader's double, a dead server's dotted with a
-cross in it.
+A follower's rim is its election timer. The thick part is the time left, and each heartbeat refills
+it. The rim is dashed for a candidate or pre-candidate, double for a leader, and dotted for a dead
+server.
 """
 
 from __future__ import annotations
@@ -24,7 +23,7 @@ from raftviz.tui.draw.geometry import Box, circle, disc
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.state.messages import LookKind
 
-ROLE_WORDS = {
+ROLE_NAMES = {
     Role.FOLLOWER: "follower",
     Role.PRE_CANDIDATE: "PRE-VOTE",
     Role.CANDIDATE: "CANDIDATE",
@@ -38,17 +37,17 @@ ROLE_MARKS = {
 }
 CAMPAIGNING = (Role.PRE_CANDIDATE, Role.CANDIDATE)
 YES, NO, OPEN = LookKind.GRANT.value, LookKind.REFUSE.value, "·"
-"""A vote that was granted, refused, or has not been heard of."""
+"""The symbols for a granted, a refused and an outstanding vote."""
 DASHES = 12
 EIGHTHS = " ▏▎▍▌▋▊▉"
 
-FeedLine = list[tuple[str, Style]]
+TextLine = list[tuple[str, Style]]
 
 
 def draw_servers(canvas: Canvas, frame: Frame) -> None:
     """Draw every server over whatever is there."""
-    for place, server in enumerate(frame.view.servers[one] for one in frame.order):
-        box = frame.ring.box(place)
+    for slot, server in enumerate(frame.view.servers[one] for one in frame.order):
+        box = frame.ring.box(slot)
         if frame.ring.is_round:
             _draw_circle(canvas, frame, server, box)
         else:
@@ -69,17 +68,17 @@ def bar(share: float, width: int) -> str:
     return ("█" * full + (EIGHTHS[part] if part else "")).ljust(width, "·")
 
 
-def role_word(server: ServerView) -> str:
-    """Return what the server is, in one word; capitals are for what a room must see."""
+def role_name(server: ServerView) -> str:
+    """Return the server's state in one word. States that must stand out are in capitals."""
     if not server.alive:
         return "starting" if server.exit is None else "DEAD"
     if server.paused:
         return "PAUSED"
-    return "learner" if server.id in server.configuration.learners else ROLE_WORDS[server.role]
+    return "learner" if server.id in server.configuration.learners else ROLE_NAMES[server.role]
 
 
 def role_mark(server: ServerView) -> str:
-    """Return the shape that stands for what the server is, with a blank behind it."""
+    """Return the symbol for the server's state with a trailing blank, or an empty string."""
     if not server.alive:
         return "" if server.exit is None else "✕ "
     return "‖ " if server.paused else ROLE_MARKS[server.role]
@@ -116,7 +115,7 @@ def _draw_circle(canvas: Canvas, frame: Frame, server: ServerView, box: Box) -> 
 
 
 def _clear(canvas: Canvas, box: Box) -> None:
-    """Take away the links beneath a circle."""
+    """Erase the links beneath a circle."""
     left, top, _, height = box
     for row, (first, last) in enumerate(disc(height)):
         canvas.text(left + first, top + row, " " * (last - first), canvas.ground)
@@ -137,36 +136,36 @@ def _rim(
 
 @lru_cache(maxsize=256)
 def _rim_dots(box: Box, inset: float, thickness: float, dashes: int) -> tuple[list[float], Dots]:
-    """Return the dots of a rim, clockwise, and before them how far round each of them is."""
+    """Return the angles of a rim's cells and their dots, both in clockwise order."""
     left, top, _, height = box
     whole = sorted(circle(height, inset, thickness), key=lambda arc: arc.turn)
     arcs = [arc for arc in whole if int(arc.turn * dashes * 2) % 2 == 0]
     return [arc.turn for arc in arcs], [(left + a.column, top + a.row, a.mask) for a in arcs]
 
 
-# --- The words -----------------------------------------------------------------------------------
+# --- The text ----------------------------------------------------------------------------------
 
 
-def _lines(frame: Frame, server: ServerView, height: int) -> list[FeedLine]:
-    """Return what stands inside a circle, the most important first to stay."""
+def _lines(frame: Frame, server: ServerView, height: int) -> list[TextLine]:
+    """Return the lines inside a circle. Smaller circles keep only the most important ones."""
     palette = frame.palette
     style = server_style(frame, server, bold=True)
-    name: FeedLine = [(f"{role_mark(server)}S{server.id}", style if server.alive else palette.dim)]
+    name: TextLine = [(f"{role_mark(server)}S{server.id}", style if server.alive else palette.dim)]
     if server.id == frame.selected:
         name = [("▶ ", palette.key), *name, (" ◀", palette.key)]
-    role: FeedLine = [(role_word(server), _role_style(frame, server))]
-    term: FeedLine = [(f"term {server.term}", style)]
-    wrong = _wrong(frame, server)
+    role: TextLine = [(role_name(server), _role_style(frame, server))]
+    term: TextLine = [(f"term {server.term}", style)]
+    fault = _fault(frame, server)
     if height <= 5:
-        return [name, role, wrong or _tally(frame, server) or term]
+        return [name, role, fault or _tally(frame, server) or term]
     if height <= 7:
-        return [name, role, term, wrong or _tally(frame, server) or _vote(frame, server)]
+        return [name, role, term, fault or _tally(frame, server) or _vote(frame, server)]
     lines = [name, role, term, _tally(frame, server) or _vote(frame, server)]
-    return [*lines, wrong or _last_refusal(frame, server) or _remaining(frame, server)]
+    return [*lines, fault or _last_refusal(frame, server) or _remaining(frame, server)]
 
 
 def marks(server: ServerView) -> list[str]:
-    """Return what is wrong with a server's machine, and whether it breaks rules on purpose."""
+    """Return short labels for a server's faults: broken rules, lost state, disk and clock."""
     found = ["BROKEN"] if server.broken else []
     found += ["forgot"] if server.forgotten else []
     if server.disk is not None:
@@ -176,8 +175,8 @@ def marks(server: ServerView) -> list[str]:
     return found
 
 
-def _wrong(frame: Frame, server: ServerView) -> FeedLine:
-    """Return one thing that is wrong: the first, and that there are more."""
+def _fault(frame: Frame, server: ServerView) -> TextLine:
+    """Return the server's first fault, and the number of further ones."""
     found = marks(server)
     if not found:
         return []
@@ -195,13 +194,13 @@ def _role_style(frame: Frame, server: ServerView) -> Style:
     return server_style(frame, server, bold=True)
 
 
-def _vote(frame: Frame, server: ServerView) -> FeedLine:
+def _vote(frame: Frame, server: ServerView) -> TextLine:
     vote = "–" if server.voted_for is None else f"S{server.voted_for}"
     return [("voted ", frame.palette.dim), (vote, frame.palette.text)]
 
 
-def _tally(frame: Frame, server: ServerView) -> FeedLine:
-    """Return a candidate's votes, with the signs that the messages bear which bring them."""
+def _tally(frame: Frame, server: ServerView) -> TextLine:
+    """Return a candidate's votes, with the same symbols as the replies that carry them."""
     if not server.alive or server.role not in CAMPAIGNING:
         return []
     palette = frame.palette
@@ -217,16 +216,16 @@ def _tally(frame: Frame, server: ServerView) -> FeedLine:
     ]
 
 
-def _remaining(frame: Frame, server: ServerView) -> FeedLine:
-    """Return the time that is left, as a number where it stands still long enough to be read."""
+def _remaining(frame: Frame, server: ServerView) -> TextLine:
+    """Return the time left on the server's timer, if time runs slowly enough to read it."""
     runs = server.is_running and server.is_armed
     if not runs or not frame.followable:
         return []
     return [(milliseconds(server.timer_deadline - frame.virtual), frame.palette.dim)]
 
 
-def _last_refusal(frame: Frame, server: ServerView) -> FeedLine:
-    """Return who refused a candidate its vote last, and why."""
+def _last_refusal(frame: Frame, server: ServerView) -> TextLine:
+    """Return the last voter that refused a candidate, and its reason."""
     if not server.alive or server.role is not Role.CANDIDATE:
         return []
     for voter, outcome in reversed(server.votes.items()):
@@ -235,7 +234,7 @@ def _last_refusal(frame: Frame, server: ServerView) -> FeedLine:
     return []
 
 
-def _centred(canvas: Canvas, left: int, y: int, width: int, line: FeedLine) -> None:
+def _centred(canvas: Canvas, left: int, y: int, width: int, line: TextLine) -> None:
     length = sum(width_of(text) for text, _ in line)
     canvas.spans(left + (width - length) // 2, y, line)
 
@@ -244,19 +243,19 @@ def _centred(canvas: Canvas, left: int, y: int, width: int, line: FeedLine) -> N
 
 
 def _draw_card(canvas: Canvas, frame: Frame, server: ServerView, box: Box) -> None:
-    """Draw a server as two lines: who it is, and its timer, its votes or its state."""
+    """Draw a server as two lines: its name and term, then its timer, votes or state."""
     left, top, width, height = box
     for y in range(top, top + height):
         canvas.text(left, y, " " * width, canvas.ground)
     palette, style = frame.palette, server_style(frame, server, bold=True)
     chosen = ("▶", palette.key) if server.id == frame.selected else (" ", palette.text)
-    wrong = ("!", palette.bad) if marks(server) else ("", palette.text)
+    fault = ("!", palette.bad) if marks(server) else ("", palette.text)
     who = (f"{role_mark(server)}S{server.id} t{server.term}", style)
-    canvas.spans(left, top, [chosen, who, wrong])
+    canvas.spans(left, top, [chosen, who, fault])
     if not server.alive or server.paused or server.role is Role.LEADER:
-        second: FeedLine = [(role_word(server), _role_style(frame, server))]
+        second: TextLine = [(role_name(server), _role_style(frame, server))]
     else:
-        timer: FeedLine = [(bar(time_left(server, frame.virtual), width - 2), style)]
+        timer: TextLine = [(bar(time_left(server, frame.virtual), width - 2), style)]
         second = _tally(frame, server) or timer
     if height > 1:
         canvas.spans(left + 1, top + 1, second)

@@ -1,1 +1,1 @@
-"""The main screen, and what lies over it: help, the messages in flight, a lesson's steps."""
+"""Which screens are there? The main one, and dialogs for help, messages and sharing."""

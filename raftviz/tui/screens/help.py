@@ -1,4 +1,4 @@
-"""Help, made from the table of keys and the table of commands."""
+"""The help screen, generated from the table of keys and the table of commands."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ INDENT = 4
 
 
 class HelpScreen(TextScreen):
-    """All keys, all commands and all signs; or what can be said about one topic."""
+    """Lists all keys, commands and symbols, or shows the help for one topic."""
 
     def __init__(
         self, keys: Iterable[Key], palette: Palette, topic: str = "", settings: str = ""
@@ -31,14 +31,13 @@ class HelpScreen(TextScreen):
         self._settings = settings
 
     def lines(self, width: int) -> Iterator[Text]:
-        """Return headings with what belongs to them."""
         if self._topic:
             lines = language.help_text(self._topic).splitlines()
             yield from (Text(printable(line), self._palette.text) for line in lines)
             return
         if self._settings:
-            yield Text.assemble(("this laboratory: ", self._palette.key), self._settings)
-        yield self._heading("keys (each gives the command that could be typed, too)")
+            yield Text.assemble(("this lab: ", self._palette.key), self._settings)
+        yield self._heading("keys (the status line shows the command that a key runs)")
         for key in self._keys:
             yield self._pair(key.shown, key.help, KEY_WIDTH, width)
         for scope in language.Scope:
@@ -50,7 +49,7 @@ class HelpScreen(TextScreen):
         rows = [*server_rows(palette), *message_rows(palette), *link_rows(palette)]
         yield from (Text.assemble("  ", *row) for row in rows)
         yield self._heading("in the logs")
-        yield Text("  solid: committed · ▒hatched▒: may still vanish · – a leader's no-op")
+        yield Text("  solid: committed · ▒hatched▒: not committed · – a leader's no-op")
         yield Text(
             "  ◆ commitIndex · ◇ lastApplied · ▲ matchIndex · ▷ nextIndex (as the leader sees it)"
         )
@@ -59,11 +58,11 @@ class HelpScreen(TextScreen):
         return Text(f"\n{text}", self._palette.key)
 
     def _pair(self, left: str, right: str, column: int, width: int) -> Text:
-        """Return what stands left, and beside it or below it what that means."""
+        """Return a term with its description beside it or, if the term is long, below it."""
         if width < 2 * column:
             column = INDENT
         right = f"\n{' ' * (column + 2)}".join(textwrap.wrap(right, max(width - column - 2, 10)))
-        if len(left) >= column:  # then it has a line of its own
+        if len(left) >= column:
             left += "\n" + " " * (column + 2)
         return Text.assemble(
             (f"  {left:<{column}}", self._palette.strong), (right, self._palette.text)

@@ -1,4 +1,4 @@
-"""The screen with all panels: text on it can be marked with the mouse, and copied."""
+"""The screen that holds the panels, with mouse selection of their text."""
 
 from __future__ import annotations
 
@@ -10,22 +10,22 @@ from textual.widget import Widget
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
-MARKED = "marked text stands still · Ctrl-C copies it · Esc lets it go"
-COPIED = "✓ copied · Esc lets the marked text go"
+MARKED = "the selected text is paused · Ctrl-C copies it · Esc deselects"
+COPIED = "✓ copied · Esc deselects"
 
 
 class MainScreen(Screen[None]):
-    """Tells the toolkit which text of a panel is under the mouse."""
+    """Maps mouse positions to the cells of panels, for Textual's text selection."""
 
     def __init__(self, state: ScreenState) -> None:
         super().__init__(id="_default")
         self._state = state
 
     def get_widget_and_offset_at(self, x: int, y: int) -> tuple[Widget | None, Offset | None]:
-        """Return what is there, and which cell of its content.
+        """Return the widget at a position, and the cell of its content.
 
-        Else the toolkit looks for offsets in the style of each piece of text. Panels, which are
-        drawn up to 30 times a second, would have to make all of these styles for nothing.
+        By default Textual reads the offset from each segment's style. Panels are drawn up to 30
+        times a second and cannot afford to create those styles.
         """
         widget, offset = super().get_widget_and_offset_at(x, y)
         if isinstance(widget, Panel):
@@ -33,5 +33,5 @@ class MainScreen(Screen[None]):
         return widget, offset
 
     def watch_selections(self, selections: dict[Widget, Selection]) -> None:
-        """Let the status line tell what can be done with marked text."""
-        self._state.marked = MARKED if selections else ""
+        """Show the keys for selected text in the status line."""
+        self._state.selection_hint = MARKED if selections else ""

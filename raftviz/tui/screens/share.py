@@ -1,4 +1,4 @@
-"""The way into the room: a link to type, and the same as a code to scan."""
+"""The dialog that invites guests: the link as text and as a QR code."""
 
 from __future__ import annotations
 
@@ -19,51 +19,48 @@ if TYPE_CHECKING:
     from raftviz.share.server import ShareServer
 
 MARGIN = 2
-"""Light modules around a code, by which a camera finds it."""
+"""The QR code's quiet zone, in modules."""
 INK = "#000000 on #ffffff"
-"""Whatever the theme: cameras expect a dark code on a light ground."""
+"""Independent of the theme: cameras expect a dark code on a light background."""
 
 
 class ShareScreen(ModalScreen[None]):
-    """Shows the link to a room, and how many have found it."""
+    """Shows the link to the shared screen and the number of guests."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,enter,space", "dismiss", "close")]
 
-    def __init__(self, room: ShareServer) -> None:
+    def __init__(self, server: ShareServer) -> None:
         super().__init__()
-        self._room = room
-        self._words = Static(markup=False, id="share-words")
+        self._server = server
+        self._text = Static(markup=False, id="share-words")
 
     def compose(self) -> ComposeResult:
-        """Lay the code beside the words."""
-        yield Container(Static(code(self._room.endpoint.link), id="share-code"), self._words)
+        yield Container(Static(code(self._server.endpoint.link), id="share-code"), self._text)
 
     def on_mount(self) -> None:
-        """Count the guests as they come."""
-        self._count()
-        self.set_interval(0.5, self._count)
+        self._update_text()
+        self.set_interval(0.5, self._update_text)
 
-    def _count(self) -> None:
-        room = self._room
-        words = Text("Watch on your own screen, and vote:\n\n")
-        words.append(room.endpoint.link, "bold")
-        words.append(f"\n\n{room.guests} watching")
-        if room.endpoint.tls is not None:
-            words.append("\n\nYour browser may warn that it does not know the certificate.")
-        if room.endpoint.is_loopback:
-            own, tls = own_address(), "" if room.endpoint.tls is None else " tls"
-            words.append("\n\nOnly this machine can open it. ")
-            words.append(f"For the room:\n:share {own}{tls}" if own else "It has no network.")
-        words.append("\n\nEsc closes this, :share shows it again, :share off ends it.", "dim")
-        self._words.update(words)
+    def _update_text(self) -> None:
+        server = self._server
+        text = Text("Watch on your own screen, and vote:\n\n")
+        text.append(server.endpoint.link, "bold")
+        text.append(f"\n\n{server.guests} watching")
+        if server.endpoint.tls is not None:
+            text.append("\n\nYour browser may warn that it does not know the certificate.")
+        if server.endpoint.is_loopback:
+            own, tls = own_address(), "" if server.endpoint.tls is None else " tls"
+            text.append("\n\nOnly this machine can open it. ")
+            text.append(f"For other devices:\n:share {own}{tls}" if own else "It has no network.")
+        text.append("\n\nEsc closes this, :share shows it again, :share off ends it.", "dim")
+        self._text.update(text)
 
     def on_click(self) -> None:
-        """Close."""
         self.dismiss()
 
 
 def code(link: str) -> Text:
-    """Return a QR code of a link, two of its rows in a row of text."""
+    """Return a link's QR code, with two rows of modules per row of text."""
     matrix = segno.make_qr(link, error="l").matrix_iter(border=MARGIN)
     rows = [[bool(module) for module in row] for row in matrix]
     pairs = zip_longest(rows[::2], rows[1::2], fillvalue=[False] * len(rows[0]))

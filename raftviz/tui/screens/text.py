@@ -1,4 +1,4 @@
-"""A text that lies over everything else and scrolls: help, a list, an answer that did not fit."""
+"""Scrollable text dialogs: the base of the help screen, and long answers."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from raft.printable import printable
 
 WIDEST = 110
 FRAME = 6
-"""Cells of the border, the blanks within it and the scroll bar."""
+"""Columns taken by the border, the padding and the scroll bar."""
 
 
 class TextScreen(ModalScreen[None]):
-    """Shows ``lines``, however many there are. What is too long for one row takes several."""
+    """A dialog that shows the text from ``lines``."""
 
     AUTO_FOCUS = "VerticalScroll"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -38,45 +38,43 @@ class TextScreen(ModalScreen[None]):
         self._text = Static(markup=False)
 
     def lines(self, width: int) -> Iterable[Text]:
-        """Return the text for rows of ``width`` cells; a screen of no kind has none."""
+        """Return the text, wrapped to ``width`` cells. Subclasses override this."""
         return ()
 
     @cached_property
     def spoken_text(self) -> str:
-        """All of it, for those who cannot see it."""
+        """The whole text, for screen readers."""
         lines = (" ".join(line.plain.split()) for line in self.lines(WIDEST))
         return f"{self._title}: {'. '.join(filter(None, lines))}. Escape closes."
 
     def compose(self) -> ComposeResult:
-        """Lay the text into a frame."""
         body = VerticalScroll(self._text)
         body.border_title = Text(self._title)
         body.border_subtitle = "Esc closes"
         yield body
 
     def on_resize(self, event: events.Resize) -> None:
-        """Break the lines where they end now."""
+        """Rewrap the text."""
         width = min(event.size.width * 9 // 10, WIDEST) - FRAME
         self._text.update(Text("\n").join(self.lines(max(width, 10))))
 
     def action_scroll(self, lines: int) -> None:
-        """Scroll by lines."""
         self.query_one(VerticalScroll).scroll_relative(y=lines, animate=False)
 
     def on_click(self) -> None:
-        """Close: a click anywhere is the mouse's Escape, but not the end of marking text."""
+        """Close the dialog, unless the click ends a text selection."""
         if not self.selections:
             self.dismiss()
 
 
 class AnswerScreen(TextScreen):
-    """What a command was answered, or what else did not fit below the panels."""
+    """Shows a command's answer, or another text that is too long for the status line."""
 
     def __init__(self, title: str, text: str) -> None:
         super().__init__(printable(title))
         self._lines = [printable(line) for line in text.splitlines()]
 
     def lines(self, width: int) -> Iterable[Text]:
-        """Return the text, with its own lines told apart from those that only go on."""
+        """Wrap the text, indenting continuation lines."""
         for line in self._lines:
             yield Text("\n".join(textwrap.wrap(line, width, subsequent_indent="    ")))

@@ -1,1 +1,1 @@
-"""What does the screen remember?"""
+"""What state does the screen keep, and how do events and keys change it?"""

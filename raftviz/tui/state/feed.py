@@ -1,4 +1,4 @@
-"""What happened, in lines of words, the newest last."""
+"""The event feed and the caption: events as lines of text."""
 
 from __future__ import annotations
 
@@ -46,17 +46,18 @@ from raftviz.model.view import ClockView, ClusterView
 
 MAX_LINES = 2000
 TOGETHER = 0.005
-"""Virtual seconds within which a server sends one round of equal messages."""
+"""Equal messages sent within this many simulated seconds form one round."""
 READING, GLANCE = 2.5, 1.0
-"""Real seconds that a person needs to read a caption, and the time that it has at least."""
+"""Real seconds that a caption stays before a line of no greater weight replaces it. ``GLANCE``
+applies if that line is a turning point."""
 LONG_AGO = 0.3
-"""After so many virtual seconds something lighter matters more."""
+"""After this many simulated seconds, a lighter line takes precedence over a heavier one."""
 LOOK_BACK = 12
-"""A message can join a round of messages that stands at most this many lines before it."""
+"""A message can join a round that is at most this many lines before it."""
 
 
 class Tone(enum.Enum):
-    """How a line is coloured; its glyph says the same without colour."""
+    """A line's colour. The value is a glyph that conveys the same without colour."""
 
     PLAIN = "·"
     LEADS = "★"
@@ -66,24 +67,24 @@ class Tone(enum.Enum):
     GIVEN = " "
     CHANGED = "~"
     QUOTED = ""
-    """An event that proves the verdict above it. It has its own time."""
+    """Evidence for the verdict above it. The text includes its own timestamp."""
 
 
 @value
 class Round:
-    """A message that one server sends to several; all else that it says is the same to each."""
+    """Messages from one server that differ only in their receiver."""
 
     message: Message
-    """To the first of them."""
+    """The message to the first receiver."""
     receivers: tuple[ServerId, ...]
 
     @property
-    def way(self) -> str:
-        """Who sends it to whom, as a line of words begins."""
+    def route(self) -> str:
+        """The sender and the receivers, as they appear at the start of a line."""
         return f"S{self.message.src} → {' '.join(f'S{server}' for server in self.receivers)}  "
 
     def joins(self, other: Round) -> bool:
-        """Tell whether this message, to one receiver, is another of the same round."""
+        """Return whether this single message belongs to the round ``other``."""
         mine, first = self.message, other.message
         return (
             type(mine) is type(first)
@@ -95,10 +96,10 @@ class Round:
 
 @value
 class FeedLine:
-    """One thing that happened at ``at`` (virtual seconds); ``term`` colours what has one."""
+    """An event as text. ``at`` is its simulated time, and ``term`` selects its colour."""
 
     sequence: int
-    """Counts the lines, in the order in which they stand."""
+    """The line's number, in display order."""
     at: float
     tone: Tone
     term: int
@@ -106,50 +107,50 @@ class FeedLine:
     weight: Weight
     round: Round | None = None
     step: int = 0
-    """How many commands had been carried out before: what one of them did belongs together."""
+    """The number of commands executed before it. Lines with equal ``step`` share a cause."""
     event: int = 0
-    """Its number in the stream."""
+    """The event's sequence number in the stream."""
 
     def numbered(self, sequence: int) -> FeedLine:
-        """Return it with its place among all lines: ``replace`` is too slow for every event."""
-        said = self.at, self.tone, self.term, self.text, self.weight
-        return FeedLine(sequence, *said, self.round, self.step, self.event)
+        """Return a copy with this ``sequence``. ``replace`` is too slow to call for each event."""
+        fields = self.at, self.tone, self.term, self.text, self.weight
+        return FeedLine(sequence, *fields, self.round, self.step, self.event)
 
     def with_receiver_of(self, other: FeedLine) -> FeedLine | None:
-        """Return this line with the other's receiver, None if that does not belong to it."""
+        """Return this line with the receiver of ``other`` added, or None if they do not merge."""
         mine, new = self.round, other.round
         if mine is None or new is None or other.at - self.at > TOGETHER or not new.joins(mine):
             return None
-        if other.text.replace(new.way, mine.way, 1) != self.text:
+        if other.text.replace(new.route, mine.route, 1) != self.text:
             return None  # one was sent, the other lost
         both = Round(mine.message, (*mine.receivers, *new.receivers))
-        return replace(self, text=self.text.replace(mine.way, both.way, 1), round=both)
+        return replace(self, text=self.text.replace(mine.route, both.route, 1), round=both)
 
 
 @dataclass(slots=True)
 class History:
-    """Two lists of lines: the notable ones, and all. Call ``settle`` after each batch of events."""
+    """The feed's lines, in two lists: notable and all. Call ``flush`` after each batch."""
 
     notable: deque[FeedLine] = field(default_factory=lambda: deque(maxlen=MAX_LINES))
     everything: deque[FeedLine] = field(default_factory=lambda: deque(maxlen=MAX_LINES))
     _batch: list[FeedLine] = field(default_factory=list)
     _count: int = 0
     _commands: int = 0
-    _began: int = 0
-    """The event with which the cluster began. Others of this number tell how things stood then."""
-    _said: dict[tuple[type, ServerId, ServerId], str] = field(default_factory=dict)
-    """What was noted last of each way and what befell it, as sent or lost."""
+    _start_sequence: int = 0
+    """The sequence number of the cluster's start, which the events of a snapshot share."""
+    _last_lines: dict[tuple[type, ServerId, ServerId], str] = field(default_factory=dict)
+    """The last line for each event type (sent or dropped), sender and receiver."""
 
     def apply(self, event: Event, view: ClusterView) -> str:
-        """Take note of an event, and say it in words; the view must not have seen it yet."""
+        """Add an event to the batch and return its text. Call this before ``view`` applies it."""
         server, what = view.servers.get(event.source), event.what
         term = getattr(what, "term", None) or (server.term if server else 0)
         text, weight = describe(event, view), weight_of(event, view)
         tone, sent = tone_of(what), _round(what, view)
-        place = self._commands, event.sequence
-        line = FeedLine(0, event.virtual_time, tone, term, text, weight, sent, *place)
+        origin = self._commands, event.sequence
+        line = FeedLine(0, event.virtual_time, tone, term, text, weight, sent, *origin)
         if isinstance(what, LabStarted):
-            self._began = event.sequence
+            self._start_sequence = event.sequence
         elif self._is_old(event) or (weight and self._is_repeated(what, line)):
             line = replace(line, weight=Weight.ROUTINE)
         self._batch.append(line)
@@ -160,28 +161,28 @@ class History:
         return text
 
     def _is_old(self, event: Event) -> bool:
-        """Tell whether it only says how things stood. A verdict is news also to who comes late."""
-        return event.sequence == self._began and not isinstance(event.what, Verdict)
+        """Return whether the event only restates earlier state. A verdict always counts as new."""
+        return event.sequence == self._start_sequence and not isinstance(event.what, Verdict)
 
     def _is_repeated(self, what: Payload, line: FeedLine) -> bool:
-        """Tell whether a server says again, or loses, what it did the last time.
+        """Return whether a sent or dropped message repeats the previous one on its link.
 
-        With every heartbeat a leader repeats what was not acknowledged: while a server is down
-        or cut off nothing else would be seen.
+        A leader resends unacknowledged entries with every heartbeat. While a server is down or cut
+        off, those lines would push everything else out of the feed.
         """
         if line.round is None:
             return False
         message = line.round.message
-        way = (type(what), message.src, message.dst)
-        before, self._said[way] = self._said.get(way), line.text
+        key = (type(what), message.src, message.dst)
+        before, self._last_lines[key] = self._last_lines.get(key), line.text
         return before == line.text
 
-    def settle(self, *, still: bool = False) -> FeedLine | None:
-        """Put the batch behind the lines that stand, in the order in which it happened.
+    def flush(self, *, frozen: bool = False) -> FeedLine | None:
+        """Append the batch in order of simulated time, and return the best line for the caption.
 
-        Servers tell over ways of their own, so what two of them tell may arrive the other way
-        round. What happened at one moment keeps the order of the stream: causes come first.
-        Returns what matters most of the last moments; where time is ``still``, of the last command.
+        Servers report over separate connections, so their events can arrive out of order. Events
+        of equal time keep the stream's order, in which causes come first. The line returned is the
+        heaviest recent one; while time is ``frozen``, the heaviest since the last command.
         """
         heaviest = None
         for line in sorted(self._batch, key=lambda line: line.at):
@@ -196,51 +197,51 @@ class History:
                 heaviest is None
                 or line.weight >= heaviest.weight
                 or line.at - heaviest.at > LONG_AGO
-                or (still and line.step > heaviest.step)
+                or (frozen and line.step > heaviest.step)
             ):
                 heaviest = numbered
         self._batch.clear()
         return heaviest
 
-    def lines(self, *, all_of_it: bool, wanted: str = "") -> Sequence[FeedLine]:
-        """Return the lines, oldest first: those that have all ``wanted`` words in them.
+    def lines(self, *, verbose: bool, search: str = "") -> Sequence[FeedLine]:
+        """Return the lines that contain every word of ``search``, oldest first.
 
-        If nothing notable has them, the lines that are otherwise left out are looked through, too.
+        If no notable line matches, the routine lines are searched too.
         """
-        lines = self.everything if all_of_it else self.notable
-        if not (words := wanted.casefold().split()):
+        lines = self.everything if verbose else self.notable
+        if not (words := search.casefold().split()):
             return lines
-        return _having(words, lines) or _having(words, self.everything)
+        return _matching(words, lines) or _matching(words, self.everything)
 
 
 @dataclass(slots=True)
 class Caption:
-    """What happened last that matters: one line, for who sees nothing else of the screen.
+    """The headline above the cluster: the most important recent line.
 
-    It stays long enough to be read, unless something heavier happens or time stands still.
+    A line stays long enough to be read, unless a heavier one arrives or time is frozen.
     """
 
     line: FeedLine | None = None
     _since: float = 0.0
     _next: FeedLine | None = None
 
-    def take(self, line: FeedLine | None, now: float, clock: ClockView) -> None:
-        """Take note of what matters most of the last moment; ``now`` is the machine's time."""
+    def update(self, line: FeedLine | None, now: float, clock: ClockView) -> None:
+        """Offer a new line, and replace the caption if that is due. ``now`` is the host's time."""
         if line is not None and line.weight >= _weight(self._next):
             self._next = line
         if self._next is None:
             return
-        shown, still = (now - self._since) / clock.speed, clock.rate == 0
+        shown, frozen = (now - self._since) / clock.speed, clock.rate == 0
         more = self._next.weight - _weight(self.line)
         wait = GLANCE if self._next.weight is Weight.TURN else READING
-        is_new = still and (self.line is None or self._next.step > self.line.step)
-        if more > 0 or shown >= wait or is_new or (still and more == 0):
+        is_new = frozen and (self.line is None or self._next.step > self.line.step)
+        if more > 0 or shown >= wait or is_new or (frozen and more == 0):
             self.line, self._next, self._since = self._next, None, now
-        elif still:
-            self._next = None  # it belongs to the step that is told already
+        elif frozen:
+            self._next = None  # the caption already describes this step
 
 
-def _having(words: list[str], lines: Iterable[FeedLine]) -> list[FeedLine]:
+def _matching(words: list[str], lines: Iterable[FeedLine]) -> list[FeedLine]:
     return [line for line in lines if all(word in line.text.casefold() for word in words)]
 
 
@@ -259,7 +260,7 @@ def _round(what: Payload, view: ClusterView) -> Round | None:
 
 
 def _add(lines: deque[FeedLine], line: FeedLine) -> None:
-    """Add a line; a message to one receiver more is a word more in the line of its round."""
+    """Append a line, or merge it into the line of its round."""
     if line.round is not None:
         for back in range(1, min(LOOK_BACK, len(lines)) + 1):
             if (longer := lines[-back].with_receiver_of(line)) is not None:
@@ -269,7 +270,6 @@ def _add(lines: deque[FeedLine], line: FeedLine) -> None:
 
 
 def tone_of(what: Payload) -> Tone:
-    """Decide how a line about this is coloured."""
     match what:
         case RoleChanged(role=Role.LEADER) | LeaderChanged():
             return Tone.LEADS

@@ -1,7 +1,7 @@
-"""What each key does: one table, from which bindings, the bottom line and help are made.
+"""The table of keys, from which the bindings, the footer and the help screen are built.
 
-A key that does something to the cluster gives a command of the one language, the same that
-can be typed after ``:``; the screen shows it, so that pressing keys teaches the language.
+A key that acts on the cluster runs a command that could also be typed after ``:``. The status line
+shows that command, so pressing keys teaches the command language.
 """
 
 from __future__ import annotations
@@ -14,17 +14,17 @@ from raftviz.commands.syntax.reader import format_rate
 from raftviz.tui.state.screen import ScreenState
 
 HELP_ONLY = 13
-"""The rank of keys that only help tells of."""
+"""The rank of keys that appear in the help screen but never in the footer."""
 RATES = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0)
 
 
 @value
 class Key:
-    """A key: ``keys`` as Textual names them, ``shown`` as a person does.
+    """A shortcut. ``keys`` are Textual's names for it, and ``shown`` is the name for users.
 
-    ``command`` returns the command that it stands for, which may depend on what is on the screen. A
-    key without one does something to the screen itself, by its ``name``. Where the bottom line is
-    short, keys with a high ``rank`` are left out first.
+    ``command`` returns the command to run, which may depend on the screen's state. A key without
+    one acts on the screen itself and is dispatched by ``name``. When the footer is too narrow, it
+    omits the keys with the highest ``rank`` first.
     """
 
     name: str
@@ -36,31 +36,31 @@ class Key:
     command: Callable[[ScreenState], str | None] | None = None
 
 
-GIVING = ("lessons", "cut", "cut_one_way", "messages", "put", "get", "command")
-"""The keys that lead to a command, beside those that stand for one."""
+PROMPTING = ("lessons", "cut", "cut_one_way", "messages", "put", "get", "command")
+"""Keys without a ``command`` that lead to one after further input."""
 
 
 def offered(*, lesson: bool, watching: bool) -> tuple[Key, ...]:
-    """Return the keys that have an effect: a viewer that only watches cannot give commands."""
+    """Return the keys that have an effect. A viewer that only watches cannot run commands."""
     keys = KEYS
-    if lesson:  # there "m" gives a hint
+    if lesson:  # "m" shows a hint in a lesson
         messages = next(key for key in KEYS if key.name == "messages")
         keys = tuple(replace(key, shown="M") if key is messages else key for key in keys)
         keys = (*LESSON_KEYS, *keys)
     if watching:
-        keys = tuple(key for key in keys if key.command is None and key.name not in GIVING)
+        keys = tuple(key for key in keys if key.command is None and key.name not in PROMPTING)
     return keys
 
 
 def in_the_past(*, can_fork: bool) -> tuple[Key, ...]:
-    """Return the keys that matter while the past is shown: nothing can be changed there."""
+    """Return the footer's keys while the past is shown, where the cluster cannot be changed."""
     labels = {"before": "earlier", "step": "later", "leave": "leave"}
     if can_fork:
-        labels["fork"] = "begin here"
+        labels["fork"] = "fork here"
     by_name = {key.name: key for key in KEYS}
     return (
         *(replace(by_name[name], label=label, rank=0) for name, label in labels.items()),
-        replace(by_name["mark_before"], label="mark before", rank=4),
+        replace(by_name["mark_before"], label="previous mark", rank=4),
         replace(by_name["event"], label="next mark", rank=4),
         *(by_name[name] for name in ("why", "diagram", "find", "tab", "help", "quit")),
     )
@@ -93,27 +93,23 @@ def _slower(state: ScreenState) -> str:
 
 
 KEYS: tuple[Key, ...] = (
-    Key("select", (), "1-9", "select", "select a server; a click does, too", 3),
-    Key("leader", ("0",), "0", "leader", "select whoever leads, also after the next election", 12),
+    Key("select", (), "1-9", "select", "select a server; or click on it", 3),
+    Key("leader", ("0",), "0", "leader", "select the leader, and follow it across elections", 12),
     Key("kill", ("k",), "k", "kill", "kill the selected server", 0, _selected("kill")),
-    Key(
-        "restart", ("r",), "r", "restart", "start it again on its own data", 0, _selected("restart")
-    ),
-    Key("pause", ("p",), "p", "pause", "stop it where it is, or let it go on", 2, _pause),
-    Key("cut", ("x",), "x", "cut", "cut the link to the server named next, both ways", 1),
-    Key("cut_one_way", ("X",), "X", "one way", "cut only what the selected server sends there", 11),
+    Key("restart", ("r",), "r", "restart", "restart it from its disk", 0, _selected("restart")),
+    Key("pause", ("p",), "p", "pause", "pause it, or resume it", 2, _pause),
+    Key("cut", ("x",), "x", "cut", "cut its link to the server you select next, both ways", 1),
+    Key("cut_one_way", ("X",), "X", "one way", "cut that link in the outgoing direction only", 11),
     Key("isolate", ("i",), "i", "isolate", "cut all its links", 5, _selected("isolate")),
     Key("heal", ("h",), "h", "heal", "heal every link", 1, lambda _: "heal all"),
-    Key(
-        "timeout", ("t",), "t", "time out", "let it start an election now", 5, _selected("timeout")
-    ),
-    Key("freeze", ("space",), "␣", "freeze", "freeze time, or let it go on", 0, _freeze),
+    Key("timeout", ("t",), "t", "time out", "make it start an election", 5, _selected("timeout")),
+    Key("freeze", ("space",), "␣", "freeze", "freeze time, or resume it", 0, _freeze),
     Key(
         "step",
         ("full_stop",),
         ".",
         "step",
-        "while frozen: on to the next thing that is due",
+        "while frozen: advance to the next message or timer",
         1,
         lambda _: "step",
     ),
@@ -122,7 +118,7 @@ KEYS: tuple[Key, ...] = (
         ("greater_than_sign",),
         ">",
         "event",
-        "while frozen: on to the next event, such as a vote or a new entry; in the past: a mark on",
+        "while frozen: advance to the next event, such as a vote; in the past: to the next mark",
         9,
         lambda _: "step event",
     ),
@@ -134,22 +130,22 @@ KEYS: tuple[Key, ...] = (
         "while frozen: deliver, drop, copy or hold messages",
         5,
     ),
-    Key("before", ("comma",), ",", "past", "see the last thing that mattered again", 3),
+    Key("before", ("comma",), ",", "past", "go back to the previous notable event", 3),
     Key(
         "mark_before",
         ("less_than_sign",),
         "<",
-        "election before",
-        "go back to the last mark, an election or a fault; > goes on to the next one",
+        "previous mark",
+        "go back to the previous mark, an election or a fault; > goes to the next",
         HELP_ONLY,
     ),
-    Key("fork", ("f",), "f", "begin here", "begin again from the past that is shown", HELP_ONLY),
+    Key("fork", ("f",), "f", "fork here", "in the past: fork the run from here", HELP_ONLY),
     Key(
         "without",
         ("F",),
         "F",
         "without it",
-        "in the past: what if the last command up to there had not been given?",
+        "in the past: replay the run without the last command before here",
         HELP_ONLY,
     ),
     Key("slower", ("minus",), "−", "slower", "slow time down", 2, _slower),
@@ -157,46 +153,32 @@ KEYS: tuple[Key, ...] = (
     Key("put", ("w",), "w", "write", "write a key: type its name and its value", 1),
     Key("get", ("g",), "g", "read", "read a key: type its name", 7),
     Key("command", ("colon",), ":", "command", "type any command", 0),
-    Key(
-        "find",
-        ("slash",),
-        "/",
-        "find",
-        "find words in what happened: the rest disappears while you type",
-        6,
-    ),
-    Key("lessons", ("L",), "L", "lessons", "open a lesson in this laboratory, or leave it", 9),
-    Key("tab", ("tab",), "⇥", "panel", "switch panels where there is no room for all", 6),
-    Key("older", ("left",), "←", "older", "look at older entries of the logs", HELP_ONLY),
-    Key("newer", ("right",), "→", "newer", "look at newer entries of the logs", HELP_ONLY),
-    Key("up", ("up",), "↑", "up", "scroll up: the lesson's text, or what happened", HELP_ONLY),
+    Key("find", ("slash",), "/", "find", "filter the events by the words you type", 6),
+    Key("lessons", ("L",), "L", "lessons", "open or close a lesson", 9),
+    Key("tab", ("tab",), "⇥", "panel", "switch panels when they do not all fit", 6),
+    Key("older", ("left",), "←", "older", "scroll to older log entries", HELP_ONLY),
+    Key("newer", ("right",), "→", "newer", "scroll to newer log entries", HELP_ONLY),
+    Key("up", ("up",), "↑", "up", "scroll up in the lesson or the events", HELP_ONLY),
     Key("down", ("down",), "↓", "down", "scroll down", HELP_ONLY),
-    Key(
-        "earlier",
-        ("left_square_bracket",),
-        "[",
-        "earlier",
-        "look at what happened earlier",
-        HELP_ONLY,
-    ),
-    Key("later", ("right_square_bracket",), "]", "later", "look at what happened later", HELP_ONLY),
-    Key("why", ("y",), "y", "why", "why a server decided so: the rule, and what it ran on", 3),
+    Key("earlier", ("left_square_bracket",), "[", "earlier", "scroll to earlier events", HELP_ONLY),
+    Key("later", ("right_square_bracket",), "]", "later", "scroll to later events", HELP_ONLY),
+    Key("why", ("y",), "y", "why", "explain a server's decision: the rule and its inputs", 3),
     Key(
         "diagram",
         ("o",),
         "o",
         "when",
-        "the messages over time: select one to see what led to it, and what came of it",
+        "show the messages over time; select one to see its causes and effects",
         3,
     ),
-    Key("noise", ("v",), "v", "every message", "show every message in what happened, or not", 8),
-    Key("light", ("l",), "l", "light", "light or dark", 10),
+    Key("noise", ("v",), "v", "every message", "show or hide routine messages", 8),
+    Key("light", ("l",), "l", "light", "switch between the light and the dark theme", 10),
     Key(
         "picture",
         ("P",),
         "P",
-        "picture",
-        "save what is shown as a picture: SVG, and PNG with the extra png",
+        "screenshot",
+        "save a screenshot as SVG, and as PNG if raftviz[png] is installed",
         HELP_ONLY,
     ),
     Key(
@@ -204,36 +186,29 @@ KEYS: tuple[Key, ...] = (
         ("escape",),
         "Esc",
         "leave",
-        "leave the command line, give up a cut, or stop what f began",
+        "close the command line or a panel, cancel a cut or a fork, leave the past",
         HELP_ONLY,
     ),
-    Key("read", ("enter",), "⏎", "read", "read what is too long for the line above", HELP_ONLY),
+    Key("read", ("enter",), "⏎", "read", "show the full text of the status line", HELP_ONLY),
     Key(
         "copy",
         ("ctrl+c", "super+c"),
         "Ctrl-C",
         "copy",
-        "copy the text that was marked with the mouse; without any, leave",
+        "copy the text selected with the mouse; without a selection, quit",
         HELP_ONLY,
     ),
     Key("suspend", ("ctrl+z",), "Ctrl-Z", "suspend", "suspend to the shell; fg resumes", HELP_ONLY),
     Key("help", ("question_mark",), "?", "help", "this help", 0),
-    Key("quit", ("q",), "q", "quit", "leave; the servers end with the one who started them", 0),
+    Key("quit", ("q",), "q", "quit", "quit; stops the servers if this explorer started them", 0),
 )
 
 LESSON_KEYS: tuple[Key, ...] = (
-    Key("back", ("N", "pageup"), "N", "back", "the step before; Page Up does, too", HELP_ONLY),
-    Key(
-        "next",
-        ("n", "pagedown"),
-        "n",
-        "next",
-        "the next page or step; Page Down does, too",
-        HELP_ONLY,
-    ),
-    Key("hint", ("m",), "m", "hint", "a hint, and one more each time", HELP_ONLY),
-    Key("steps", ("j",), "j", "jump", "the list of steps, to jump to any", 6),
-    Key("again", ("s",), "s", "again", "set this step's scene up again", 0),
-    Key("answer", (), "a b …", "answer", "answer a question; a click does, too", HELP_ONLY),
+    Key("back", ("N", "pageup"), "N", "back", "previous step; also Page Up", HELP_ONLY),
+    Key("next", ("n", "pagedown"), "n", "next", "next page or step; also Page Down", HELP_ONLY),
+    Key("hint", ("m",), "m", "hint", "show a hint; press again for the next", HELP_ONLY),
+    Key("steps", ("j",), "j", "jump", "jump to any step", 6),
+    Key("again", ("s",), "s", "again", "restart this step", 0),
+    Key("answer", (), "a b …", "answer", "answer a question; or click on the answer", HELP_ONLY),
 )
-"""The bottom line leaves out those that stand below the lesson's text."""
+"""The footer omits the keys that the lesson panel shows itself."""

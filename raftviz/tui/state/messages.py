@@ -1,7 +1,7 @@
-"""Messages as the eye needs them: what each one says, and those that have just ended.
+"""How messages look, and which ones have just been delivered or dropped.
 
-The view forgets a message the moment it arrives; at real-time rate that is after a fifth of a
-frame. So the last ones are kept for a moment, for their trail, their arrival or their death.
+The view forgets a message as soon as it arrives, which at rate 1 is after a fifth of a frame.
+Ended messages are therefore kept briefly, to draw their trail, arrival or loss.
 """
 
 from __future__ import annotations
@@ -42,17 +42,17 @@ from raftviz.model.key_value import command_text
 from raftviz.model.view import ClusterView, Flight, RequestFlight
 
 BLINK, GLANCE, LOOK = 0.15, 0.35, 0.8
-"""Real seconds for which a message stays visible after its end: a heartbeat; a message in slow
-time, which the eye could follow; any other message."""
+"""Real seconds that an ended message stays visible: a heartbeat, a message in slow motion, and any
+other message."""
 SLOW = 0.2
-"""At this rate of time and below the eye can follow single messages."""
+"""The highest rate of time at which the user can follow single messages."""
 MAX_ENDED = 400
 FACE_LIMIT = 14
-"""Characters of a command that travel with its message."""
+"""The most characters of a command that are drawn on its message."""
 
 
 class LookKind(enum.Enum):
-    """What a message is to the eye."""
+    """The visual category of a message. The value is its one-cell glyph."""
 
     ASK = "?"
     GRANT = "+"
@@ -66,7 +66,7 @@ class LookKind(enum.Enum):
 
 @value
 class Look:
-    """How a message is drawn: its kind, what stands on it, and what may stand beside it."""
+    """How a message is drawn. ``face`` is the text on it, and ``label`` the text beside it."""
 
     kind: LookKind
     face: str
@@ -75,7 +75,7 @@ class Look:
 
 
 def look_of(message: Message, view: ClusterView) -> Look:
-    """Decide how a message looks, when it is sent."""
+    """Return a message's look, given the view at the time it is sent."""
     match message:
         case RequestVote():
             return Look(LookKind.ASK, "?", "vote for me", message.term)
@@ -142,31 +142,31 @@ def _append_answer(message: AppendEntriesReply, view: ClusterView) -> Look:
 
 @value
 class Ended:
-    """A message that arrived, or (``dropped``) did not, at ``at`` on the machine's clock."""
+    """A message that was delivered or ``dropped`` at time ``at`` on the host's clock."""
 
     flight: Flight
     look: Look
     at: float
     dropped: DropReason | None
     share: float
-    """How far it had come (0 … 1)."""
+    """The fraction of its path that it had travelled."""
     afterglow: float
-    """Seconds of the machine's clock for which it is still seen."""
+    """How long it stays visible, in seconds of the host's clock."""
 
     def age(self, now: float) -> float:
-        """How much of its afterglow is over (0 … 1 and beyond)."""
+        """Return the fraction of the afterglow that has passed. It may exceed 1."""
         return (now - self.at) / self.afterglow
 
 
 @dataclass(slots=True)
 class MessageLooks:
-    """Folds the stream beside the view; feed it each event *before* the view."""
+    """The looks of messages in flight, and the ended messages that are still visible."""
 
     looks: dict[int, Look] = field(default_factory=dict)
     ended: list[Ended] = field(default_factory=list)
 
     def apply(self, event: Event, view: ClusterView, now: float) -> None:
-        """Take note of an event; ``now`` is the frame's time on the machine's clock."""
+        """Apply an event. Call this before ``view`` applies it. ``now`` is the host's time."""
         match event.what:
             case MessageSent(message_id, message):
                 self.looks[message_id] = look_of(message, view)
@@ -185,21 +185,21 @@ class MessageLooks:
             self.ended.append(Ended(flight, look, now, reason, share, glow))
 
     def prune(self, now: float) -> None:
-        """Forget what is no longer seen."""
+        """Discard the ended messages that are no longer visible."""
         self.ended = [one for one in self.ended if one.age(now) < 1][-MAX_ENDED:]
 
 
 def afterglow(look: Look, rate: float) -> float:
-    """Return for how many real seconds a message that has ended is still seen."""
+    """Return how many real seconds an ended message stays visible."""
     if look.kind in (LookKind.BEAT, LookKind.BEAT_ANSWER):
         return BLINK
     return GLANCE if 0 < rate <= SLOW else LOOK
 
 
 def progress(flight: Flight, virtual: float) -> float:
-    """Return how far a message has come at a virtual time, from 0 to 1 (it may wait there).
+    """Return the fraction of its path that a message has travelled at a simulated time.
 
-    One that is held waits half-way, where all can see it.
+    A held message stops half-way, where it is easy to see.
     """
     duration, most = flight.due - flight.sent, 0.5 if flight.held else 1.0
     if duration <= 0:
@@ -208,12 +208,12 @@ def progress(flight: Flight, virtual: float) -> float:
 
 
 def arrival(flight: Flight | RequestFlight) -> tuple[float, ServerId, ServerId, int]:
-    """Return by what messages are sorted in the order in which they arrive, as the fabric does."""
+    """Return the sort key for the order in which the lab's network delivers messages."""
     return flight.due, flight.src, flight.dst, flight.message_id
 
 
 def next_due(view: ClusterView) -> tuple[float, Flight | RequestFlight | ServerId] | None:
-    """Return what a step would do next and when it is due, None if nothing is."""
+    """Return the time and the message or timer of the next step, or None if nothing is due."""
     flights: list[Flight | RequestFlight] = [*view.flights.values(), *view.requests.values()]
     message = min((one for one in flights if not one.held), key=arrival, default=None)
     armed = (

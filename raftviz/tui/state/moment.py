@@ -1,4 +1,4 @@
-"""All that the panels draw of a moment, folded from the events up to it."""
+"""Everything that the panels draw for one moment, folded from the events up to it."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _OPERATIONS = OperationInvoked, OperationReturned
 
 @dataclass(slots=True)
 class Committed:
-    """The terms of all entries known to be committed: where in the log each of them begins."""
+    """The terms of all entries known to be committed, stored as the first index of each term."""
 
     last: int = 0
     """The index of the last of these entries."""
@@ -30,21 +30,21 @@ class Committed:
     _terms: list[Term] = field(default_factory=list)
 
     def add(self, term: Term, count: int = 1) -> None:
-        """Take note of the term of the next ``count`` entries (0: not known)."""
+        """Append ``count`` entries of ``term``. Term 0 means that their term is unknown."""
         if not self._terms or self._terms[-1] != term:
             self._firsts.append(self.last + 1)
             self._terms.append(term)
         self.last += count
 
     def has(self, index: int, term: Term) -> bool:
-        """Tell whether the entry at ``index``, if it is of ``term``, is known to be committed."""
-        place = bisect_right(self._firsts, index) - 1
-        return 1 <= index <= self.last and self._terms[place] == term
+        """Return whether the entry with this index and term is known to be committed."""
+        run = bisect_right(self._firsts, index) - 1
+        return 1 <= index <= self.last and self._terms[run] == term
 
 
 @dataclass(slots=True)
 class Moment:
-    """A moment of the cluster, and what led to it."""
+    """The cluster's state at one moment, and the history that led to it."""
 
     view: ClusterView = field(default_factory=ClusterView)
     traffic: MessageLooks = field(default_factory=MessageLooks)
@@ -54,63 +54,63 @@ class Moment:
     caption: Caption = field(default_factory=Caption)
     last_leader: ServerId | None = None
     committed: Committed = field(default_factory=Committed)
-    """Every commitIndex may be lost with its process, but what was committed once is for ever
-    (Leader Completeness)."""
+    """Kept apart from the servers: a restart resets commitIndex, but a committed entry stays
+    committed (Leader Completeness)."""
 
     @classmethod
     def after(cls, events: Sequence[Event]) -> Moment:
-        """Return the moment right after these events, the first of which tell how things stood.
+        """Return the moment just after ``events``, which must start with a snapshot or a start.
 
-        Of the messages that arrived or were lost, only that of the last event is seen.
+        Only a message that ended with the last event is still drawn.
         """
-        picture = cls()
-        picture.fold(events[:-1])
-        picture.traffic.ended.clear()
-        picture.caption = Caption(picture.caption.line, -math.inf)  # nobody is still reading it
-        picture.fold(events[-1:])
-        return picture
+        moment = cls()
+        moment.fold(events[:-1])
+        moment.traffic.ended.clear()
+        moment.caption = Caption(moment.caption.line, -math.inf)  # may be replaced at once
+        moment.fold(events[-1:])
+        return moment
 
     def fold(self, events: Iterable[Event], now: float | None = None) -> str:
-        """Take in what happened next, and return the last warning.
+        """Apply events, and return the last warning among them.
 
-        ``now`` is the machine's time when it is seen; None: each event is seen when it happens.
+        ``now`` is the host's time at which they are shown. If None, each event's own time is used.
         """
         warning = ""
         for event in events:
             if isinstance(event.what, LabStarted):
-                self._begin()
+                self._reset()
             elif event.sequence == self.view.sequence and isinstance(event.what, _OPERATIONS):
-                self.view.apply(event)  # hundreds are told again with a state; they are no news
+                self.view.apply(event)  # a snapshot repeats hundreds; keep them out of the feed
                 continue
             self.traffic.apply(event, self.view, event.monotonic_time if now is None else now)
             self.causes.apply(event, self.view, self.history.apply(event, self.view))
             self.decisions.apply(event, self.view)
             self.view.apply(event)
-            self._take_commits(event)
+            self._record_commits(event)
             if isinstance(event.what, Warned):
                 warning = event.what.text
         seen = self.view.monotonic if now is None else now
         clock = self.view.clock
-        self.caption.take(self.history.settle(still=clock.rate == 0), seen, clock)
+        self.caption.update(self.history.flush(frozen=clock.rate == 0), seen, clock)
         self.traffic.prune(seen)
         self.last_leader = self.view.leader or self.last_leader
         return warning
 
-    def _begin(self) -> None:
-        """Forget the cluster whose place a new one takes."""
+    def _reset(self) -> None:
+        """Discard the previous cluster's history."""
         self.traffic, self.history = MessageLooks(), History()
         self.committed, self.caption, self.last_leader = Committed(), Caption(), None
         self.decisions, self.causes = Decisions(), Causes()
 
-    def _take_commits(self, event: Event) -> None:
+    def _record_commits(self, event: Event) -> None:
         if isinstance(event.what, CommitAdvanced | ServerState):
             server = self.view.servers.get(event.source)
             if server is None:
                 return
             last = min(server.commit_index, server.last_index)
-            forgotten = min(last, server.known_from - 1) - self.committed.last
-            if forgotten > 0:  # by all but a snapshot
-                self.committed.add(Term(0), forgotten)
+            compacted = min(last, server.known_from - 1) - self.committed.last
+            if compacted > 0:  # these entries survive only in a snapshot
+                self.committed.add(Term(0), compacted)
             for index in range(self.committed.last + 1, last + 1):
                 entry = server.known_entry(index)
                 self.committed.add(Term(0) if entry is None else entry.term)

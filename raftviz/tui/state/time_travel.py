@@ -1,7 +1,7 @@
-"""Goes to moments of the past, and back to the present.
+"""Moves the screen to past moments and back to the present.
 
-A laboratory recalls a chapter of its stream at a time. The screen then shows the fold of it up to
-one event, and the cluster goes on unseen.
+The lab returns its recorded events one chapter at a time. To show a past moment, the screen folds
+that chapter up to the chosen event. The live cluster keeps running meanwhile.
 """
 
 from __future__ import annotations
@@ -23,62 +23,65 @@ from raftviz.model.view import ClusterView
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 
-NO_PAST = "nothing earlier is remembered"
+NO_PAST = "nothing earlier is recorded"
 RUN_UP = 1000
-"""At least so many events before a moment are put into words, and at most twice as many."""
+"""A past moment's feed is built from between one and two times this many preceding events."""
 _COMMANDS = CommandBegun, CommandGiven
 _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 
 
 class _Chapter:
-    """A chapter that was recalled. Where the state is large, it has many thousands of events."""
+    """A recalled chapter: a snapshot of the cluster's state as events, then the events after it.
+
+    All events of the snapshot share one sequence number. A large state takes thousands of them.
+    """
 
     def __init__(self, events: tuple[Event, ...]) -> None:
         self.events = events
-        self._opening: list[Event] = []
-        """How things stood where the last run-up began: the next step needs the same."""
+        self._snapshot: list[Event] = []
+        """The cached snapshot at the start of the last run-up, which nearby seeks reuse."""
 
     @cached_property
     def stops(self) -> list[int]:
-        """The events at which something happened that is worth a look."""
+        """The sequence numbers at which stepping stops."""
         return _stops(self.events)
 
     @property
     def first(self) -> int:
-        """The number of its first event, and of all that tell how things stood then."""
+        """The sequence number of the chapter's opening snapshot."""
         return self.events[0].sequence
 
     @property
-    def goes_on(self) -> bool:
-        """Whether its cluster began in an earlier chapter."""
-        return self._behind(self.first) > 1
+    def is_continuation(self) -> bool:
+        """Whether the chapter's cluster started in an earlier chapter."""
+        return self._index_after(self.first) > 1
 
-    def behind(self, earlier: _Chapter) -> _Chapter:
-        """Return it as one chapter with the one before it."""
-        return _Chapter((*earlier.events, *self.events[self._behind(self.first) :]))
+    def joined_to(self, earlier: _Chapter) -> _Chapter:
+        """Return the previous chapter and this one as a single chapter."""
+        return _Chapter((*earlier.events, *self.events[self._index_after(self.first) :]))
 
     def leading_to(self, event: int) -> Sequence[Event]:
-        """Return events whose fold is the cluster right after this one, or else the first."""
+        """Return events that fold to the state just after ``event``, clamped to the chapter."""
         first = self.first
         event = min(event, self.events[-1].sequence)
         begin = event - (event - first) % RUN_UP - RUN_UP
         if begin <= first:
-            return self.events[: self._behind(event) or 1]
-        if not self._opening or self._opening[0].sequence != begin:
+            return self.events[: self._index_after(event) or 1]
+        if not self._snapshot or self._snapshot[0].sequence != begin:
             view = ClusterView()
-            for one in self.events[: self._behind(begin)]:
+            for one in self.events[: self._index_after(begin)]:
                 view.apply(one)
-            self._opening = view.as_events()
-        return (*self._opening, *self.events[self._behind(begin) : self._behind(event)])
+            self._snapshot = view.as_events()
+        return (*self._snapshot, *self.events[self._index_after(begin) : self._index_after(event)])
 
-    def _behind(self, event: int) -> int:
+    def _index_after(self, event: int) -> int:
         return bisect_right(self.events, event, key=lambda one: one.sequence)
 
 
 class TimeTravel:
-    """The way through time; ``state`` is what it shows.
+    """Navigates the recorded past by setting ``state.past``.
 
-    ``marks`` are those of all that is known, oldest first.
+    ``marks`` are the known timeline marks, oldest first.
     """
 
     def __init__(self, state: ScreenState) -> None:
@@ -86,12 +89,12 @@ class TimeTravel:
         self.marks: list[Mark] = []
         self._state = state
         self._past: _Chapter | None = None
-        self._remembered: tuple[Mark, ...] = ()
-        """The marks as the laboratory has them: also of clusters in which nothing happened."""
-        self._noted = 0
-        """The number of the last event that was heard of."""
+        self._lab_marks: tuple[Mark, ...] = ()
+        """The lab's own marks, which also cover clusters in which nothing happened."""
+        self._last_sequence = 0
+        """The sequence number of the last event received."""
         self.has_missed = False
-        """It was told only how things stand, so there is something to ``survey``."""
+        """Whether a snapshot arrived in place of events, so that ``catch_up`` is needed."""
 
     @property
     def in_past(self) -> bool:
@@ -100,17 +103,17 @@ class TimeTravel:
 
     @property
     def position(self) -> int:
-        """The number of the last event that is shown."""
+        """The sequence number of the last event shown."""
         return self._state.view.sequence
 
     @property
     def end(self) -> int:
-        """The last event of the cluster that is shown; 0: it is the one that is there now."""
-        later = (one for one in (*self._remembered, *self.marks) if one.event > self.position)
+        """The last event of the cluster that is shown, or 0 if that is the current cluster."""
+        later = (one for one in (*self._lab_marks, *self.marks) if one.event > self.position)
         return min((one.event - 1 for one in later if one.kind is MarkKind.BEGINNING), default=0)
 
     async def command(self) -> int:
-        """Return the number of the last command that the cluster that is shown was given; or 0."""
+        """Return the number of the last command before the moment shown, or 0 if there is none."""
         end = self.position
         while self.in_past and (past := await self._recall(end)) is not None:
             for what in (event.what for event in reversed(past.events) if event.sequence <= end):
@@ -118,60 +121,66 @@ class TimeTravel:
                     return what.number
             kinds = MarkKind.COMMAND, MarkKind.BEGINNING
             before = [one for one in self.marks if one.event < past.first and one.kind in kinds]
-            if not past.goes_on or not before or before[-1].event >= end:
+            if not past.is_continuation or not before or before[-1].event >= end:
                 break
             end = before[-1].event
         return 0
 
-    def note(self, events: Iterable[Event]) -> None:
-        """Take note of what has just happened."""
+    def add_events(self, events: Iterable[Event]) -> None:
+        """Collect the timeline marks of new events."""
         for event in events:
-            is_retold, self._noted = event.sequence == self._noted, event.sequence
-            self.has_missed |= is_retold
-            if not is_retold and (mark := mark_of(event)) is not None:
+            is_snapshot, self._last_sequence = event.sequence == self._last_sequence, event.sequence
+            self.has_missed |= is_snapshot
+            if not is_snapshot and (mark := mark_of(event)) is not None:
                 self._add(mark)
         if len(self.marks) > MAX_MARKS:
             del self.marks[: -MAX_MARKS // 2]
 
     def _add(self, mark: Mark) -> None:
         if self.marks and self.marks[-1].kind is mark.kind is MarkKind.BEGINNING:
-            del self.marks[-1]  # nothing happened in that cluster, or this one is told of again
+            del self.marks[-1]  # that cluster had no events, or a snapshot repeats its start
         self.marks.append(mark)
 
-    async def survey(self) -> None:
-        """Learn what happened before this screen heard of the cluster: all marks, and the end."""
+    async def catch_up(self) -> None:
+        """Fetch the marks and the recent history that this viewer missed."""
         live = self._state.live
         asked = live.view.sequence
         try:
             past = await self.lab.recall(asked) if self.lab is not None else None
-        except LabError:  # whoever goes there is told
+        except LabError:  # a seek reports the error when the user needs the past
             return
         if past is None or not past.events:
             return
-        self._learn(past, asked)
+        self._merge_marks(past, asked)
         if live.view.sequence == asked and live.view.time and not self._state.recorded:
-            again = Moment.after(_Chapter(past.events).leading_to(asked))
-            live.history, live.causes, live.decisions = again.history, again.causes, again.decisions
+            rebuilt = Moment.after(_Chapter(past.events).leading_to(asked))
+            live.history, live.causes, live.decisions = (
+                rebuilt.history,
+                rebuilt.causes,
+                rebuilt.decisions,
+            )
 
     def leave(self) -> None:
         """Show the present."""
         self._state.past = self._past = None
 
-    # --- To a moment -------------------------------------------------------------------------
+    # --- Seeking -----------------------------------------------------------------------------
 
     async def seek(self, event: int) -> None:
-        """Show the cluster right after an event, or the oldest that is remembered."""
+        """Show the cluster just after an event, or at the oldest recorded one."""
         past = await self._recall(event)
         if past is None:
             return
-        if past.goes_on and event < past.first + RUN_UP:  # or nothing would have led to it
+        if (
+            past.is_continuation and event < past.first + RUN_UP
+        ):  # the run-up starts in the chapter before
             earlier = await self._recall(past.first - 1)
             if earlier is not None and earlier.events[-1].sequence == past.first:
-                self._past = past = past.behind(earlier)
+                self._past = past = past.joined_to(earlier)
         self._state.past = Moment.after(past.leading_to(event))
 
     async def _recall(self, event: int) -> _Chapter | None:
-        """Return the chapter that tells of an event; if there is none, say so: None."""
+        """Return the chapter that contains an event. On failure, set a notice and return None."""
         known = self._past
         if known and known.first <= event <= known.events[-1].sequence:
             return known
@@ -187,16 +196,17 @@ class TimeTravel:
             self._state.notice = NO_PAST
             return None
         self._past = _Chapter(past.events)
-        self._learn(past, asked)
+        self._merge_marks(past, asked)
         return self._past
 
-    def _learn(self, past: Past, asked: int) -> None:
-        """Take in the marks of all that is remembered, at least up to the event ``asked``.
+    def _merge_marks(self, past: Past, asked: int) -> None:
+        """Merge the lab's marks, which are complete up to the event ``asked``, with the local ones.
 
-        Where this screen first heard of a cluster is no beginning, nor a violation: that is known
-        now. And what has not come here yet is brought by the stream, with its marks.
+        Local start and violation marks up to ``asked`` are dropped, because a snapshot produces
+        them where the viewer joined. The lab's marks beyond the live view are skipped, because the
+        stream will deliver them.
         """
-        self._state.remembered, self._remembered = past.size, past.marks
+        self._state.recorded_bytes, self._lab_marks = past.size, past.marks
         newest = self._state.live.view.sequence
         known = {
             mark.event: mark
@@ -208,13 +218,13 @@ class TimeTravel:
         for event in sorted(known):
             self._add(known[event])
 
-    # --- Step by step ------------------------------------------------------------------------
+    # --- Stepping ----------------------------------------------------------------------------
 
     async def earlier(self) -> None:
-        """Show the moment before the last thing that mattered."""
-        end = here = self.position
+        """Seek to the previous notable event."""
+        end = position = self.position
         while (past := await self._recall(end)) is not None:
-            if before := past.stops[: bisect_left(past.stops, here)]:
+            if before := past.stops[: bisect_left(past.stops, position)]:
                 await self.seek(before[-1])
                 return
             if past.first > end:  # there is no older chapter
@@ -223,11 +233,11 @@ class TimeTravel:
             end = past.first - 1
 
     async def later(self) -> None:
-        """Show the next thing that mattered; after the last one, the present."""
-        here, first = self.position, -1
-        past = await self._recall(here + 1)
+        """Seek to the next notable event; after the last one, return to the present."""
+        position, first = self.position, -1
+        past = await self._recall(position + 1)
         while past is not None and self.in_past:
-            if after := past.stops[bisect_right(past.stops, here) :]:
+            if after := past.stops[bisect_right(past.stops, position) :]:
                 await self.seek(after[0])
                 return
             if past.first == first:  # the newest chapter, which still grows
@@ -237,16 +247,16 @@ class TimeTravel:
             past = await self._recall(past.events[-1].sequence + 1)
 
     async def to_mark(self, step: int) -> None:
-        """Go to the next election, fault or violation (1), or to the one before (-1)."""
-        places = [mark.event for mark in self.marks if mark.kind in _STOPS]
+        """Seek to the next (1) or previous (-1) election, fault or violation."""
+        events = [mark.event for mark in self.marks if mark.kind in _STOPS]
         if step > 0:
-            ahead = [event for event in places if event > self.position]
+            ahead = [event for event in events if event > self.position]
             if ahead and self.in_past:
                 await self.seek(ahead[0])
             else:
                 self.leave()
             return
-        if behind := [event for event in places if event < self.position]:
+        if behind := [event for event in events if event < self.position]:
             await self.seek(behind[-1])
         else:
             self._state.notice = NO_PAST
@@ -256,7 +266,7 @@ class TimeTravel:
         try:
             condition.holds(self._state.view)
             hint = ""
-        except ConditionError as error:  # it may name a server that has gone since
+        except ConditionError as error:  # it may name a server that has since been removed
             hint = f" ({error.reason})"
         end = self.position
         while (past := await self._recall(end - 1)) is not None:
@@ -265,17 +275,17 @@ class TimeTravel:
                 await self.seek(found)
                 return
             if past.first >= end:
-                self._state.notice = f"it never held in what is remembered: {condition.text}{hint}"
+                self._state.notice = f"never true in the recorded past: {condition.text}{hint}"
                 return
             end, time = past.first, clock_text(past.events[0].virtual_time)
-            self._state.notice = f"it has not held since {time}; looking further back (Esc stops)"
+            self._state.notice = f"not true since {time}; searching further back (Esc cancels)"
             await asyncio.sleep(0)
 
 
 def _last(condition: Condition, events: tuple[Event, ...], end: int) -> int:
     """Return the last event before ``end`` after which a condition held, 0 if there is none."""
     view, found = ClusterView(), 0
-    # Those that tell how things stood have one number, and only all of them make a cluster.
+    # A snapshot's events share one number, and the view is complete only after all of them.
     for number, together in groupby(events, lambda event: event.sequence):
         if number >= end:
             break
@@ -287,15 +297,17 @@ def _last(condition: Condition, events: tuple[Event, ...], end: int) -> int:
 
 
 def _stops(events: tuple[Event, ...]) -> list[int]:
-    """Return the last event of each moment at which something worth a look happened.
+    """Return the last notable event of each instant of simulated time that has one.
 
-    How things stood when the chapter began is no news, unless a cluster began with it.
+    The chapter's opening snapshot is not notable. The start of a cluster is.
     """
     view, moment = ClusterView(), -1.0
     stops: list[int] = []
-    told = events[0].sequence if len(events) > 1 and events[1].sequence == events[0].sequence else 0
+    snapshot = (
+        events[0].sequence if len(events) > 1 and events[1].sequence == events[0].sequence else 0
+    )
     for event in events:
-        matters = event.sequence != told and noteworthy(event, view)
+        matters = event.sequence != snapshot and noteworthy(event, view)
         view.apply(event)
         if matters and event.virtual_time == moment and stops:
             stops[-1] = event.sequence

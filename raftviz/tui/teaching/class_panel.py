@@ -1,4 +1,4 @@
-"""A lesson in front of a class: one thing at a time, and no answer before somebody asks for it."""
+"""Presents a lesson to a class as slides, revealing answers only when the teacher advances."""
 
 from __future__ import annotations
 
@@ -11,25 +11,25 @@ from raftviz.tui.teaching.lesson import ROOMY, LessonPanel
 
 
 class Slide(enum.Enum):
-    """What is shown of a step at a time."""
+    """The slides of one step, in order."""
 
     TEXT = enum.auto()
     QUESTION = enum.auto()
     CHOICES = enum.auto()
     VOTES = enum.auto()
-    """Only where somebody has voted."""
+    """Skipped if there are no votes."""
     VERDICT = enum.auto()
     TASK = enum.auto()
 
 
 OPEN = Slide.CHOICES, Slide.VOTES
-"""When one can answer."""
+"""The slides on which answers are accepted."""
 
 
 class ClassPanel(LessonPanel):
-    """Goes on from slide to slide with the keys that go from step to step: a clicker has no others.
+    """Moves between slides with the keys for steps, the only ones that a presenter remote has.
 
-    An answer that is given is the class's guess. It is judged with the next slide.
+    An answer is recorded as the class's guess, and checked on the verdict slide.
     """
 
     _slides: tuple[Slide, ...] = (Slide.TEXT,)
@@ -39,11 +39,11 @@ class ClassPanel(LessonPanel):
     def on_resize(self, event: Resize) -> None:
         """Set the choices apart where there is room for that."""
         super().on_resize(event)
-        self._answered.gap = self._asked.quiz.gap = int(event.size.height >= ROOMY)
+        self._answered.gap = self._prompt.quiz.gap = int(event.size.height >= ROOMY)
 
-    def _go(self, place: int) -> None:
-        self._slides, self._slide, self._guess = _slides_of(self._lesson.steps[place]), 0, None
-        super()._go(place)
+    def _go(self, index: int) -> None:
+        self._slides, self._slide, self._guess = _slides_of(self._lesson.steps[index]), 0, None
+        super()._go(index)
 
     def _turn_page(self, run: LessonRun) -> bool:
         if self._slide + 1 == len(self._slides):
@@ -61,16 +61,16 @@ class ClassPanel(LessonPanel):
         else:
             super().back()
 
-    def _turn(self, way: int) -> None:
-        self._slide += way
+    def _turn(self, direction: int) -> None:
+        self._slide += direction
         if self._at is Slide.VOTES and not any(self._state.votes):
-            self._slide += way
+            self._slide += direction
 
-    def _tells(self, run: LessonRun) -> bool | None:
+    def _is_revealed(self, run: LessonRun) -> bool | None:
         return {Slide.CHOICES: False, Slide.VOTES: False, Slide.VERDICT: True}.get(self._at)
 
     def answer(self, choice: int) -> None:
-        """Take note of what the class believes."""
+        """Record the class's guess."""
         question = self._run.step.question if self._run else None
         if question and self._at in OPEN and 0 <= choice < len(question.choices):
             self._guess = choice
@@ -79,10 +79,10 @@ class ClassPanel(LessonPanel):
     def _at(self) -> Slide:
         return self._slides[self._slide]
 
-    def _standing(self, run: LessonRun) -> tuple[object, ...]:
-        return *super()._standing(run), self._at, self._guess, self._answered.gap
+    def _content_key(self, run: LessonRun) -> tuple[object, ...]:
+        return *super()._content_key(run), self._at, self._guess, self._answered.gap
 
-    def _say(self, run: LessonRun) -> None:
+    def _update_widgets(self, run: LessonRun) -> None:
         step, at, palette = run.step, self._at, self._state.palette
         if self._finished or self._error:
             at = Slide.TASK
@@ -98,13 +98,13 @@ class ClassPanel(LessonPanel):
         if question is not None and at in (Slide.QUESTION, *OPEN):
             votes = self._state.votes if at is Slide.VOTES else ()
             remark = self._turnout if at in OPEN else ""
-            self._asked.ask(
+            self._prompt.ask(
                 question, palette, guess=self._guess, open=at in OPEN, votes=votes, remark=remark
             )
         elif at is Slide.TASK:
-            self._say_what_to_do(run)
+            self._show_task(run)
         else:
-            self._asked.display = False
+            self._prompt.display = False
 
 
 def _slides_of(step: Step) -> tuple[Slide, ...]:

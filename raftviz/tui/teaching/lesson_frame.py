@@ -1,4 +1,4 @@
-"""The frame of a lesson: where one is and how it stands, above the text; the way on, below it."""
+"""The lesson panel's header (step and goal) and footer (navigation buttons)."""
 
 from __future__ import annotations
 
@@ -12,20 +12,20 @@ from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.widgets.panel import Panel
 
 Span = tuple[str, Style]
-AGAIN = " ✗ failed: s sets it up again "
+AGAIN = " ✗ failed: s restarts the step "
 
 
 class LessonHead(Panel):
-    """The step's title, how far one is, and whether the goal is reached."""
+    """Shows the step's title, the progress through the lesson, and the state of the goal."""
 
     run: LessonRun | None = None
     quiet = False
-    """Whether to say nothing of the goal: it is not its turn."""
+    """Whether to hide the goal's state, as class mode does before the task's slide."""
     failed = False
     """Whether the step's scene could not be set."""
 
     def clicked(self, at: Offset) -> None:
-        """Set the scene again where it says that this is what a click does."""
+        """Restart a failed step."""
         if self.failed and at.y == 1:
             self.post_message(self.Pressed("again"))
 
@@ -33,7 +33,7 @@ class LessonHead(Panel):
         """Draw the title above a row of steps."""
         palette = self.state.palette
         if self.run is None:
-            canvas.text(0, 0, "the servers start …", palette.faint)
+            canvas.text(0, 0, "starting the servers …", palette.faint)
             return
         canvas.text(0, 0, self.run.step.title, palette.strong, width=canvas.width)
         text, style = self._goal()
@@ -42,8 +42,8 @@ class LessonHead(Panel):
         x = canvas.text(0, 1, f"{self.run.progress}  ", palette.dim)
         if x + len(self.run.lesson.steps) >= goal:
             return
-        for place in range(len(self.run.lesson.steps)):
-            here, done = place == self.run.index, place in self.run.done
+        for index in range(len(self.run.lesson.steps)):
+            here, done = index == self.run.index, index in self.run.done
             sign = "◉" if here else "✓" if done else "·"
             style = palette.key if here else palette.good if done else palette.dim
             x = canvas.text(x, 1, sign, style)
@@ -68,21 +68,20 @@ class LessonHead(Panel):
 
 
 class LessonFoot(Panel):
-    """Back and Next at places that never change."""
+    """The buttons for back, hint, jump and next, at fixed positions."""
 
     ALLOW_SELECT = False
-    reads_on = False
-    """Whether the text goes on: first one reads that."""
+    has_more_text = False
+    """Whether more text follows, so that the next button scrolls instead."""
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the buttons."""
         palette = self.state.palette
         for x, name, text in self._buttons(canvas.width):
             style = palette.fill_key if name in ("back", "next") else palette.fill_panel
             canvas.text(x, 0, text, style)
 
     def _buttons(self, width: int) -> list[tuple[int, str, str]]:
-        onward = " more n› " if self.reads_on else " next n› "
+        onward = " more n› " if self.has_more_text else " next n› "
         texts = {"back": " ‹N back ", "hint": " m hint ", "steps": " j jump ", "next": onward}
         spare = max(width - sum(map(len, texts.values())), 0)
         places = {

@@ -1,4 +1,4 @@
-"""The way through all lessons, with what one has done of each, to open any."""
+"""The list of all lessons, with the user's progress in each."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from raftviz.lesson.progress import ProgressStore
 
 
 class LessonsScreen(ModalScreen[str | None]):
-    """Returns the name of the lesson that was chosen, ``off`` to leave the one that is open."""
+    """Returns the chosen lesson's name, ``off`` to close the open lesson, or None."""
 
     AUTO_FOCUS = "OptionList"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,L", "dismiss", "close")]
@@ -28,13 +28,15 @@ class LessonsScreen(ModalScreen[str | None]):
         self._is_open = is_open
 
     def compose(self) -> ComposeResult:
-        """List the lessons in their order, and mark the first one that is not done."""
-        way = outlines()
-        marks = [self._mark(one) for one in way]
-        leave = [Option("       leave the lesson that is open", "off")] if self._is_open else []
-        lessons = [Option(_row(one, mark), one.name) for one, mark in zip(way, marks, strict=True)]
+        """List the lessons in order, and highlight the first unfinished one."""
+        listed = outlines()
+        marks = [self._mark(one) for one in listed]
+        leave = [Option("       close the current lesson", "off")] if self._is_open else []
+        lessons = [
+            Option(_row(one, mark), one.name) for one, mark in zip(listed, marks, strict=True)
+        ]
         choices = OptionList(*leave, *lessons, markup=False)
-        first = next((place for place, mark in enumerate(marks) if mark != "✓"), 0)
+        first = next((index for index, mark in enumerate(marks) if mark != "✓"), 0)
         choices.highlighted = len(leave) + first
         choices.border_title = "lessons"
         choices.border_subtitle = "Enter opens one · Esc"
@@ -44,7 +46,6 @@ class LessonsScreen(ModalScreen[str | None]):
         return self._progress.load(one.name).mark(one.steps) if self._progress else ""
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """Open the chosen lesson."""
         event.stop()
         self.dismiss(event.option_id)
 

@@ -1,4 +1,4 @@
-"""Notes for whoever teaches, on a screen that the class does not see."""
+"""The teacher's notes, for a second terminal that the class does not see."""
 
 from __future__ import annotations
 
@@ -13,12 +13,11 @@ from raftviz.tui.widgets.panel import Panel
 
 
 class NotesPanel(Panel):
-    """Which step of a lesson is taught in this laboratory, and what there is to say about it."""
+    """Shows the lesson step that another viewer of this lab has open, with its notes."""
 
-    BORDER_TITLE = "notes for whoever teaches"
+    BORDER_TITLE = "teacher's notes"
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw as much as there is room for."""
         for y, (row, style) in enumerate(self._rows(canvas.width)):
             canvas.text(0, y, row, style)
 

@@ -1,4 +1,4 @@
-"""What a lesson asks: a question with its choices, a task, and what became of them."""
+"""Widgets for a lesson's questions and tasks."""
 
 from __future__ import annotations
 
@@ -22,31 +22,30 @@ from raftviz.lesson import Question
 from raftviz.tui.draw.theme import Palette
 
 CHOICE = "choice"
-"""What the choices' cells know about themselves: the place of theirs."""
+"""The style metadata key that holds a choice's index."""
 BAR = 10
-"""Cells for the votes of all."""
+"""The width of a bar for all votes, in cells."""
 EIGHTHS = ("", *"▏▎▍▌▋▊▉")
-LEAST_READ = 2
-"""Rows that the text keeps, however much is asked."""
+MIN_TEXT_ROWS = 2
+"""The minimum rows for the lesson's text, however long the prompt is."""
 
 
 class Quiz(Vertical):
-    """A question and its choices; once it is answered, the verdict stands on them."""
+    """A question and its choices, marked right or wrong once it is answered."""
 
     gap = 0
     """Blank rows between the choices."""
 
     class Chosen(Message):
-        """A choice was clicked: the one at this place, from 0."""
+        """A choice was clicked. ``index`` counts from 0."""
 
-        def __init__(self, place: int) -> None:
+        def __init__(self, index: int) -> None:
             super().__init__()
-            self.place = place
+            self.index = index
 
     def on_click(self, event: Click) -> None:
-        """Tell which choice was clicked."""
-        if (place := event.style.meta.get(CHOICE)) is not None:
-            self.post_message(self.Chosen(place))
+        if (index := event.style.meta.get(CHOICE)) is not None:
+            self.post_message(self.Chosen(index))
 
     def __init__(self) -> None:
         super().__init__()
@@ -55,7 +54,6 @@ class Quiz(Vertical):
         self._why = Static(markup=False, classes="why")
 
     def compose(self) -> ComposeResult:
-        """Lay out the question above its choices, and why below."""
         yield from (self._question, self._choices, self._why)
 
     def show(
@@ -69,20 +67,20 @@ class Quiz(Vertical):
         votes: tuple[int, ...] = (),
         remark: str = "",
     ) -> None:
-        """Show a question with the answer that was given; without a question, nothing.
+        """Show a question and the given ``answer``. If ``question`` is None, hide the widget.
 
-        A ``guess`` is marked, but not judged. The choices are seen when they are ``open``, with the
-        ``votes`` of a room if there are any. Until there is an answer a ``remark`` stands below.
+        A ``guess`` is marked but not checked. The choices are visible if ``open``, with the guests'
+        ``votes`` if there are any. ``remark`` is shown below them until there is an answer.
         """
         self.display = question is not None
         if question is None:
             return
-        self._question.update(speech(question.text))
+        self._question.update(styled_text(question.text))
         self._choices.display = open
         self._choices.update(_choices(question, answer, guess, palette, self.gap, votes))
         below = remark if answer is None else question.why
         self._why.display = bool(below)
-        self._why.update(speech(below))
+        self._why.update(styled_text(below))
 
 
 def _choices(
@@ -93,49 +91,48 @@ def _choices(
     gap: int,
     votes: tuple[int, ...],
 ) -> Table:
-    """Return a row for each choice, with room for the verdict from the beginning."""
+    """Return a row for each choice. The verdict's column is reserved, so nothing shifts later."""
     table = Table.grid(padding=(gap, 1, gap, 0))
-    for place, text in enumerate(question.choices):
-        sign, style = _verdict(place, question, answer, palette)
-        sign = "▶" if place == guess else sign
+    for index, text in enumerate(question.choices):
+        sign, style = _verdict(index, question, answer, palette)
+        sign = "▶" if index == guess else sign
         letter = palette.key if answer is None else style
-        clicked = Style.from_meta({CHOICE: place})
-        row = [(sign, style), (ascii_uppercase[place], letter), (printable(text), style)]
+        clicked = Style.from_meta({CHOICE: index})
+        row = [(sign, style), (ascii_uppercase[index], letter), (printable(text), style)]
         if any(votes):
-            row.append((_bar(votes, place), palette.key))
+            row.append((_bar(votes, index), palette.key))
         table.add_row(*(Text(part, look + clicked) for part, look in row))
     return table
 
 
-def _bar(votes: tuple[int, ...], place: int) -> str:
-    """Return how many chose this, and the same as a bar of their share."""
-    eighths = round(8 * BAR * votes[place] / sum(votes))
-    return f"{votes[place]:>3} {'█' * (eighths // 8)}{EIGHTHS[eighths % 8]}".ljust(BAR + 5)
+def _bar(votes: tuple[int, ...], index: int) -> str:
+    """Return a choice's votes as a number and a bar."""
+    eighths = round(8 * BAR * votes[index] / sum(votes))
+    return f"{votes[index]:>3} {'█' * (eighths // 8)}{EIGHTHS[eighths % 8]}".ljust(BAR + 5)
 
 
 def _verdict(
-    place: int, question: Question, answer: int | None, palette: Palette
+    index: int, question: Question, answer: int | None, palette: Palette
 ) -> tuple[str, Style]:
     if answer is None:
         return " ", palette.text
-    if place == question.answer:
+    if index == question.answer:
         return "✓", palette.good + Style(bold=True)
-    return ("✗", palette.bad) if place == answer else (" ", palette.faint)
+    return ("✗", palette.bad) if index == answer else (" ", palette.faint)
 
 
-class Asked(VerticalScroll):
-    """What is asked of the reader now. It is always in sight."""
+class Prompt(VerticalScroll):
+    """The current question or task. It stays visible while the lesson's text scrolls."""
 
     def __init__(self, *, id: str) -> None:
         super().__init__(id=id, can_focus=False)
         self.quiz = Quiz()
         self._to_do = Static(markup=False)
         self._notes = Static(markup=False, classes="notes")
-        self.words: tuple[str, ...] = ()
-        """What it says, line by line."""
+        self.plain_lines: tuple[str, ...] = ()
+        """The content as plain lines, for screen readers."""
 
     def compose(self) -> ComposeResult:
-        """Lay out the question, or else the task and what is said about it."""
         yield from (self.quiz, self._to_do, self._notes)
 
     def ask(
@@ -151,35 +148,34 @@ class Asked(VerticalScroll):
         """Ask a question, as ``Quiz.show`` does."""
         self.quiz.show(question, palette, guess=guess, open=open, votes=votes, remark=remark)
         choices = zip(ascii_uppercase, question.choices, strict=False)
-        self.words = (question.text, *(f"{letter}: {choice}" for letter, choice in choices))
+        self.plain_lines = (question.text, *(f"{letter}: {choice}" for letter, choice in choices))
         self._to_do.display = self._notes.display = False
-        self._stand("asks")
+        self._set_kind("asks")
 
-    def tell(self, task: str | None, notes: Iterable[str], kind: str = "") -> None:
-        """Say what is to be done, and what there is to say about it. ``kind`` colours both."""
+    def show_task(self, task: str | None, notes: Iterable[str], kind: str = "") -> None:
+        """Show a task and notes on it. ``kind`` is the CSS class that colours them."""
         notes = tuple(notes)
         self.quiz.display = False
-        self.words = (*([] if task is None else [task]), *notes)
+        self.plain_lines = (*([] if task is None else [task]), *notes)
         self._to_do.display = task is not None
-        self._to_do.update(speech(f"▶ {task}"))
+        self._to_do.update(styled_text(f"▶ {task}"))
         said = "\n".join(notes)
         self._notes.display = bool(said)
-        self._notes.update(speech(said))
-        self._stand(kind)
+        self._notes.update(styled_text(said))
+        self._set_kind(kind)
 
-    def _stand(self, kind: str) -> None:
+    def _set_kind(self, kind: str) -> None:
         parts = (self.quiz, self._to_do, self._notes)
         self.display = any(part.display for part in parts)
         for name in ("asks", "reached", "lost"):
             self.set_class(name == kind, name)
 
 
-class ReadAndAsked(Container):
-    """A text, and below it what is asked: that keeps all the rows that it needs."""
+class LessonBody(Container):
+    """The lesson's text above the prompt. The prompt gets the rows that it needs first."""
 
     @property
     def layout(self) -> Layout:
-        """Return how both share the height."""
         return _Shared()
 
 
@@ -189,28 +185,27 @@ class _Shared(Layout):
     def arrange(
         self, parent: Widget, children: list[Widget], size: Size, greedy: bool = True
     ) -> ArrangeResult:
-        """Give each its rows."""
         heights = [
             child.get_content_height(size, parent.app.size, size.width - child.gutter.width)
             + child.gutter.height
             for child in children
         ]
         if len(children) > 1:
-            heights[1] = min(heights[1], size.height - min(heights[0], LEAST_READ))
+            heights[1] = min(heights[1], size.height - min(heights[0], MIN_TEXT_ROWS))
         room = size.height - sum(heights[1:])
         below = min(heights[0], room)
-        rows = below if heights[0] <= room else room - 1  # a blank one shows where it is cut
+        rows = below if heights[0] <= room else room - 1  # a blank row marks the cut
         places = [Region(0, 0, size.width, rows)]
         places += [Region(0, below, size.width, height) for height in heights[1:]]
         return [
-            WidgetPlacement(place, NULL_OFFSET, Spacing(), child)
-            for place, child in zip(places, children, strict=True)
+            WidgetPlacement(region, NULL_OFFSET, Spacing(), child)
+            for region, child in zip(places, children, strict=True)
         ]
 
 
-def speech(text: str) -> Text:
-    """Return plain text in which what stands between backticks is told apart."""
+def styled_text(text: str) -> Text:
+    """Return sanitized text in which the parts between backticks are bold."""
     shown = Text()
-    for place, part in enumerate("\n".join(map(printable, text.splitlines())).split("`")):
-        shown.append(part, "bold" if place % 2 else "")
+    for index, part in enumerate("\n".join(map(printable, text.splitlines())).split("`")):
+        shown.append(part, "bold" if index % 2 else "")
     return shown

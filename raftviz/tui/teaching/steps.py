@@ -1,4 +1,4 @@
-"""The list of a lesson's steps, to jump to any."""
+"""The dialog for jumping to any step of a lesson."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from raftviz.lesson import LessonRun
 
 
 class StepsScreen(ModalScreen[int | None]):
-    """Returns the place of the step that was chosen, None for none."""
+    """Returns the index of the chosen step, or None."""
 
     AUTO_FOCUS = "OptionList"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -33,18 +33,18 @@ class StepsScreen(ModalScreen[int | None]):
         steps = self._run.lesson.steps
         options = [
             Text(
-                f"{'✓' if place in self._run.done else ' '} {place + 1:>2}  {printable(step.title)}"
+                f"{'✓' if index in self._run.done else ' '} {index + 1:>2}  {printable(step.title)}"
             )
-            for place, step in enumerate(steps)
+            for index, step in enumerate(steps)
         ]
         choices = OptionList(*options, markup=False)
         choices.border_title = "steps"
-        choices.border_subtitle = "a step's number marks it · Enter goes there · Esc"
+        choices.border_subtitle = "type a step's number · Enter goes there · Esc"
         choices.highlighted = self._run.index
         yield choices
 
     def action_type(self, digit: int) -> None:
-        """Mark the step with the number that is being typed."""
+        """Highlight the step whose number is being typed."""
         steps = len(self._run.lesson.steps)
         longer = 10 * self._typed + digit
         self._typed = longer if longer <= steps else digit
@@ -52,6 +52,5 @@ class StepsScreen(ModalScreen[int | None]):
             self.query_one(OptionList).highlighted = self._typed - 1
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """Go to the chosen step."""
         event.stop()
         self.dismiss(event.option_index)

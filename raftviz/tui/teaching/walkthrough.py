@@ -1,4 +1,4 @@
-"""A story beside the live cluster: what is told now, and the lines that are being played."""
+"""The panel that plays a walkthrough line by line beside the live cluster."""
 
 from __future__ import annotations
 
@@ -23,48 +23,51 @@ BACK, NEXT = " ‹N back ", " next n› "
 
 
 class WalkthroughPanel(Panel):
-    """The caption of a scene, its lines with a mark at the next one, and how the last one went."""
+    """Shows a scene's caption, its lines with the next one marked, and the last line's answer.
 
-    BORDER_TITLE = "story"
+    It has the same interface as ``LessonPanel``.
+    """
+
+    BORDER_TITLE = "walkthrough"
     MOVES = True
-    """A line may end without an event."""
+    """A line can finish without an event."""
 
     poll = None
-    """A story asks nobody."""
+    """A walkthrough has no questions."""
     opens_at = 0
-    """How many lines are played at once when it begins."""
+    """The number of lines to play immediately at the start."""
 
-    def __init__(self, state: ScreenState, story: Walkthrough, *, id: str) -> None:
+    def __init__(self, state: ScreenState, walkthrough: Walkthrough, *, id: str) -> None:
         super().__init__(state, id=id)
-        self.border_title = Content(f"story · {printable(story.title)}")
-        self._story = story
+        self.border_title = Content(f"walkthrough · {printable(walkthrough.title)}")
+        self._walkthrough = walkthrough
         self._run: WalkthroughRun | None = None
 
     def start(self, lab: Lab) -> None:
-        """Begin, once; later calls change nothing."""
+        """Start the walkthrough in ``lab``. Later calls do nothing."""
         if self._run is None:
-            self._run = WalkthroughRun(self._story, lab)
+            self._run = WalkthroughRun(self._walkthrough, lab)
             if self.opens_at:
-                self._do(self._run.seek(min(self.opens_at, len(self._story.lines))))
+                self._do(self._run.seek(min(self.opens_at, len(self._walkthrough.lines))))
 
     @property
     def position(self) -> tuple[str, int]:
-        """No name of a lesson, and how many lines have been played."""
+        """An empty lesson name, and the number of lines played."""
         return "", self.opens_at if self._run is None else self._run.position
 
     def view_changed(self) -> None:
-        """Judge nothing: the laboratory does."""
+        """Do nothing: a walkthrough has no goals to check."""
 
     @property
     def spoken_lines(self) -> list[str]:
-        """The caption, and the line that was played last, for those who cannot see them."""
+        """The caption and the last line played, for screen readers."""
         if self._run is None or not self._run.position:
-            return [printable(self._story.title)]
-        scene, first = self._story.scene_of(self._run.position - 1)
+            return [printable(self._walkthrough.title)]
+        scene, first = self._walkthrough.scene_of(self._run.position - 1)
         line = scene.lines[self._run.position - 1 - first]
-        return [printable(scene.caption or self._story.title), printable(line.text)]
+        return [printable(scene.caption or self._walkthrough.title), printable(line.text)]
 
-    # --- From line to line -------------------------------------------------------------------
+    # --- Navigation --------------------------------------------------------------------------
 
     def next(self) -> None:
         """Play the next line; if one is being played, end it at once."""
@@ -72,36 +75,36 @@ class WalkthroughPanel(Panel):
             self._do(self._run.next())
 
     def back(self) -> None:
-        """Take the last line back."""
+        """Undo the last line."""
         if self._run is not None:
             self._do(self._run.back())
 
     def again(self) -> None:
-        """Begin again."""
+        """Return to the start."""
         if self._run is not None:
             self._do(self._run.seek(0))
 
     def jump(self) -> None:
         """Play the rest of the scene at once."""
         if self._run is not None and not self._run.over:
-            scene, first = self._story.scene_of(self._run.position)
+            scene, first = self._walkthrough.scene_of(self._run.position)
             self._do(self._run.seek(first + len(scene.lines)))
 
     def _do(self, work: Coroutine[Any, Any, None]) -> None:
-        self.state.last_command, self.state.notice = None, ""  # they speak of the line before
-        self.run_worker(work, group="story")
+        self.state.last_command, self.state.notice = None, ""  # they belong to the old line
+        self.run_worker(work, group="walkthrough")
 
     def hint(self) -> None:
-        """Say that there are none."""
-        self.state.notice = "a story has no hints: n plays the next line, j the rest of its scene"
+        """Show a reminder of the keys, since a walkthrough has no hints."""
+        self.state.notice = "no hints here: n plays the next line, j the rest of its scene"
 
     def answer(self, choice: int) -> None:
-        """Nothing is asked."""
+        """Do nothing: a walkthrough has no questions."""
 
     def scroll(self, lines: int) -> None:
-        """Everything is in sight."""
+        """Do nothing: the panel follows the current line."""
 
-    # --- The picture -------------------------------------------------------------------------
+    # --- Drawing -----------------------------------------------------------------------------
 
     def clicked(self, at: Offset) -> None:
         """Press the button that was clicked."""
@@ -110,53 +113,53 @@ class WalkthroughPanel(Panel):
             self.post_message(self.Pressed("back" if at.x < len(BACK) else "next"))
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the caption, the lines of its scene, and Back and Next where they always are."""
+        """Draw the caption, the scene's lines and the buttons."""
         palette = self.state.palette
         if self._run is None:
-            canvas.text(0, 0, "the servers start …", palette.faint)
+            canvas.text(0, 0, "starting the servers …", palette.faint)
             return
-        place = self._run.position
-        here = place - 1 if self._run.is_playing or self._run.over else place
-        scene, first = self._story.scene_of(here)
+        index = self._run.position
+        here = index - 1 if self._run.is_playing or self._run.over else index
+        scene, first = self._walkthrough.scene_of(here)
         y = 0
-        for row in _rows(scene.caption or self._story.title, canvas.width):
+        for row in _rows(scene.caption or self._walkthrough.title, canvas.width):
             canvas.text(0, y, row, palette.strong)
             y += 1
-        self._draw_lines(canvas, y + 1, scene.lines, place - first)
+        self._draw_lines(canvas, y + 1, scene.lines, index - first)
         canvas.text(0, canvas.height - 1, BACK, palette.fill_key)
         canvas.text(canvas.width - len(NEXT), canvas.height - 1, NEXT, palette.fill_key)
-        lines = len(self._story.lines)
-        for text in (f"{place} of {lines} · j scene", f"{place}/{lines} j scene"):
+        lines = len(self._walkthrough.lines)
+        for text in (f"{index} of {lines} · j scene", f"{index}/{lines} j scene"):
             middle = (canvas.width - width_of(text)) // 2
             if middle > len(BACK):
                 canvas.text(middle, canvas.height - 1, text, palette.dim)
                 break
 
     def _draw_lines(self, canvas: Canvas, top: int, lines: tuple[Line, ...], played: int) -> None:
-        """Draw as many lines as there is room for, the next one among them; and how it went."""
+        """Draw the lines around the next one, and the last line's answer below them."""
         assert self._run is not None
         room = max(canvas.height - top - 3, 1)
         start = max(0, min(played - room // 2, len(lines) - room))
-        for y, place in enumerate(range(start, min(start + room, len(lines))), top):
-            sign, style = self._mark(place, played)
+        for y, index in enumerate(range(start, min(start + room, len(lines))), top):
+            sign, style = self._mark(index, played)
             canvas.text(0, y, sign, style)
-            canvas.text(2, y, lines[place].text, style, width=canvas.width - 2)
+            canvas.text(2, y, lines[index].text, style, width=canvas.width - 2)
         answer = self._run.answer
         if answer is not None and answer.text:
             style = self.state.palette.bad if self._run.failed else self.state.palette.dim
             last = canvas.height - 2
             canvas.text(0, last, answer.text.partition("\n")[0], style, width=canvas.width)
 
-    def _mark(self, place: int, played: int) -> tuple[str, Style]:
+    def _mark(self, index: int, played: int) -> tuple[str, Style]:
         assert self._run is not None
         palette = self.state.palette
-        if place == played - 1 and self._run.is_playing:
+        if index == played - 1 and self._run.is_playing:
             return "▶", palette.key
-        if place == played - 1 and self._run.failed:
+        if index == played - 1 and self._run.failed:
             return "✗", palette.bad
-        if place < played:
+        if index < played:
             return "✓", palette.dim
-        return ("›", palette.strong) if place == played else ("·", palette.faint)
+        return ("›", palette.strong) if index == played else ("·", palette.faint)
 
 
 @lru_cache(maxsize=64)

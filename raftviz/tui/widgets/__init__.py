@@ -1,1 +1,1 @@
-"""The panels, one a module."""
+"""Which panels are there? One per module."""

@@ -1,4 +1,4 @@
-"""One sentence above the cluster: what happened last that matters, and why."""
+"""The headline above the cluster: the most important recent event."""
 
 from __future__ import annotations
 
@@ -9,23 +9,23 @@ from raftviz.tui.state.feed import Tone
 from raftviz.tui.widgets.feed import mark_style
 from raftviz.tui.widgets.panel import Panel
 
-WAYS = " , . go · f begin here · Esc "
-"""What can be done in the past, where the cluster has no title of its own to say it."""
+PAST_KEYS = " , . move · f fork here · Esc "
+"""The keys for the past, shown here when the cluster panel has no title."""
 
 
 class CaptionLine(Panel):
-    """It can be read from the back row, if only because it does not change before that."""
+    """Shows ``state.caption``, which changes slowly enough to be read from across a room."""
 
     FADES = True
     MOVES = True
 
     def clicked(self, at: Offset) -> None:
-        """Ask what led to that."""
+        """Ask for the causes of the caption's event."""
         if self.state.caption.line is not None:
-            self.post_message(self.Asked(self.state.caption.line.event))
+            self.post_message(self.ExplainRequested(self.state.caption.line.event))
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the sentence; a leader has the colour of its term behind it."""
+        """Draw the caption. A new leader is highlighted in its term's colour."""
         line, palette = self.state.caption.line, self.state.palette
         is_title = self.screen.has_class("ruled")
         room = canvas.width
@@ -33,9 +33,9 @@ class CaptionLine(Panel):
             past = self.state.past is not None
             rule = palette.frozen if self.state.frozen or past else palette.line
             canvas.text(0, 0, "─" * canvas.width, rule)
-            if past and room > 2 * len(WAYS):
-                room -= len(WAYS)
-                canvas.text(room, 0, WAYS, palette.frozen)
+            if past and room > 2 * len(PAST_KEYS):
+                room -= len(PAST_KEYS)
+                canvas.text(room, 0, PAST_KEYS, palette.frozen)
         if line is None:
             canvas.text(1, 0, " cluster " if is_title else "", palette.dim)
             return

@@ -1,6 +1,6 @@
-"""The messages between servers over time: a lane for each server, an arrow for each message.
+"""The panel with the sequence diagram of messages.
 
-Whoever selects a message sees what led to it and what came of it; all else fades.
+Selecting a message highlights its causes and effects, and dims everything else.
 """
 
 from __future__ import annotations
@@ -28,62 +28,62 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 CLOSE, FAR = 2, 3
-"""Rows from one moment to the next: where there are few, and where there are many."""
+"""Rows per instant: on a panel of fewer than ``HIGH`` rows, and on a taller one."""
 HIGH = 24
 NEAR = 100
-"""Messages before the selected event, and after it, that are looked at."""
-MOST_TOLD, MOST_CAME = 14, 3
-"""Lines about the selected event, and how many of them what came of it takes from its causes."""
+"""The number of messages considered on each side of the selected event."""
+MAX_DETAILS, RESERVED_EFFECTS = 14, 3
+"""The most lines of details, and how many of them effects may take away from causes."""
 TEXT = 12
-"""The column of the words about it."""
+"""The column at which the details' text starts."""
 
 
 class Diagram(Panel):
-    """It follows what happens until something is selected."""
+    """Follows the newest messages until an event is selected."""
 
-    BORDER_TITLE = "over time · ↑ ↓ message · ← why · → what came of it · Esc"
+    BORDER_TITLE = "over time · ↑ ↓ message · ← cause · → effect · Esc"
     MOVES = True
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
         self._selected = 0
-        """The number of an event, 0: none."""
-        self._places: dict[tuple[int, int], int] = {}
+        """The sequence number of the selected event, or 0."""
+        self._event_at: dict[tuple[int, int], int] = {}
         """Which event is drawn at a cell."""
-        self._looked: object = None
+        self._cache_key: object = None
         self._found: list[Transmission] = []
-        """The messages that are shown, and for which events and wishes they were chosen."""
+        """The visible messages, cached for the events and filters in ``_cache_key``."""
 
     # --- Selecting ---------------------------------------------------------------------------
 
     def select(self, event: int) -> None:
-        """Show an event with all that led to it; 0: follow what happens."""
+        """Select an event by its sequence number. 0 clears the selection."""
         self._selected = event
         self.repaint()
 
     def scroll(self, messages: int) -> None:
         """Select an earlier message (positive) or a later one; after the last one, none."""
-        shown = [passage.sent for passage in self._passages()]
+        shown = [transmission.sent for transmission in self._transmissions()]
         if not shown:
             return
         if not self._selected:
-            place = len(shown) - messages
+            index = len(shown) - messages
         elif messages > 0:
-            place = bisect_left(shown, self._selected) - messages
+            index = bisect_left(shown, self._selected) - messages
         else:
-            place = bisect_right(shown, self._selected) - messages - 1
-        self.select(shown[max(place, 0)] if place < len(shown) else 0)
+            index = bisect_right(shown, self._selected) - messages - 1
+        self.select(shown[max(index, 0)] if index < len(shown) else 0)
 
     def follow(self, step: int) -> None:
-        """Go to the message that led to what is selected (-1), or to one that came of it (1)."""
+        """Select the nearest message among the selected event's causes (-1) or effects (1)."""
         if not self._selected:
             return
         causes = self.state.causes
-        way = causes.ancestors(self._selected) if step < 0 else causes.effects(self._selected)
+        related = causes.ancestors(self._selected) if step < 0 else causes.effects(self._selected)
         last = 0
-        for deed in way:
-            last = deed.event
-            if isinstance(deed.what, ev.MessageSent):
+        for target in related:
+            last = target.event
+            if isinstance(target.what, ev.MessageSent):
                 break
         if last:
             self.select(last)
@@ -91,122 +91,124 @@ class Diagram(Panel):
     def clicked(self, at: Offset) -> None:
         """Select what is drawn there, or next to it."""
         near = (Offset(at.x + dx, at.y + dy) for dy in (0, -1, 1) for dx in (0, -1, 1, -2, 2))
-        self.select(next((self._places[cell] for cell in near if cell in self._places), 0))
+        self.select(next((self._event_at[cell] for cell in near if cell in self._event_at), 0))
 
     def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        """Look back."""
         self.scroll(1)
 
     def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        """Look at what is newer."""
         self.scroll(-1)
 
-    def _passages(self) -> list[Transmission]:
-        """Return the messages that are shown, as many as can be seen around the selected event."""
+    def _transmissions(self) -> list[Transmission]:
+        """Return the messages near the selected event that pass the filters."""
         state = self.state
         messages, newest = state.causes.messages, state.view.sequence
-        wishes = state.wanted, state.chosen, state.all_of_it, self._selected
-        if self._looked != (looked := (id(messages), newest, wishes)):
-            place = bisect_right(messages, self._selected, key=lambda one: one.sent)
-            place = place if self._selected else len(messages)
-            before = islice(filter(self._is_shown, reversed(messages[:place])), NEAR)
-            after = islice(filter(self._is_shown, messages[place:]), NEAR)
+        filters = state.search, state.chosen, state.verbose, self._selected
+        if self._cache_key != (key := (id(messages), newest, filters)):
+            index = bisect_right(messages, self._selected, key=lambda one: one.sent)
+            index = index if self._selected else len(messages)
+            before = islice(filter(self._is_shown, reversed(messages[:index])), NEAR)
+            after = islice(filter(self._is_shown, messages[index:]), NEAR)
             self._found = [*reversed([*before]), *after]
-            self._looked = looked
+            self._cache_key = key
         return self._found
 
     def _is_shown(self, one: Transmission) -> bool:
-        is_told = self.state.all_of_it or not one.routine or one.sent == self._selected
-        return is_told and self._is_wanted(one.text, one.message.src, one.message.dst)
+        is_listed = self.state.verbose or not one.routine or one.sent == self._selected
+        return is_listed and self._matches(one.text, one.message.src, one.message.dst)
 
-    def _is_wanted(self, text: str, *servers: ServerId) -> bool:
-        """Tell whether something is of the chosen server, and has the words to find."""
-        chosen, wanted = self.state.chosen, self.state.wanted
+    def _matches(self, text: str, *servers: ServerId) -> bool:
+        """Return whether an event involves the chosen server and matches the search."""
+        chosen, search = self.state.chosen, self.state.search
         if chosen is not None and chosen not in servers:
             return False
-        return not wanted or all(word in text.casefold() for word in wanted.casefold().split())
+        return not search or all(word in text.casefold() for word in search.casefold().split())
 
     # --- Drawing -----------------------------------------------------------------------------
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw lanes and arrows, and below them what is known of the selected event."""
+        """Draw lanes and arrows, and the selected event's details below them."""
         causes = self.state.causes
-        deed = causes.find(self._selected)
-        before = [*causes.ancestors(deed.event)] if deed else []
-        after = [*causes.effects(deed.event)] if deed else []
-        most = min(canvas.height // 2, MOST_TOLD)
-        told = [*self._details(deed, before, after, canvas.width, most)][:most] if deed else []
-        steps = [s for s in causes.steps if mark_of(s) and self._is_wanted(s.text, s.server)]
-        marked = [*steps, deed] if deed else steps
-        lanes = self._lanes(canvas, canvas.height - len(told), marked, deed)
-        self._places = lanes.events
-        if deed is not None:
-            lanes.bright = {one.event for one in (deed, *before, *after)}
+        target = causes.find(self._selected)
+        before = [*causes.ancestors(target.event)] if target else []
+        after = [*causes.effects(target.event)] if target else []
+        most = min(canvas.height // 2, MAX_DETAILS)
+        details = (
+            [*self._details(target, before, after, canvas.width, most)][:most] if target else []
+        )
+        steps = [s for s in causes.steps if mark_of(s) and self._matches(s.text, s.server)]
+        marked = [*steps, target] if target else steps
+        lanes = self._lanes(canvas, canvas.height - len(details), marked, target)
+        self._event_at = lanes.events
+        if target is not None:
+            lanes.bright = {one.event for one in (target, *before, *after)}
         if lanes.moments:
             lanes.draw_servers(self.state.view.servers, causes.steps, self.state.chosen)
         else:
-            canvas.text(1, 1, self._why_nothing(), self.state.palette.dim)
-        for passage in sorted(self._passages(), key=lambda one: one.sent in (lanes.bright or ())):
-            lanes.draw_message(passage)
+            canvas.text(1, 1, self._empty_text(), self.state.palette.dim)
+        for transmission in sorted(
+            self._transmissions(), key=lambda one: one.sent in (lanes.bright or ())
+        ):
+            lanes.draw_message(transmission)
         lanes.draw_steps(steps)
-        for y, (text, style) in enumerate(told, lanes.bottom):
+        for y, (text, style) in enumerate(details, lanes.bottom):
             canvas.text(0, y, text, style, width=canvas.width)
 
-    def _why_nothing(self) -> str:
+    def _empty_text(self) -> str:
         if not self.state.causes.messages:
-            return "no message has been sent since you came"
-        if self.state.wanted:
-            return f"nothing has these words: {self.state.wanted}"
-        return "nothing but heartbeats: v shows them, too"
+            return "no message has been sent since this view opened"
+        if self.state.search:
+            return f"nothing matches: {self.state.search}"
+        return "only heartbeats so far: v shows them"
 
     def _lanes(
-        self, canvas: Canvas, bottom: int, steps: list[CausalEvent], deed: CausalEvent | None
+        self, canvas: Canvas, bottom: int, steps: list[CausalEvent], target: CausalEvent | None
     ) -> Lanes:
-        """Choose the moments that are seen: the latest, or those around the selected event."""
-        state, passages = self.state, self._passages()
-        times = {step.at for step in steps} | {one.left for one in passages}
-        times |= {one.at if one.ended else state.virtual for one in passages}
+        """Choose the visible instants: the latest, or those around the selected event."""
+        state, transmissions = self.state, self._transmissions()
+        times = {step.at for step in steps} | {one.left for one in transmissions}
+        times |= {one.at if one.ended else state.virtual for one in transmissions}
         moments = sorted(times)
         pitch = FAR if canvas.height >= HIGH else CLOSE
         seen = max((bottom - 2) // pitch + 1, 1)
         first = len(moments) - seen
-        if deed is not None:
-            first = min(first, bisect_left(moments, deed.at) - (seen - 1) // 2)
+        if target is not None:
+            first = min(first, bisect_left(moments, target.at) - (seen - 1) // 2)
         servers, now = sorted(state.view.servers), state.virtual
         sheet = canvas, state.palette, servers, moments, max(first, 0), pitch, bottom, now
         return Lanes(*sheet, self._selected)
 
     def _details(
         self,
-        deed: CausalEvent,
+        target: CausalEvent,
         before: list[CausalEvent],
         after: list[CausalEvent],
         width: int,
         most: int,
     ) -> Iterator[tuple[str, Style]]:
-        """Yield ``most`` lines: all fields of a message, what led to it, and what came of it."""
+        """Yield about ``most`` lines: the message's fields, its causes and its effects."""
         palette = self.state.palette
         yield "─" * width, palette.line
-        yield f" {clock_text(deed.at)}  {deed.text}", palette.strong
-        message = deed.what.message if isinstance(deed.what, ev.MessageSent) else None
-        told = wrap(_fields(message), width - TEXT - 1) if message else []
-        for line in told:
+        yield f" {clock_text(target.at)}  {target.text}", palette.strong
+        message = target.what.message if isinstance(target.what, ev.MessageSent) else None
+        details = wrap(_fields(message), width - TEXT - 1) if message else []
+        for line in details:
             yield " " * TEXT + line, palette.dim
-        room = most - 2 - len(told)
-        came = after[: max(room - max(len(before), 1), min(room // 2, MOST_CAME))]
-        for cause in before[: room - len(came)]:
+        room = most - 2 - len(details)
+        effects = after[: max(room - max(len(before), 1), min(room // 2, RESERVED_EFFECTS))]
+        for cause in before[: room - len(effects)]:
             yield f" ← {clock_text(cause.at)}  {cause.text}", palette.text
         if not before:
-            yield " ← a timer, or a person: no event before led to it", palette.dim
-        for one in came:
+            yield " ← a timer or the user: no earlier event caused it", palette.dim
+        for one in effects:
             yield f" → {clock_text(one.at)}  {one.text}", palette.text
 
 
-def _fields(told: Any) -> str:
-    """Return all fields of a message but its ends, with the names of the paper."""
+def _fields(record: Any) -> str:
+    """Return a message's fields under the paper's names, without its addresses and data."""
     return " · ".join(
-        f"{_paper_name(one.name)} {_value(getattr(told, one.name))}"
-        for one in fields(told)
+        f"{_paper_name(one.name)} {_value(getattr(record, one.name))}"
+        for one in fields(record)
         if one.name not in ("src", "dst", "data")
     )
 

@@ -1,4 +1,4 @@
-"""What happened, in plain words, the newest at the bottom."""
+"""The event feed: one line of text per event, the newest at the bottom."""
 
 from __future__ import annotations
 
@@ -18,74 +18,72 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
 TEXT = 13
-"""The column in which the words begin, behind the time and the line's sign."""
+"""The column at which a line's text starts, after its time and glyph."""
 
 
 class Feed(Panel):
-    """The lines of the history; it follows the newest until one scrolls back."""
+    """Shows the feed's lines, and follows the newest until the user scrolls back."""
 
     BORDER_TITLE = "what happened"
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
-        self._held: int | None = None
-        """The sequence number of the line at the bottom while one looks back."""
-        self._seen: list[FeedLine] = []
+        self._pinned: int | None = None
+        """The sequence number of the bottom line while the feed is scrolled back."""
+        self._row_lines: list[FeedLine] = []
         """The line of each row."""
 
     def scroll(self, lines: int) -> None:
         """Move back (positive) or towards the newest line, which is then followed."""
-        self.screen.clear_selection()  # marked text would stand still
+        self.screen.clear_selection()  # a panel with a selection is not redrawn
         shown = [line.sequence for line in self._lines()]
         if not shown:
             return
         bottom = self._bottom(shown) - lines
         bottom = max(bottom, min(self.content_size.height, len(shown)) - 1)
-        self._held = None if bottom >= len(shown) - 1 else shown[bottom]
+        self._pinned = None if bottom >= len(shown) - 1 else shown[bottom]
         self.repaint()
 
     def _lines(self) -> Sequence[FeedLine]:
         state = self.state
-        return state.history.lines(all_of_it=state.all_of_it, wanted=state.wanted)
+        return state.history.lines(verbose=state.verbose, search=state.search)
 
     def _bottom(self, shown: list[int]) -> int:
-        """Return the place of the line at the bottom."""
-        if self._held is None:
+        """Return the index of the bottom line."""
+        if self._pinned is None:
             return len(shown) - 1
-        held = self._held
-        return next((i for i, number in enumerate(shown) if number >= held), len(shown) - 1)
+        pinned = self._pinned
+        return next((i for i, number in enumerate(shown) if number >= pinned), len(shown) - 1)
 
     @property
-    def looked_at(self) -> int:
-        """The event of the line at the bottom while one looks back, else 0."""
-        return self._seen[-1].event if self._held is not None and self._seen else 0
+    def bottom_event(self) -> int:
+        """The event of the bottom line while the feed is scrolled back, else 0."""
+        return self._row_lines[-1].event if self._pinned is not None and self._row_lines else 0
 
     def clicked(self, at: Offset) -> None:
-        """Ask what led to a line."""
-        if at.y < len(self._seen) and self._seen[at.y].event:
-            self.post_message(self.Asked(self._seen[at.y].event))
+        """Ask for the causes of the clicked line's event."""
+        if at.y < len(self._row_lines) and self._row_lines[at.y].event:
+            self.post_message(self.ExplainRequested(self._row_lines[at.y].event))
 
     def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        """Look back."""
         self.scroll(3)
 
     def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        """Look at what is newer."""
         self.scroll(-3)
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw as many lines as there are rows; what is long runs over several."""
+        """Fill the rows from the bottom up, wrapping long lines."""
         lines = self._lines()
         newest = len(lines) - 1
-        bottom = newest if self._held is None else self._bottom([line.sequence for line in lines])
+        bottom = newest if self._pinned is None else self._bottom([line.sequence for line in lines])
         rows: list[tuple[FeedLine, str, bool]] = []
-        for place in range(bottom, -1, -1):
-            parts = _parts(lines[place].text, max(canvas.width - TEXT - 1, 10))
-            rows += [(lines[place], part, n == 0) for n, part in reversed([*enumerate(parts)])]
+        for index in range(bottom, -1, -1):
+            parts = _parts(lines[index].text, max(canvas.width - TEXT - 1, 10))
+            rows += [(lines[index], part, n == 0) for n, part in reversed([*enumerate(parts)])]
             if len(rows) >= canvas.height:
                 break
         rows = rows[canvas.height - 1 :: -1] if len(rows) >= canvas.height else rows[::-1]
-        self._seen = [line for line, _, _ in rows]
+        self._row_lines = [line for line, _, _ in rows]
         for y, (line, text, is_first) in enumerate(rows):
             self._draw_row(canvas, y, line, text, is_first)
         if bottom < newest:
@@ -93,11 +91,11 @@ class Feed(Panel):
                 canvas, canvas.height - 1, f"↓ {newest - bottom} newer", self.state.palette.fill_key
             )
 
-        wanted, note = self.state.wanted, ""
-        if wanted and not lines:
-            note = f"nothing has these words: {wanted}"
-        elif wanted and not self.state.typing:
-            note = f"{wanted} · Esc shows all"
+        search, note = self.state.search, ""
+        if search and not lines:
+            note = f"nothing matches: {search}"
+        elif search and not self.state.typing:
+            note = f"{search} · Esc shows all"
         if note:
             draw_note(canvas, 0, clip(note, canvas.width - 4), self.state.palette.fill_key)
 
@@ -110,7 +108,7 @@ class Feed(Panel):
 
 
 def mark_style(line: FeedLine, palette: Palette) -> Style:
-    """Return the colour of a line's sign."""
+    """Return the style of a line's glyph."""
     match line.tone:
         case Tone.LEADS | Tone.CAMPAIGNS:
             return palette.term(line.term, bold=True)
@@ -133,5 +131,5 @@ def _text_style(line: FeedLine, palette: Palette) -> Style:
 
 @lru_cache(maxsize=1024)
 def _parts(text: str, width: int) -> list[str]:
-    """Break a text into rows; the same lines stand there in picture after picture."""
+    """Wrap a text. Cached, since the same lines are drawn in every frame."""
     return wrap(text, width) or [""]

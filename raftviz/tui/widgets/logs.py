@@ -1,12 +1,11 @@
-"""The logs: one row a server, one cell an entry, and how far each has come.
+"""The logs panel: one row per server and one cell per entry.
 
-Committed entries are solid blocks, wherever they are and for ever; entries that may still vanish
-have hatched edges; dots stand where a snapshot stands for the entries. Beneath a row stand the
-marks: how far the server knows the log to be committed and has applied it, and what the leader
-believes of it (matchIndex, nextIndex).
+Committed entries are solid blocks in every log that holds them. Uncommitted entries have hatched
+edges, and compacted ones are dots. Marks below a row show the server's commitIndex and lastApplied,
+and the leader's matchIndex and nextIndex for it.
 
-All entries from the first on in which two logs differ are in sight, as long as there is any room
-for them: columns get narrower, and in the end only terms are left, as in the figures of the paper.
+The panel tries to show every entry from the first conflict on. To do so it narrows the columns
+until only the terms are left, as in the paper's figures.
 """
 
 from __future__ import annotations
@@ -32,25 +31,24 @@ from raftviz.tui.widgets.panel import Panel
 NAME, NUMBERS, FEW_NUMBERS = 6, 17, 11
 SPACIOUS = 60
 WIDEST, NARROWEST, TERM_ONLY = 10, 7, 4
-"""Cells of a column: at most, at least if a command shall be read, and where there is only its
-term."""
+"""Column widths: the maximum, the minimum that shows a command, and one for the term alone."""
 FEW = 6
-"""If there is no room for so many wide columns, they are narrow."""
+"""If fewer wide columns than this fit, narrow ones are used."""
 COMMIT, APPLIED, MATCH, NEXT = "◆", "◇", "▲", "▷"
 COMPACTED = "·"
 OPEN = "▒"
-"""The edge of an entry that may still vanish."""
+"""The edge of an uncommitted entry."""
 
 
 class Columns(NamedTuple):
-    """Which entries are in sight: those of ``shown`` indexes from ``first`` on."""
+    """The visible entries: ``shown`` indexes, starting at ``first``."""
 
     first: int
     shown: int
     width: int
-    """Cells of each, with the blank behind it."""
+    """The width of a column, including the blank after it."""
     numbers: int
-    """Cells behind all of them, for numbers."""
+    """The width reserved for numbers after the last column."""
 
     @property
     def places(self) -> list[tuple[int, int]]:
@@ -67,21 +65,19 @@ class LogsPanel(Panel):
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
         self.back = 0
-        """How many entries the right edge is behind the newest; 0 follows it."""
+        """How many entries the view is scrolled back from the newest."""
 
     def scroll(self, entries: int) -> None:
         """Move to older (positive) or newer entries."""
-        self.screen.clear_selection()  # marked text would stand still
+        self.screen.clear_selection()  # a panel with a selection is not redrawn
         hidden = self._longest - self._columns(*self.content_size).shown
         self.back = max(min(self.back + entries, hidden), 0)
         self.repaint()
 
     def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        """Show older entries."""
         self.scroll(1)
 
     def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        """Show newer entries."""
         self.scroll(-1)
 
     def clicked(self, at: Offset) -> None:
@@ -98,13 +94,13 @@ class LogsPanel(Panel):
         return 2 if height >= 2 * len(self.state.view.servers) + 1 else 1
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the index, the rows, and what the signs mean."""
+        """Draw the indexes, the logs and the legend."""
         servers = list(self.state.view.servers.values())
         rows = self._rows_each(canvas.height)
         columns = self._columns(canvas.width, canvas.height)
         self._draw_index(canvas, columns)
-        for place, server in enumerate(servers):
-            y = 1 + place * rows
+        for row, server in enumerate(servers):
+            y = 1 + row * rows
             self._draw_name(canvas, y, server)
             self._draw_entries(canvas, y, server, columns)
             if rows == 2:
@@ -119,9 +115,9 @@ class LogsPanel(Panel):
         return max((server.last_index for server in self.state.view.servers.values()), default=0)
 
     def _columns(self, width: int, height: int) -> Columns:
-        """Choose what is in sight: better all entries than what differs, and better with commands.
+        """Choose the visible entries and their width.
 
-        Where each server has one row, the numbers behind them need room, too.
+        If each server has only one row, its marks are shown as numbers and need space too.
         """
         differing = self._longest + 1 - first_conflict(list(self.state.view.servers.values()))
         behind = (NUMBERS, FEW_NUMBERS)[width < SPACIOUS :]
@@ -183,7 +179,7 @@ class LogsPanel(Panel):
             canvas.text(x + width - 1, y, OPEN, palette.open_term(entry.term))
 
     def _draw_marks(self, canvas: Canvas, y: int, server: ServerView, columns: Columns) -> None:
-        """Draw the marks beneath the entries they speak of."""
+        """Draw the marks below the entries that they refer to."""
         for index, x in columns.places:
             marks = self._marks_at(server, index)
             x += 1
@@ -228,7 +224,7 @@ class LogsPanel(Panel):
         canvas.spans(canvas.width - width + 1, y, spans)
 
     def _draw_legend(self, canvas: Canvas) -> None:
-        """Draw what the signs mean; where there is no room, first the blanks go, then the words."""
+        """Draw the legend. If space is short, drop the indent first, then the sample entries."""
         palette, y = self.state.palette, canvas.height - 1
         term = self.state.view.term
         cells = [
@@ -256,7 +252,11 @@ def _command(entry: Entry) -> str:
 
 
 def _fit(rooms: Sequence[int], longest: int, differing: int) -> tuple[int, int]:
-    """Return one of the rooms and a column's width in it, so that as much as can be is seen."""
+    """Choose an available width from ``rooms``, and a column width for it.
+
+    The preferences are: all entries with commands, the conflicting entries with commands, and the
+    conflicting entries as terms only.
+    """
     for wanted, narrowest in (
         (longest, NARROWEST),
         (differing, NARROWEST),
@@ -269,9 +269,9 @@ def _fit(rooms: Sequence[int], longest: int, differing: int) -> tuple[int, int]:
 
 
 def first_conflict(servers: Sequence[ServerView]) -> int:
-    """Return the first index at which two logs have different entries, or that behind the longest.
+    """Return the first index at which two logs conflict, or else the longest log's last index + 1.
 
-    Where two logs agree, they agree in all before (Log Matching, §5.3).
+    Logs that agree at an index agree at all earlier ones (Log Matching, §5.3), so bisection works.
     """
     longest = max(servers, key=lambda server: server.last_index, default=None)
     if longest is None:

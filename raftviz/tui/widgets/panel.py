@@ -46,7 +46,7 @@ class Panel(Widget):
             super().__init__()
             self.name = name
 
-    class Asked(Message):
+    class ExplainRequested(Message):
         """The user asked for the causes of an event."""
 
         def __init__(self, event: int) -> None:
@@ -56,7 +56,7 @@ class Panel(Widget):
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(id=id)
         self.state = state
-        self._picture = self._shown = Canvas(0, 0, state.palette.text)
+        self._content = self._shown = Canvas(0, 0, state.palette.text)
         self._is_stale = False
 
     def draw(self, canvas: Canvas) -> None:
@@ -74,13 +74,16 @@ class Panel(Widget):
         width, height = self.content_size if self.display else (0, 0)
         if width <= 0 or height <= 0:
             return []
-        marked, drawn = self.text_selection, self._picture
-        if marked is None or (drawn.width, drawn.height) != (width, height):
-            self._picture = drawn = Canvas(width, height, self.state.palette.text)
+        selection, drawn = self.text_selection, self._content
+        if selection is None or (drawn.width, drawn.height) != (width, height):
+            self._content = drawn = Canvas(width, height, self.state.palette.text)
             self.draw(drawn)
             if self.FADES and self.state.ended is not None:
                 drawn.fade(self.state.palette.faint, self.state.palette.fill_faint)
-        before, self._shown = self._shown, self._with_mark(drawn, marked) if marked else drawn
+        before, self._shown = (
+            self._shown,
+            self._highlighted(drawn, selection) if selection else drawn,
+        )
         if (before.width, before.height) != (width, height):
             self.refresh()
             return []
@@ -109,10 +112,10 @@ class Panel(Widget):
 
     def get_selection(self, selection: Selection) -> tuple[str, str]:
         """Return the selected text, and the separator between it and the next widget's."""
-        spans = _spans(self._picture, selection)
-        return "\n".join(self._picture.read(*span).rstrip() for span in spans), "\n"
+        spans = _spans(self._content, selection)
+        return "\n".join(self._content.read(*span).rstrip() for span in spans), "\n"
 
-    def _with_mark(self, canvas: Canvas, selection: Selection) -> Canvas:
+    def _highlighted(self, canvas: Canvas, selection: Selection) -> Canvas:
         """Return a copy of the canvas with the selection highlighted."""
         canvas = canvas.copy()
         for span in _spans(canvas, selection):

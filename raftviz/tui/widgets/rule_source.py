@@ -1,4 +1,4 @@
-"""The very lines of Raft's rules, as they stand in this installation."""
+"""Reads the source code of Raft's rules from the installed ``raft`` package."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ from raft.core.value import value
 
 @value
 class RuleText:
-    """What a method does: its lines without its head and its description; and the latter."""
+    """A rule method's body (``lines``) and docstring (``about``)."""
 
     place: str
-    """The file, with the line where they begin."""
+    """The file and line number at which the body starts."""
     lines: tuple[str, ...]
     about: str
 
     def with_values(self, values: Iterable[RuleValue]) -> str | None:
-        """Return the one line that there is with what it ran on in place of the names.
+        """Return a one-line body with the input values substituted for their names.
 
-        It is empty if the line names nothing. None if there are several lines, or a value would not
-        be read as one word.
+        Return an empty string if nothing was substituted. Return None if the body has several
+        lines, there are no values, or a value contains a blank.
         """
         known = {value.name: value.value for value in values}
         if len(self.lines) != 1 or not known or any(" " in value for value in known.values()):
@@ -40,14 +40,14 @@ class RuleText:
 
 @lru_cache(maxsize=256)
 def text_of_rule(rule: str, broken: str = "") -> RuleText | None:
-    """Return the text of a rule, or of the mutant that breaks it; None if it is not here."""
+    """Return the source of a rule, or of the mutant ``broken``. Return None if unavailable."""
     owner = mutants().get(broken, ("", None))[1] if broken else Rules
     method = vars(owner).get(rule) if owner else None
     if owner is None or not inspect.isfunction(method):
         return None
     try:
         lines, first = inspect.getsourcelines(method)
-    except OSError:  # it was installed without its text
+    except OSError:  # installed without source files
         return None
     function = ast.parse(dedent("".join(lines))).body[0]
     assert isinstance(function, ast.FunctionDef)
@@ -61,7 +61,7 @@ def text_of_rule(rule: str, broken: str = "") -> RuleText | None:
 
 @cache
 def mutants() -> dict[str, tuple[str, type[Rules]]]:
-    """Return the name under which each mutant can be switched on, and its class, by the class's."""
+    """Map each mutant's class name to its name in commands and its class."""
     from raft.testing.mutants.rules import MUTANTS
 
     return {mutant.__name__: (name, mutant) for name, mutant in MUTANTS.items()}

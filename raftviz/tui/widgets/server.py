@@ -1,4 +1,4 @@
-"""The selected server: all of its state, in the words of the paper's Figure 2."""
+"""The selected server's state, under the names of the paper's Figure 2."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from raftviz.model.text.events import exit_text, milliseconds
 from raftviz.model.text.faults import disk_text
 from raftviz.model.view import ServerView
 from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.scene.servers import NO, OPEN, YES, bar, role_mark, role_word, time_left
+from raftviz.tui.scene.servers import NO, OPEN, YES, bar, role_mark, role_name, time_left
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
 LABEL = 13
 BAR = 16
 TIMER = 30
-"""Cells of a timer's words and numbers beside its bar."""
+"""The width of the text beside the timer's bar."""
 MAX_PAIR = 24
 
 Span = tuple[str, Style]
@@ -41,27 +41,22 @@ class ServerPanel(Panel):
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
         self._top = 0
-        """How many rows below the headline have been scrolled away."""
+        """The number of rows scrolled out of view below the headline."""
 
     def scroll(self, lines: int) -> None:
         """Move up (positive) or down, where there is more than fits."""
-        self.screen.clear_selection()  # marked text would stand still
+        self.screen.clear_selection()  # a panel with a selection is not redrawn
         self._top = max(self._top - lines, 0)
         self.repaint()
 
     def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        """Show what is above."""
         self.scroll(1)
 
     def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        """Show what is below."""
         self.scroll(-1)
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the state as labelled lines; what is long runs over several.
-
-        The headline stays; of the others those that do not fit can be scrolled to.
-        """
+        """Draw a fixed headline, and below it the state as labelled, scrollable rows."""
         state, palette = self.state, self.state.palette
         server = state.view.servers.get(state.selected) if state.selected else None
         if server is None:
@@ -87,7 +82,7 @@ class ServerPanel(Panel):
         where = f"{process}{server.address}" if server.pid else "no process yet"
         how = f" · {exit_text(server.exit, simulated=simulated)}" if server.exit else ""
         return [
-            (f"{role_mark(server)}S{server.id} {role_word(server)}", style),
+            (f"{role_mark(server)}S{server.id} {role_name(server)}", style),
             (f"   {where}{how}", palette.dim),
         ]
 
@@ -103,8 +98,8 @@ class ServerPanel(Panel):
                 self._fact("log", _log_text(server)),
             ],
         )
-        if machine := self._machine(server):
-            yield "machine", machine
+        if faults := self._faults(server):
+            yield "faults", faults
         if not server.alive:
             return
         leader = "unknown" if server.leader is None else f"S{server.leader}"
@@ -114,7 +109,7 @@ class ServerPanel(Panel):
                 self._fact("commitIndex", str(server.commit_index)),
                 self._fact("lastApplied", str(server.last_applied)),
                 self._fact("leader", leader),
-                *self._handing_over(server),
+                *self._transfer(server),
             ],
         )
         yield "timer", [self._timer(server)]
@@ -126,19 +121,19 @@ class ServerPanel(Panel):
             yield "refused", [self._refused(server.refused, server)]
         yield "key-value", self._pairs(server)
 
-    def _machine(self, server: ServerView) -> list[Item]:
-        """Return what is wrong with what it runs on, and which rules it breaks on purpose."""
+    def _faults(self, server: ServerView) -> list[Item]:
+        """Return the server's broken rules, lost state, and disk and clock faults."""
         palette = self.state.palette
-        wrong = [f"BREAKS {rule} on purpose" for rule in server.broken]
+        faults = [f"BREAKS {rule} on purpose" for rule in server.broken]
         if server.forgotten:
-            wrong.append("forgot what it promised: no vote, does not count")
+            faults.append("lost its state: cannot vote, does not count")
         if server.disk is not None:
-            wrong.append(f"its disk {disk_text(server.disk)}")
+            faults.append(f"its disk {disk_text(server.disk)}")
         if server.clock != 1:
-            wrong.append(f"its clock runs ×{server.clock:g}")
-        return [[(text, palette.bad)] for text in wrong]
+            faults.append(f"its clock runs ×{server.clock:g}")
+        return [[(text, palette.bad)] for text in faults]
 
-    def _handing_over(self, server: ServerView) -> list[Item]:
+    def _transfer(self, server: ServerView) -> list[Item]:
         to = server.transferee
         return [] if to is None else [self._fact("hands over to", f"S{to}")]
 
@@ -195,12 +190,12 @@ class ServerPanel(Panel):
         return [(f"did not vote for S{cast.candidate}: {reason}", self.state.palette.bad)]
 
     def _sized(self, text: str, short: str, used: int) -> str:
-        """Return the short words where there is no room for the others beside ``used`` cells."""
+        """Return ``text`` if it fits beside ``used`` cells, else ``short``."""
         return text if used + width_of(text) <= self._room else short
 
     @property
     def _room(self) -> int:
-        """The cells of a line behind its label."""
+        """The width of a row after its label."""
         return self.content_size.width - LABEL
 
     def _pairs(self, server: ServerView) -> list[Item]:
@@ -214,7 +209,7 @@ class ServerPanel(Panel):
             for key, value in sorted(server.kv.items())
         ]
         if server.unknown_through:
-            note = f"what entries up to {server.unknown_through} said is not known"
+            note = f"the effect of entries up to {server.unknown_through} is unknown"
             return [[(note, palette.faint)], *pairs]
         return pairs or [[("empty", palette.faint)]]
 
@@ -234,7 +229,7 @@ class ServerPanel(Panel):
 
 
 def _log_text(server: ServerView) -> str:
-    behind = f", behind a snapshot up to {server.snapshot[0]}" if server.snapshot else ""
+    after = f", after a snapshot up to {server.snapshot[0]}" if server.snapshot else ""
     if not server.log:
-        return f"empty{behind}"
-    return f"{entries_text(len(server.log))}, the last of term {server.last_term}{behind}"
+        return f"empty{after}"
+    return f"{entries_text(len(server.log))}, the last of term {server.last_term}{after}"

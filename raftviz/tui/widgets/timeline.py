@@ -1,4 +1,4 @@
-"""One row for all that is remembered: terms as colours, and marks for what is worth going to."""
+"""The timeline: the recorded run in one row, coloured by term, with marks for notable events."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ SIGNS = {
 
 
 class Timeline(Panel):
-    """Shows where one is; a click goes there."""
+    """Shows the current position in the run. A click seeks."""
 
     ALLOW_SELECT = False
 
@@ -56,7 +56,7 @@ class Timeline(Panel):
         return round((event - first) * (self.content_size.width - 1) / max(last - first, 1))
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw a line in the colours of the terms, the marks on it, and where one is."""
+        """Draw the line in the terms' colours, its marks, and the current position."""
         palette = self.state.palette
         shown: dict[int, Mark] = {}
         style: Style = palette.faint

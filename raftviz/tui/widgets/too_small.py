@@ -1,4 +1,4 @@
-"""What stands on a terminal on which nothing useful fits."""
+"""The notice on a terminal that is too small for the panels."""
 
 from __future__ import annotations
 
@@ -8,15 +8,14 @@ from raftviz.tui.widgets.panel import Panel
 
 
 class TooSmall(Panel):
-    """Asks for more room; the laboratory goes on."""
+    """Shows the required and the actual size. The lab keeps running."""
 
     ALLOW_SELECT = False
 
     def draw(self, canvas: Canvas) -> None:
-        """Say how much room is needed."""
         width, height = self.app.size
         palette = self.state.palette
         canvas.text(0, 0, "raftviz needs", palette.strong)
         canvas.text(0, 1, f"{MIN_WIDTH}×{MIN_HEIGHT} cells;", palette.strong)
-        canvas.text(0, 2, f"here are {width}×{height}.", palette.dim)
-        canvas.text(0, 3, "q leaves", palette.faint)
+        canvas.text(0, 2, f"this is {width}×{height}.", palette.dim)
+        canvas.text(0, 3, "q quits", palette.faint)

@@ -1,4 +1,4 @@
-"""Why a server decided as it did: the rule, its very lines, what they ran on, what came out."""
+"""Explains a server's decision: the rule, its source code, its inputs and its result."""
 
 from __future__ import annotations
 
@@ -18,48 +18,48 @@ from raftviz.tui.widgets.panel import Panel, draw_note
 from raftviz.tui.widgets.rule_source import RuleText, mutants, text_of_rule
 
 LONG = 300
-"""Characters of what a server told in words, at most."""
+"""The most characters that are shown of any text that a server reports."""
 
 Row = tuple[tuple[str, Style], ...]
-"""Pieces of text, each in its style; none parts two paragraphs."""
+"""Styled pieces of text. An empty row separates paragraphs."""
 
 
 class WhyPanel(Panel):
-    """The latest decision, of all servers or of the one that was chosen, until one looks back."""
+    """Shows the latest decision of the chosen server, or of any, until the user scrolls back."""
 
     BORDER_TITLE = "why · ↑ ↓ other decisions"
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
-        self._held: Decision | None = None
+        self._pinned: Decision | None = None
 
     def scroll(self, decisions: int) -> None:
         """Go to earlier decisions (positive), or towards the latest, which is then followed."""
         shown = self._decisions()
         if shown:
-            place = min(max(self._place(shown) - decisions, 0), len(shown) - 1)
-            self._held = None if place == len(shown) - 1 else shown[place]
+            place = min(max(self._index_of(shown) - decisions, 0), len(shown) - 1)
+            self._pinned = None if place == len(shown) - 1 else shown[place]
         self.repaint()
 
     def follow(self) -> None:
         """Show the latest decision."""
-        self._held = None
+        self._pinned = None
 
     def _decisions(self) -> Sequence[Decision]:
         return self.state.decisions.of(self.state.chosen)
 
-    def _place(self, shown: Sequence[Decision]) -> int:
-        """Return where the decision stands that is looked at: the latest, if it is forgotten."""
-        return next((at for at, one in enumerate(shown) if one is self._held), len(shown) - 1)
+    def _index_of(self, shown: Sequence[Decision]) -> int:
+        """Return the index of the decision to show: the pinned one if listed, else the last."""
+        return next((at for at, one in enumerate(shown) if one is self._pinned), len(shown) - 1)
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw one decision; without room for all, what parts the paragraphs goes first."""
+        """Draw one decision. If it does not fit, the blank rows are dropped first."""
         shown = self._decisions()
         if not shown:
-            for y, text in enumerate(wrap(self._why_nothing(), canvas.width - 2)):
+            for y, text in enumerate(wrap(self._empty_text(), canvas.width - 2)):
                 canvas.text(1, y, text, self.state.palette.dim)
             return
-        place = self._place(shown)
+        place = self._index_of(shown)
         rows = [*self._rows(shown[place], canvas.width - 2)]
         if len(rows) > canvas.height:
             rows = [row for row in rows if row]
@@ -68,14 +68,16 @@ class WhyPanel(Panel):
         if newer := len(shown) - 1 - place:
             draw_note(canvas, canvas.height - 1, f"↓ {newer} newer", self.state.palette.fill_key)
 
-    def _why_nothing(self) -> str:
+    def _empty_text(self) -> str:
         chosen = self.state.chosen
-        if self._is_foreign(chosen or ServerId(0)):
+        if self._is_external(chosen or ServerId(0)):
             who = f"S{chosen} runs" if chosen else "these servers run"
-            return f"{who} a program of its own, which has not told why it decides anything"
-        return f"{f'S{chosen}' if chosen else 'no server'} has decided nothing since you came"
+            return f"{who} an external program, which has not reported any decisions"
+        if chosen:
+            return f"S{chosen} has decided nothing since this view opened"
+        return "no server has decided anything since this view opened"
 
-    def _is_foreign(self, server: ServerId) -> bool:
+    def _is_external(self, server: ServerId) -> bool:
         programs = self.state.view.settings.programs
         return any(program.server in (0, server) for program in programs)
 
@@ -89,9 +91,9 @@ class WhyPanel(Panel):
         known = broken or rule
         about = rule_statement(reason.rule) or (known.about.split("\n\n")[0] if known else "")
         yield from _wrapped(about, width, palette.text)
-        if self._is_foreign(decision.server):
-            foreign = f"S{decision.server} runs a program of its own; raft's servers do it so:"
-            yield from _wrapped(foreign, width, palette.warn)
+        if self._is_external(decision.server):
+            external = f"S{decision.server} runs an external program; raft's own rule is:"
+            yield from _wrapped(external, width, palette.warn)
         yield ()
         name = printable(reason.rule, LONG)
         if not reason.broken:
@@ -112,9 +114,9 @@ class WhyPanel(Panel):
         style: Style,
         width: int,
     ) -> Iterator[Row]:
-        """Yield the lines of a method, what they ran on, and what came out."""
+        """Yield a rule's source lines, its inputs and its result."""
         palette = self.state.palette
-        place = text.place if text else "its text is not in this installation"
+        place = text.place if text else "its source is not installed"
         has_room = len(title) + 2 + len(place) <= width
         yield (title, style), (f"  {place}" if has_room else "", palette.dim)
         for line in text.lines if text else ():

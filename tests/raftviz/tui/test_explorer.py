@@ -149,9 +149,9 @@ async def test_frames_come_by_themselves_with_a_pace() -> None:
 
 async def test_no_animation_where_none_is_wanted(monkeypatch: pytest.MonkeyPatch) -> None:
     never: asyncio.Future[Lab] = asyncio.get_running_loop().create_future()
-    assert Explorer(never).state.moving
+    assert Explorer(never).state.animated
     monkeypatch.setattr("textual.constants.TEXTUAL_ANIMATIONS", "none")
-    assert not Explorer(never).state.moving
+    assert not Explorer(never).state.animated
 
 
 def test_the_package_starts_without_the_toolkit() -> None:

@@ -36,7 +36,7 @@ from raftviz.model.view import ClusterView, Flight
 from raftviz.tui.draw.geometry import ring
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.scene.frame import Frame
-from raftviz.tui.scene.messages import sights
+from raftviz.tui.scene.messages import sprites
 from raftviz.tui.state.messages import GLANCE, LookKind, afterglow, look_of, next_due, progress
 from raftviz.tui.state.screen import ScreenState
 from tests.fake_lab import Emitted, Stream
@@ -226,7 +226,7 @@ def test_no_face_hides_a_part_of_another(size: tuple[int, int], share: float) ->
         state.selected,
         moving=True,
     )
-    loud = [sight for sight in sights(frame) if sight.look.kind is LookKind.ENTRIES]
+    loud = [sight for sight in sprites(frame) if sight.look.kind is LookKind.ENTRIES]
     assert len(loud) == 6
     for place, sight in enumerate(loud):
         assert sight.face == "▪" or len(sight.face) > 4

@@ -40,7 +40,7 @@ from raftviz.model.events import (
 )
 from raftviz.tui.state.feed import History
 from raftviz.tui.state.moment import Moment
-from raftviz.tui.state.screen import Said, ScreenState
+from raftviz.tui.state.screen import CommandStatus, ScreenState
 from tests.fake_lab import Emitted, Stream, cluster, server_state
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import (
@@ -84,7 +84,7 @@ async def test_whoever_is_dead_or_paused_counts_for_no_majority() -> None:
 async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
     async with explorer(lab := lab_of(scene())) as pilot:
         lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
-        pilot.app.state.last_command = Said("put x 1", None)
+        pilot.app.state.last_command = CommandStatus("put x 1", None)
         await show(pilot)
         assert f"put x 1  … {reason}" in text_of(pilot)
 
@@ -92,7 +92,7 @@ async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
 async def test_who_writes_without_a_majority_reads_that_there_is_none() -> None:
     async with explorer(lab := lab_of(replication())) as pilot:
         lab.feed(OperationInvoked(1, OperationKind.PUT, b"x", b"1", ServerId(0)))
-        pilot.app.state.last_command = Said("put x 1", None)
+        pilot.app.state.last_command = CommandStatus("put x 1", None)
         await show(pilot)
         assert "majority" not in text_of(pilot)
         lab.feed(*(ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True) for n in (1, 3, 4)))
