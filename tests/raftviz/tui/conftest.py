@@ -1,4 +1,4 @@
-"""Lets the toolkit's pilot wait for what must happen, and no test parse the same styles again."""
+"""Speeds up Textual's pilot: it waits for conditions, not timers, and CSS is parsed once."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from textual.css.stylesheet import Stylesheet
 from raftviz.tui.explorer import Explorer
 
 MOST_TURNS = 1000
-"""Of the loop, in one wait: beside a laboratory at full speed there is always something to do."""
+"""Of the loop, in one wait: beside a lab at full speed there is always something to do."""
 NEVER = 86_400.0
-"""Seconds between two ticks of the toolkit's timer for layouts. With its own 1/60 s, a test that
+"""Seconds between two ticks of Textual's timer for layouts. With its own 1/60 s, a test that
 looks at the screen without waiting for it passes nearly always; now it fails every time."""
 
 _in_threads: set[asyncio.Future[object]] = set()
@@ -42,7 +42,7 @@ async def _worked_off(*_: float) -> None:
 
 
 async def _drawn(*_: float) -> None:
-    """Wait until all is worked off and drawn; the toolkit would draw at its timer's next tick."""
+    """Wait until all is worked off and drawn; Textual would draw at its timer's next tick."""
     await _worked_off()
     shown = active_app.get()
     if shown._resize_timer is not None:  # it would wait a moment for the next size
@@ -91,7 +91,7 @@ def _only_if_seen(compositor, full=False, *more, **how):
 
 
 @pytest.fixture(autouse=True)
-def _quick_toolkit(monkeypatch: pytest.MonkeyPatch) -> None:
+def _fast_textual(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Compositor, "render_update", _only_if_seen)
     monkeypatch.setattr(app, "wait_for_idle", _worked_off)
     monkeypatch.setattr(pilot, "wait_for_idle", _drawn)

@@ -1,4 +1,4 @@
-"""An explorer before a played laboratory, at a moment that stands still."""
+"""Runs an explorer against a fake lab, with a stopped clock."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ WIDE, MIDDLE, NARROW, TINY = (160, 48), (100, 30), (80, 24), (60, 24)
 
 
 def lab_of(moments: Iterable[Moment]) -> FakeLab:
-    """A laboratory that has told these moments."""
+    """A fake lab that has emitted these events."""
     lab = FakeLab()
     for at, told in moments:
         lab.feed(told, at=at)
@@ -49,7 +49,7 @@ async def explorer(
 
 
 async def show(pilot: Pilot[None]) -> None:
-    """Let everything that was said so far come onto the screen."""
+    """Draw all events that the lab has emitted so far."""
     await pilot.pause()
     app = pilot.app
     assert isinstance(app, Explorer)

@@ -26,7 +26,7 @@ WITHIN = 30.0
 
 
 def under_way(app: Explorer) -> bool:
-    """Tell whether the new leader's first entry has just begun its way."""
+    """Return whether the new leader's first entry has just begun its way."""
     messages = ((flight, flight.message) for flight in app.state.view.flights.values())
     return any(
         isinstance(message, AppendEntries)

@@ -265,7 +265,7 @@ def partition(rate: float = 1.0) -> list[Moment]:
 
 
 def frozen() -> list[Moment]:
-    """Time stands still in the middle of S3's election; S4 is paused, one link is cut one way."""
+    """Time is frozen in the middle of S3's election; S4 is paused, one link is cut one way."""
     begin = cluster(5, leader=5, term=2, log=LOG[:5])
     begin += [
         ServerPaused(ServerId(4)),

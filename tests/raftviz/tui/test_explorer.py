@@ -1,4 +1,4 @@
-"""How the explorer lives with its laboratory: it waits for it, and outlives it."""
+"""The explorer starts before its lab, and stays open after the lab has ended."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.raftviz.tui.harness import WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import frozen, replication
 
 
-async def test_it_stands_before_the_laboratory_does() -> None:
+async def test_the_screen_appears_before_the_lab_has_started() -> None:
     arrived: asyncio.Future[Lab] = asyncio.get_running_loop().create_future()
 
     async def promise() -> Lab:
@@ -41,26 +41,26 @@ async def test_it_stands_before_the_laboratory_does() -> None:
         assert "★ leader S2" in text_of(pilot)
 
 
-async def test_a_laboratory_that_cannot_start_says_why() -> None:
+async def test_a_lab_that_cannot_start_says_why() -> None:
     async def promise() -> Lab:
-        raise LabError("the laboratory did not start: no room")
+        raise LabError("the lab did not start: no room")
 
     screen = Explorer(promise(), now=lambda: 0.0)
     async with screen.run_test(size=WIDE) as pilot:
         await show(pilot)
-        assert "the laboratory did not start: no room" in text_of(pilot)
+        assert "the lab did not start: no room" in text_of(pilot)
         await pilot.press("q")
     assert screen.return_code == 1
 
 
-async def test_a_laboratory_that_ends_leaves_its_last_picture() -> None:
+async def test_the_last_frame_stays_after_the_lab_ends() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         lab.feed(Warned("the disk is full"))
         lab.end()
         await show(pilot)
         for expected in (
-            "the laboratory ended",
+            "the lab ended",
             "the disk is full",
             "■ ENDED",
             "last known: 5/5 alive",
@@ -108,7 +108,7 @@ async def test_a_broken_property_is_seen_at_once() -> None:
         )
 
 
-async def test_what_stands_still_is_not_drawn_again(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_unchanged_frame_is_not_redrawn(monkeypatch: pytest.MonkeyPatch) -> None:
     async with explorer(lab_of(frozen())) as pilot:
         screen = pilot.app
         assert isinstance(screen, Explorer)
@@ -154,12 +154,12 @@ async def test_no_animation_where_none_is_wanted(monkeypatch: pytest.MonkeyPatch
     assert not Explorer(never).state.animated
 
 
-def test_the_package_starts_without_the_toolkit() -> None:
+def test_the_package_starts_without_textual() -> None:
     code = "import sys, raftviz.tui.app; assert 'textual' not in sys.modules"
     subprocess.run([sys.executable, "-c", code], check=True)
 
 
-async def test_a_leader_of_an_older_term_is_told_with_its_term() -> None:
+async def test_a_stale_leader_is_shown_with_its_term() -> None:
     lab = FakeLab(*cluster(5, leader=5, term=4))
     async with explorer(lab) as pilot:
         assert "★ leader S5 (term" not in text_of(pilot)
@@ -177,7 +177,7 @@ async def test_all_leaders_of_one_term_are_named() -> None:
         assert "★ leaders S2 S5" in text_of(pilot)
 
 
-async def test_a_picture_that_is_behind_says_so_until_it_has_caught_up() -> None:
+async def test_lag_is_shown_until_the_screen_catches_up() -> None:
     lab = FakeLab(*cluster(5, leader=1, term=1))
     now = 0.0
 
@@ -197,12 +197,12 @@ async def test_a_picture_that_is_behind_says_so_until_it_has_caught_up() -> None
         assert "behind by" not in text_of(pilot)
 
 
-async def test_what_a_laboratory_was_asked_to_do_is_on_the_screen() -> None:
+async def test_the_options_of_the_lab_are_shown() -> None:
     _, *told = cluster(5, leader=1, term=1)
     lab = FakeLab(replace(started(5), pre_vote=True, check_quorum=True), *told)
     async with explorer(lab) as pilot:
         assert "pre-vote, check-quorum" in text_of(pilot).splitlines()[0]
         await pilot.press("question_mark")
         await show(pilot)
-        assert "this laboratory: seed 7, election timeouts from 150 ms to" in text_of(pilot)
+        assert "this lab: seed 7, election timeouts from 150 ms to" in text_of(pilot)
         assert "pre-vote, check-quorum" in text_of(pilot)

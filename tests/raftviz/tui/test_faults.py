@@ -40,7 +40,7 @@ async def test_a_broken_rule_is_in_the_first_line_at_every_size(size: tuple[int,
         assert "BROKEN" not in text_of(pilot).splitlines()[0]
 
 
-async def test_wide_screens_say_which_rule_and_where_and_what_machines_do() -> None:
+async def test_wide_screens_name_broken_rules_and_host_faults() -> None:
     lab = lab_of(replication())
     async with explorer(lab, WIDE) as pilot:
         lab.feed(
@@ -61,7 +61,7 @@ async def test_wide_screens_say_which_rule_and_where_and_what_machines_do() -> N
         assert "its disk takes 50 ms longer for each fsync" in text_of(pilot)
         await pilot.press("5")
         await show(pilot)
-        assert "forgot what it promised: no vote, does not count" in text_of(pilot)
+        assert "lost its state: cannot vote, does not count" in text_of(pilot)
 
 
 async def test_load_and_chaos_are_in_the_first_line() -> None:
@@ -85,7 +85,7 @@ async def test_a_server_that_is_added_has_its_place() -> None:
         assert "S6" in text_of(pilot)
 
 
-async def test_what_went_wrong_with_programs_before_the_screen_was_there_is_said() -> None:
+async def test_earlier_warnings_about_programs_are_shown() -> None:
     began, *_ = cluster(3)
     programs = Program(ServerId(3), "./none"), Program(ServerId(9), "./late")
     failed = ServerExited(ServerId(3), 0, "cannot run ./none", expected=False)

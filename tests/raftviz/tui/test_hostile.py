@@ -103,7 +103,7 @@ async def test_answers_are_letters(evil: bytes) -> None:
         lab.feed(Warned(words))
         lab.end()
         await show(pilot)
-        assert "the laboratory ended" in text_of(pilot)
+        assert "the lab ended" in text_of(pilot)
         assert_clean(pilot)
 
 

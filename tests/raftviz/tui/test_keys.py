@@ -74,7 +74,7 @@ async def test_a_number_selects_the_server_that_keys_speak_of() -> None:
     assert lab.commands == ["kill 4", "kill 2"]
 
 
-async def test_a_number_of_no_server_is_refused_in_words() -> None:
+async def test_the_number_of_an_unknown_server_is_refused() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await press(pilot, "9")
@@ -172,7 +172,7 @@ async def test_who_only_watches_is_offered_no_commands(size: tuple[int, int]) ->
 
 
 @pytest.mark.parametrize("size", [WIDE, NARROW])
-async def test_the_screen_says_by_which_name_others_find_the_laboratory(
+async def test_the_screen_says_by_which_name_others_find_the_lab(
     size: tuple[int, int],
 ) -> None:
     lab = lab_of(replication())
@@ -233,12 +233,12 @@ async def test_what_happened_scrolls_back_and_says_what_is_newer() -> None:
         assert "↓ 2 newer" in text_of(pilot)
         lab.feed(ServerPaused(ServerId(1)))
         await show(pilot)
-        assert "↓ 3 newer" in text_of(pilot), "what is read must stand still"
+        assert "↓ 3 newer" in text_of(pilot), "a scrolled feed must not move"
         await press(pilot, "down", "down", "down")
         assert "newer" not in text_of(pilot)
 
 
-async def test_every_message_is_told_on_demand() -> None:
+async def test_routine_messages_are_shown_on_demand() -> None:
     lab = lab_of(replication())
     lab.feed(MessageSent(70, beat(2, 4, 3), AT + 0.01), at=AT)
     async with explorer(lab) as pilot:
@@ -276,7 +276,7 @@ async def test_the_clock_runs_by_the_frames_not_by_events() -> None:
         assert "00:13.340" in text_of(pilot)
 
 
-async def test_what_is_shown_can_be_saved_as_a_picture(
+async def test_a_screenshot_is_saved_as_svg(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -290,13 +290,13 @@ async def test_what_is_shown_can_be_saved_as_a_picture(
         monkeypatch.chdir(gone)
         gone.rmdir()
         await press(pilot, "P")
-        assert "the picture cannot be saved: No such file" in text_of(pilot)
+        assert "cannot save the screenshot: No such file" in text_of(pilot)
     second, first = sorted(tmp_path.iterdir())
     assert second.name == f"raftviz-{AT:.3f}s-2.svg"
     assert "LEADER" in "".join(ElementTree.parse(first).getroot().itertext())
 
 
-async def test_a_picture_is_saved_in_pixels_too_where_they_can_be_drawn(
+async def test_a_screenshot_is_also_saved_as_png_if_possible(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)

@@ -86,7 +86,7 @@ def test_nothing_is_left_when_the_terminal_is_closed(
     os.close(explorer.terminal)
     send(*signals)(explorer)
     assert_all_exit(tmp_path)
-    # Whoever notices first ends it: the signal's handler in order, or the thread that watches.
+    # The signal handler and the hang-up thread race to end the process.
     assert explorer.process.wait() in (0, terminal.HUNG_UP)
     assert list(tmp_path.iterdir()) == []
 
@@ -102,7 +102,7 @@ def test_nothing_is_left_when_the_explorer_is_killed(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("way", few(["q", "SIGTERM"], 1))
-def test_a_terminal_that_does_not_read_keeps_nobody(tmp_path: Path, way: str) -> None:
+def test_a_stalled_terminal_blocks_nothing(tmp_path: Path, way: str) -> None:
     explorer = start(tmp_path)
     explorer.until(lambda: "1/1 alive" in explorer.shown)
     explorer.fill()

@@ -64,7 +64,7 @@ async def test_wide_characters_are_copied_whole() -> None:
         assert await copied(pilot) == "漢字 is wri"
 
 
-async def test_marked_text_stands_still_until_one_lets_it_go() -> None:
+async def test_selected_text_is_not_redrawn_until_deselected() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         lab.feed(Warned("remember me"))
@@ -73,7 +73,7 @@ async def test_marked_text_stands_still_until_one_lets_it_go() -> None:
         lab.feed(*(ServerPaused(ServerId(1 + n % 5)) for n in range(60)))
         await show(pilot)
         assert await copied(pilot) == "remember me"
-        assert "PAUSED" in text_of(pilot), "nothing else stands still"
+        assert "PAUSED" in text_of(pilot), "the other panels keep updating"
         await pilot.press("escape")
         await show(pilot)
         assert "remember me" not in text_of(pilot)

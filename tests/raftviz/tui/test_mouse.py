@@ -98,7 +98,7 @@ async def test_a_click_on_a_links_middle_cuts_or_heals_it(cut: bool, command: st
     assert lab.commands == [command]
 
 
-async def test_a_click_on_a_message_tells_what_it_says() -> None:
+async def test_a_click_on_a_message_shows_its_text() -> None:
     lab = lab_of(frozen())
     async with explorer(lab) as pilot:
         lab.feed(clock(0.000001))

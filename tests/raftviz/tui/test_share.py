@@ -27,7 +27,7 @@ async def until(pilot: Pilot[None], one: Guest, holds: Callable[[], object]) -> 
 
 async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
     lab = FakeLab(*cluster(5, leader=2, term=3))
-    lab.feed(StepTaught("A lesson", "step 1", "Let them guess."))  # for whoever teaches, only
+    lab.feed(StepTaught("A lesson", "step 1", "Let them guess."))  # for the teacher only
     async with explorer(lab) as pilot:
         assert "Let them guess." in text_of(pilot)
         sharing = pilot.app.sharing
@@ -47,13 +47,13 @@ async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
             assert one.pictures == whole
             assert "Let them guess." not in one.text
         await pilot.press(*":share off", "enter")
-        while "nobody else sees this screen" not in text_of(pilot):
+        while "the screen is not shared" not in text_of(pilot):
             await show(pilot)
         assert sharing.server is None
         assert "Let them guess." in text_of(pilot)
 
 
-async def test_the_room_votes_before_it_learns_the_answer() -> None:
+async def test_guests_vote_before_the_answer_is_revealed() -> None:
     async with explorer(whole_cluster(), WIDE, TAUGHT, in_class=True) as pilot:
         room = await pilot.app.sharing.start("127.0.0.1")
         await settle(pilot)
@@ -78,7 +78,7 @@ async def test_the_room_votes_before_it_learns_the_answer() -> None:
             await until(pilot, other, lambda: other.ask is None)
 
 
-async def test_a_room_can_be_opened_anew_at_the_same_port() -> None:
+async def test_sharing_can_restart_on_the_same_port() -> None:
     async with explorer(FakeLab(*cluster(3, leader=1, term=1))) as pilot:
         sharing = pilot.app.sharing
         first = (await sharing.start("127.0.0.1")).endpoint

@@ -60,13 +60,13 @@ async def test_a_pre_candidate_looks_like_a_candidate_with_its_own_word(
         assert "asks whether it could win an election in term 2" in text or size == NARROW
 
 
-async def test_dots_stand_for_what_a_snapshot_stands_for() -> None:
+async def test_compacted_entries_are_drawn_as_dots() -> None:
     lab = FakeLab(*cluster(3, leader=2, term=1, log=LOG), *SENDS_SNAPSHOT)
     async with explorer(lab, WIDE) as pilot:
         await pilot.press("2")
         await show(pilot)
         text = text_of(pilot)
-        assert "1 entry, the last of term 1, behind a snapshot up to 3" in text
+        assert "1 entry, the last of term 1, after a snapshot up to 3" in text
         assert "hands over to S3" in text
         (row,) = [line for line in text.splitlines() if "▶S2" in line and "····" in line]
         assert "·······" in row
@@ -74,10 +74,10 @@ async def test_dots_stand_for_what_a_snapshot_stands_for() -> None:
         assert text.count("1 membe") == 2, "the others still have the entry with the members"
 
 
-async def test_what_nobody_told_is_said_to_be_unknown() -> None:
+async def test_unreported_state_is_shown_as_unknown() -> None:
     state = server_state(1, term=1, log=entries(1), commit=4, behind=(3, 1))
     lab = FakeLab(*cluster(3, term=1), (1, state))
     async with explorer(lab, WIDE) as pilot:
         await pilot.press("1")
         await show(pilot)
-        assert "what entries up to 3 said is not known" in text_of(pilot)
+        assert "the effect of entries up to 3 is unknown" in text_of(pilot)

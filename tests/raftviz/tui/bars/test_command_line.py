@@ -1,4 +1,4 @@
-"""What can be typed after ``:`` reaches the laboratory; what cannot is explained on the spot."""
+"""What can be typed after ``:`` reaches the lab; what cannot is explained on the spot."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ async def type_in(pilot: Pilot[None], text: str, *keys: str) -> None:
     await show(pilot)
 
 
-async def test_every_command_reaches_the_laboratory_as_typed() -> None:
+async def test_every_command_reaches_the_lab_as_typed() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         for example in LAB:

@@ -252,7 +252,7 @@ def test_new_garbage_goes_at_once_and_old_garbage_in_the_end(monkeypatch) -> Non
     assert old() is None
 
 
-def test_a_rate_that_is_not_reached_is_told() -> None:
+def test_a_rate_that_is_not_reached_is_shown() -> None:
     now = 10.0
     rate = ReachedRate(clock=lambda: now)
     assert rate.measure(1.0, 100.0) is None

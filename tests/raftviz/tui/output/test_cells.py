@@ -20,7 +20,7 @@ from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, lab_of, promise
 
 @pytest.fixture
 def terminal(monkeypatch: pytest.MonkeyPatch) -> Grid:
-    """A terminal on which the toolkit's driver for tests draws after all."""
+    """A terminal on which Textual's driver for tests draws after all."""
     terminal = Grid()
     monkeypatch.setattr(HeadlessDriver, "is_headless", False)
     monkeypatch.setattr(HeadlessDriver, "write", lambda _, data: terminal.write(data))
@@ -28,7 +28,7 @@ def terminal(monkeypatch: pytest.MonkeyPatch) -> Grid:
 
 
 def assert_whole(terminal: Grid, pilot: Pilot[None]) -> None:
-    """Compare the terminal with what the toolkit draws when it draws everything anew."""
+    """Compare the terminal with what Textual draws when it draws everything anew."""
     app, anew = pilot.app, Grid()
     update = app.screen._compositor.render_update(True, app._background_screens)
     anew.write(update.render_segments(app.console))  # type: ignore[union-attr]
@@ -38,7 +38,7 @@ def assert_whole(terminal: Grid, pilot: Pilot[None]) -> None:
 
 
 @pytest.mark.parametrize("size", [WIDE, NARROW])
-async def test_every_cell_is_right_whatever_lies_over_the_picture(
+async def test_every_cell_is_right_whatever_covers_the_panels(
     size: tuple[int, int], terminal: Grid
 ) -> None:
     now, lab = 0.0, lab_of(scenes.replication(rate=0.1))
@@ -47,7 +47,7 @@ async def test_every_cell_is_right_whatever_lies_over_the_picture(
         await pilot.pause()
 
         async def play() -> None:
-            """Let the picture move on in all panels, and the toolkit do its part."""
+            """Let the picture move on in all panels, and Textual do its part."""
             nonlocal now
             for role in (Role.CANDIDATE, Role.FOLLOWER):
                 now += 0.1

@@ -1,4 +1,4 @@
-"""The picture that is sent: whoever heard all changes knows as much as who got it whole."""
+"""The mirror's frames: applying every difference gives the same screen as a whole frame."""
 
 from rich.console import Console
 from rich.control import Control
@@ -13,7 +13,7 @@ RED, GREEN = Style.parse("#ff0000 on #333333"), Style.parse("#00ff00 on #333333"
 PARTS = (Part("all", 0, 0, 6, 1),)
 
 
-def test_a_colour_that_only_newcomers_were_told_is_told_to_the_others_when_it_is_seen() -> None:
+def test_a_colour_first_sent_to_a_new_guest_reaches_the_others_too() -> None:
     console = Console()
     mirror = Mirror(6, 1, GROUND)
     early, late = Guest(), Guest()

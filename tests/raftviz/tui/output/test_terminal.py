@@ -62,14 +62,14 @@ class Terminal:
         return screen
 
     def until_leader(self, above: int = 0) -> tuple[int, int]:
-        """Wait until somebody leads in a term above this one; return (term, leader)."""
+        """Wait for a leader in a term above this one; return (term, leader)."""
         shown = self.until(lambda s: (m := LEADER.search(s)) and int(m[1]) > above)
         found = LEADER.search(shown)
         assert found is not None
         return int(found[1]), int(found[2])
 
     def processes(self) -> list[psutil.Process]:
-        """All that runs below the shell: the explorer, its laboratory, the servers."""
+        """All that runs below the shell: the explorer, its lab, the servers."""
         return self._shell.children(recursive=True)
 
     def close(self) -> None:
@@ -86,7 +86,7 @@ def terminal(request: pytest.FixtureRequest) -> Iterator[Terminal]:
 def test_a_leader_is_killed_with_a_key_and_another_takes_over(terminal: Terminal) -> None:
     term, leader = terminal.until_leader()
     running = terminal.processes()
-    assert len(running) >= 7, "an explorer, a laboratory and five servers"
+    assert len(running) >= 7, "an explorer, a lab and five servers"
     terminal.press("k")
     terminal.until(lambda screen: f": kill {leader}" in screen and "4/5 alive" in screen)
     assert terminal.until_leader(above=term)[1] != leader

@@ -135,7 +135,7 @@ def test_what_a_step_would_do() -> None:
     assert next_due(state.view) is None
 
 
-async def test_the_screen_names_the_step_that_the_laboratory_makes(start_lab) -> None:
+async def test_the_screen_names_the_step_that_the_lab_makes(start_lab) -> None:
     lab = await start_lab(seed=1, rate=0)
     for command in ("delay client all 5ms", "timeout 5", "timeout 1"):
         await lab.do(command)

@@ -67,7 +67,7 @@ def test_how_things_stood_when_one_comes_is_no_news() -> None:
     assert later.caption.line is None
 
 
-async def test_whoever_is_dead_or_paused_counts_for_no_majority() -> None:
+async def test_dead_and_paused_servers_count_for_no_majority() -> None:
     async with explorer(lab := lab_of(partition())) as pilot:
         assert "3 of 5: a majority" in text_of(pilot)
         lab.feed(ServerExited(ServerId(3), 83, "killed (SIGKILL)", True))
@@ -79,7 +79,7 @@ async def test_whoever_is_dead_or_paused_counts_for_no_majority() -> None:
 
 
 @pytest.mark.parametrize(
-    ("scene", "reason"), [(split_vote, "nobody leads"), (frozen, "time stands still: ␣")]
+    ("scene", "reason"), [(split_vote, "no leader: the client"), (frozen, "time is frozen: ␣")]
 )
 async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
     async with explorer(lab := lab_of(scene())) as pilot:
@@ -97,7 +97,7 @@ async def test_who_writes_without_a_majority_reads_that_there_is_none() -> None:
         assert "majority" not in text_of(pilot)
         lab.feed(*(ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True) for n in (1, 3, 4)))
         await show(pilot)
-        assert "put x 1  … too few servers run: there is no majority" in text_of(pilot)
+        assert "put x 1  … too few servers are running for a majority" in text_of(pilot)
 
 
 async def test_committed_entries_stay_solid_when_all_servers_are_dead() -> None:
@@ -179,7 +179,7 @@ def test_the_screen_takes_no_longer_for_a_large_index(told: object) -> None:
     assert state.committed.last <= last
 
 
-async def test_a_refusal_is_told_until_the_term_changes() -> None:
+async def test_a_refusal_is_shown_until_the_term_changes() -> None:
     lab = lab_of(replication())
     refusal = VoteCast(Term(3), ServerId(4), AlreadyVoted(ServerId(2)))
     lab.feed((1, refusal))
@@ -207,7 +207,7 @@ async def test_an_operation_has_the_mark_of_its_outcome(outcome: Outcome, mark: 
         assert f": put k v  {mark} that is how" in text_of(pilot)
 
 
-async def test_what_happened_is_told_in_order_and_a_round_of_messages_in_one_line() -> None:
+async def test_the_feed_is_in_order_and_merges_a_round_of_messages() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         rounds = [MessageSent(70 + n, ask(1, n, 4), AT + 0.011) for n in (3, 4, 5)]
@@ -236,9 +236,7 @@ async def test_what_happened_is_told_in_order_and_a_round_of_messages_in_one_lin
         assert state.history.everything[-1].text == f"S1 → S2  {words}", "that is another round"
 
 
-async def test_what_a_leader_repeats_with_every_heartbeat_is_told_once_unless_all_is_shown() -> (
-    None
-):
+async def test_a_resent_message_is_listed_once_unless_verbose() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         for number, count in enumerate((1, 1, 1, 2)):

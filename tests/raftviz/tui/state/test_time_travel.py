@@ -34,7 +34,7 @@ async def press(pilot, *keys):
         await show(pilot)
 
 
-async def test_one_goes_back_and_forth_and_the_present_goes_on():
+async def test_the_present_keeps_running_while_the_past_is_shown():
     lab = lab_of(scenes.replication())
     async with explorer(lab, WIDE) as pilot:
         state = pilot.app.state
@@ -53,7 +53,7 @@ async def test_one_goes_back_and_forth_and_the_present_goes_on():
         assert state.view.sequence == first
         await press(pilot, "k")
         assert lab.commands == []
-        assert "begins again from here" in text_of(pilot)
+        assert "forks from here" in text_of(pilot)
         await press(pilot, "escape")
         assert text_of(pilot).replace(" ", "") != ""
         assert state.past is None
@@ -61,14 +61,14 @@ async def test_one_goes_back_and_forth_and_the_present_goes_on():
 
 
 @pytest.mark.parametrize("recorded", [True, False])
-async def test_who_only_watches_can_begin_again_from_a_recording_alone(recorded):
+async def test_a_read_only_viewer_can_fork_only_a_recording(recorded):
     lab = lab_of(scenes.replication())
     lab.watching, lab.recorded = True, recorded
     async with explorer(lab, WIDE) as pilot:
         assert ("this is a recording" in text_of(pilot)) == recorded
         await press(pilot, "comma")
         assert "THE PAST" in text_of(pilot)
-        assert ("begin again here" in text_of(pilot)) == recorded
+        assert ("fork here" in text_of(pilot)) == recorded
 
 
 @pytest.mark.parametrize("watching", [False, True])
@@ -80,7 +80,7 @@ async def test_the_bottom_line_offers_in_the_past_what_can_be_done_there(watchin
         await press(pilot, "comma")
         line = text_of(pilot).splitlines()[-1]
         assert "k kill" not in line
-        assert ("f begin here" in line) != watching
+        assert ("f fork here" in line) != watching
         await pilot.click(offset=(line.index("Esc leave"), NARROW[1] - 1))
         await show(pilot)
         assert text_of(pilot).splitlines()[-1] == present
@@ -114,7 +114,7 @@ async def test_one_can_ask_what_if_a_command_had_not_been_given():
 
 @pytest.fixture
 async def long_run(monkeypatch):
-    """A real laboratory in which S2 was killed long ago, in its first chapter; and its screen."""
+    """A real lab in which S2 was killed long ago, in its first chapter; and its screen."""
     monkeypatch.setattr("raftviz.recording.chapters.CHAPTER_EVENTS", 200)
     monkeypatch.setattr("raftviz.tui.state.time_travel.RUN_UP", 100)
     lab = await EmbeddedLab().start(LabOptions(servers=3, seed=1, rate=0.0))
@@ -136,7 +136,7 @@ async def caught_up(pilot):
         await asyncio.gather(*(worker.wait() for worker in busy))
 
 
-async def test_conditions_are_judged_of_whole_clusters_in_any_chapter(long_run):
+async def test_conditions_are_evaluated_on_complete_views_in_any_chapter(long_run):
     app, state = long_run.app, long_run.app.state
 
     async def back_until(condition):
@@ -180,7 +180,7 @@ async def test_a_fork_is_compared_with_the_run_that_it_came_from(long_run):
     assert "seed:" not in app.state.last_command.answer.text, "both have the seed of the first run"
 
 
-async def test_who_begins_again_sees_how_far_that_is_and_can_stop_it():
+async def test_a_fork_shows_its_progress_and_can_be_cancelled():
     lab = lab_of(scenes.replication())
     async with explorer(lab, NARROW) as pilot:
         lab.forking = 0.38
@@ -191,7 +191,7 @@ async def test_who_begins_again_sees_how_far_that_is_and_can_stop_it():
         assert lab.commands == ["fork off"]
 
 
-async def test_a_moment_of_the_past_is_where_one_can_begin_again():
+async def test_a_past_moment_can_be_forked():
     lab = lab_of(scenes.replication())
     async with explorer(lab, NARROW) as pilot:
         await press(pilot, "f")
@@ -306,7 +306,7 @@ async def test_a_cluster_begins_once_on_the_timeline():
     travel = TimeTravel(state)
     travel.lab = lab
     state.live.fold(lab.emitted)
-    told = state.view.as_events()  # as whoever comes late hears of it
+    told = state.view.as_events()  # the snapshot that a late viewer receives
     travel.note([lab.emitted[0], *told])
     assert [mark.kind for mark in travel.marks].count(MarkKind.BEGINNING) == 1
     await travel.earlier()
@@ -333,7 +333,7 @@ def test_the_end_of_a_recording_shows_only_the_messages_of_its_last_moment(tmp_p
     assert all(end.view.time - one.flight.due < LOOK for one in end.traffic.ended)
 
 
-async def test_the_end_of_a_recording_is_a_moment_to_begin_from():
+async def test_the_end_of_a_recording_can_be_forked():
     lab = FakeLab(*cluster(3, leader=1, term=2))
     lab.watching = lab.recorded = True
     end = lab.emitted[-1].sequence
@@ -342,7 +342,7 @@ async def test_the_end_of_a_recording_is_a_moment_to_begin_from():
         assert lab.commands == [f"fork event {end}"]
 
 
-def test_the_caption_of_a_past_moment_tells_of_that_moment():
+def test_the_caption_of_a_past_moment_describes_that_moment():
     stream = Stream()
     events = stream.events(*cluster(3), (1, RoleChanged(Role.LEADER, 1, RoleReason.WON_ELECTION)))
     events += stream.events(ClockChanged(0.0, 0.0, 1.0), ServerExited(1, 81, "killed", True))

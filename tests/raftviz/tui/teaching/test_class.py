@@ -53,7 +53,7 @@ async def test_one_key_leads_through_a_lesson_and_no_answer_comes_too_early(
             await press(pilot, "pagedown")
 
 
-async def test_what_the_class_believes_is_judged_with_the_next_slide() -> None:
+async def test_the_guess_of_the_class_is_checked_on_the_next_slide() -> None:
     async with explorer(whole_cluster(), WIDE, TAUGHT, in_class=True) as pilot:
         await settle(pilot)
         await press(pilot, "n", "n", "a")
@@ -78,16 +78,16 @@ async def test_notes_are_seen_by_others_who_attach_and_not_by_the_class() -> Non
         other.feed(StepTaught(told.lesson, told.step, told.notes))
         await settle(pilot)
         for expected in (
-            *("notes for whoever teaches", "A sample", "step 1 of 2: Title"),
+            *("teacher's notes", "A sample", "step 1 of 2: Title"),
             *("Let them guess first.", "Answer: B  another", "Solution: kill 1"),
         ):
             assert expected in text_of(pilot)
         other.feed(StepTaught("", "", ""))
         await settle(pilot)
-        assert "notes for whoever teaches" not in text_of(pilot)
+        assert "teacher's notes" not in text_of(pilot)
 
 
-async def test_whoever_only_watches_sees_no_notes() -> None:
+async def test_a_read_only_viewer_sees_no_notes() -> None:
     lab = whole_cluster()
     lab.watching = True
     async with explorer(lab) as pilot:

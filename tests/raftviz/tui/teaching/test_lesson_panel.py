@@ -35,7 +35,7 @@ LONG = Step("A long one", "\n\n".join(f"Paragraph {n}." for n in range(20)))
 
 
 def whole_cluster() -> FakeLab:
-    """A cluster at rest, so that a scene is set at once."""
+    """An idle cluster, so that a scene is set at once."""
     return FakeLab(*cluster(5, leader=1, term=1, log=(Entry(Term(1), EntryKind.NOOP),)))
 
 
@@ -108,7 +108,7 @@ async def test_a_hint_helps_with_the_state_that_is() -> None:
         assert "Hint:" not in text_of(pilot), "it would mislead now"
 
 
-async def test_a_goal_that_is_out_of_reach_is_said_so_and_why() -> None:
+async def test_an_unreachable_goal_is_reported_with_its_reason() -> None:
     lost = (Advice("S5 is dead, and only it could win.", "!s5.alive"),)
     lesson = replace(LESSON, steps=(replace(LESSON.steps[0], lost=lost, task="Let S5 lead."),))
     lab = whole_cluster()
@@ -118,7 +118,11 @@ async def test_a_goal_that_is_out_of_reach_is_said_so_and_why() -> None:
         assert "out of reach" not in text_of(pilot)
         lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True))
         await settle(pilot)
-        for expected in ("out of reach", "S5 is dead, and only it could win.", "s sets this step"):
+        for expected in (
+            "out of reach",
+            "S5 is dead, and only it could win.",
+            "s restarts this step",
+        ):
             assert expected in text_of(pilot)
 
 
@@ -145,7 +149,7 @@ async def test_the_verdict_is_read_before_the_explanation() -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", names())
-async def test_whoever_errs_reads_what_is_right(name: str) -> None:
+async def test_a_wrong_answer_shows_the_right_one(name: str) -> None:
     """Every wrong answer of every lesson, on the smallest screen, and Back at every step."""
     lesson = load(name)
     steps = [replace(one, scene=(), lost=(), goal=one.goal and "false") for one in lesson.steps]
@@ -318,7 +322,7 @@ async def test_a_scene_that_fails_says_so_and_can_be_set_again() -> None:
         await press(pilot, "n")
         panel = text_of(pilot).split("─ logs ─")[0]
         assert "failed: S5 is dead already" in " ".join(panel.split())
-        assert "✗ failed: s sets it up again" in panel
+        assert "✗ failed: s restarts the step" in panel
         assert "setting the scene" not in panel
         lab.react("kill 5", ok=False, answer="it is dead even now")
         y = next(n for n, line in enumerate(panel.splitlines()) if "s sets it" in line)
@@ -370,7 +374,7 @@ async def test_a_lesson_opens_in_the_explorer_and_can_be_left() -> None:
         assert "did you mean elections?" in text_of(pilot)
 
 
-@pytest.mark.parametrize("why", ["you only watch", "time is real here"])
+@pytest.mark.parametrize("why", ["can only watch", "runs in real time"])
 async def test_a_lesson_does_not_open_where_it_cannot_be_played(why: str) -> None:
     lab = whole_cluster()
     if why == "you only watch":
@@ -395,7 +399,7 @@ async def test_a_lesson_that_was_left_opens_where_one_was(tmp_path: Path) -> Non
         await press(pilot, "n", "n")
     async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
         await settle(pilot)
-        assert "step 1 of 3" in text_of(pilot), "whoever has finished begins anew"
+        assert "step 1 of 3" in text_of(pilot), "a finished lesson starts over"
     assert progress.load("sample").done == {"And then", "At last"}
 
 

@@ -40,7 +40,7 @@ async def test_a_key_plays_a_line_and_another_takes_it_back() -> None:
         assert lab.commands[-2:] == ["begin", "kill 1"]
 
 
-async def test_the_rest_of_a_scene_is_one_key_and_again_begins_anew() -> None:
+async def test_one_key_finishes_the_scene_and_another_restarts() -> None:
     lab = FakeLab(*cluster(5, leader=1, term=1))
     async with explorer(lab, NARROW, STORY) as pilot:
         await pilot.press("j")

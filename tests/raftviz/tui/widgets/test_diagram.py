@@ -1,4 +1,4 @@
-"""The messages over time: whoever selects one sees what led to it, and what came of it."""
+"""The messages over time: selecting one shows its causes and effects."""
 
 from __future__ import annotations
 
@@ -108,4 +108,4 @@ async def test_without_messages_every_key_does_nothing() -> None:
     async with explorer(FakeLab(*cluster(25, leader=1, term=1)), NARROW) as pilot:
         await pilot.press("o", "up", "down", "left", "right")
         await show(pilot)
-        assert "no message has been sent since you came" in text_of(pilot)
+        assert "no message has been sent since this view opened" in text_of(pilot)

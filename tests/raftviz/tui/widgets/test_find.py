@@ -30,7 +30,7 @@ async def test_routine_is_found_if_nothing_else_has_the_words_and_escape_gives_u
         assert "S2 → S4  AppendEntries  term 3, after 8/3, heartbeat" in text_of(pilot)
         await pilot.press(*" [b]")
         await show(pilot)
-        assert "nothing has these words: heartbeat [b]" in text_of(pilot)
+        assert "nothing matches: heartbeat [b]" in text_of(pilot)
         await pilot.press("escape")
         await show(pilot)
         assert "S5 starts as process" in text_of(pilot)

@@ -57,10 +57,10 @@ async def test_who_wins_by_a_broken_rule_is_not_explained_by_one_that_trusted_it
         assert "majority(3)  →  2" in text_of(pilot)
 
 
-async def test_what_is_not_known_here_is_shown_as_it_was_told() -> None:
+async def test_an_unknown_rule_is_shown_as_reported() -> None:
     lab = told((2, RuleApplied("may_\x1b[2Jx", (RuleValue("a", "[b]\n"),), "no", "Odd", "yes")))
     async with explorer(lab, NARROW) as pilot:
         await pilot.press("y")
         await show(pilot)
-        assert "its text is not in this installation" in text_of(pilot)
+        assert "its source is not installed" in text_of(pilot)
         assert "\x1b" not in text_of(pilot)
