@@ -8,7 +8,7 @@ from textual.geometry import Region
 from raft.core.events import VoteCast, VoteReceived
 from raft.core.messages import AlreadyVoted, ServerId, Term
 from raftviz.lesson import load
-from raftviz.tui.draw.layout import BESIDE, MIN_HEIGHT, MIN_WIDTH, TABS, WHY, arrange
+from raftviz.tui.draw.layout import LESSON_BESIDE_WIDTH, MIN_HEIGHT, MIN_WIDTH, TABS, WHY, arrange
 from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import frozen, replication, split_vote
@@ -53,7 +53,7 @@ def test_panels_fill_the_screen_and_never_overlap(
         assert not any(region.overlaps(other) for other in regions[place + 1 :])
     assert "cluster" in found.regions
     if lesson:
-        beside = size[0] >= BESIDE
+        beside = size[0] >= LESSON_BESIDE_WIDTH
         assert ("lesson" in found.regions) == (beside or tab == "lesson")
 
 

@@ -19,7 +19,7 @@ def test_a_colour_first_sent_to_a_new_guest_reaches_the_others_too() -> None:
     early, late = Guest(), Guest()
 
     def draw(x: int, text: str, style: Style) -> None:
-        mirror.take(Segments([Control.move_to(x, 0).segment, Segment(text, style)]), console)
+        mirror.apply(Segments([Control.move_to(x, 0).segment, Segment(text, style)]), console)
 
     draw(0, "   ", RED)
     assert mirror.next(PARTS) is None

@@ -224,7 +224,7 @@ def test_no_face_hides_a_part_of_another(size: tuple[int, int], share: float) ->
         0.0,
         scenes.AT,
         state.selected,
-        moving=True,
+        animated=True,
     )
     loud = [sight for sight in sprites(frame) if sight.look.kind is LookKind.ENTRIES]
     assert len(loud) == 6

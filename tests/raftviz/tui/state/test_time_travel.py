@@ -307,7 +307,7 @@ async def test_a_cluster_begins_once_on_the_timeline():
     travel.lab = lab
     state.live.fold(lab.emitted)
     told = state.view.as_events()  # the snapshot that a late viewer receives
-    travel.note([lab.emitted[0], *told])
+    travel.add_events([lab.emitted[0], *told])
     assert [mark.kind for mark in travel.marks].count(MarkKind.BEGINNING) == 1
     await travel.earlier()
     begun = [mark.event for mark in travel.marks if mark.kind is MarkKind.BEGINNING]

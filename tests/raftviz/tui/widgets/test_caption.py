@@ -23,7 +23,7 @@ def test_a_caption_stays_long_enough_to_be_read_unless_something_heavier_happens
 
     def told(text: str, weight: Weight, now: float, step: int = 0) -> str:
         line = FeedLine(0, now, Tone.PLAIN, 1, text, weight, step=step) if text else None
-        caption.take(line, now, ClockView(rate=0.0 if step else 1.0))
+        caption.update(line, now, ClockView(rate=0.0 if step else 1.0))
         return caption.line.text if caption.line else ""
 
     assert told("", Weight.ROUTINE, 0.0) == ""
