@@ -159,9 +159,9 @@ class Prompt(VerticalScroll):
         self.plain_lines = (*([] if task is None else [task]), *notes)
         self._to_do.display = task is not None
         self._to_do.update(styled_text(f"▶ {task}"))
-        said = "\n".join(notes)
-        self._notes.display = bool(said)
-        self._notes.update(styled_text(said))
+        joined = "\n".join(notes)
+        self._notes.display = bool(joined)
+        self._notes.update(styled_text(joined))
         self._set_kind(kind)
 
     def _set_kind(self, kind: str) -> None:
