@@ -161,12 +161,12 @@ async def test_who_only_watches_is_offered_no_commands(size: tuple[int, int]) ->
     lab.watching = True
     async with explorer(lab, size) as pilot:
         shown = text_of(pilot).splitlines()
-        assert "you only watch" in shown[-2]
+        assert "you can only watch" in shown[-2]
         assert "? help" in shown[-1]
         refused = ("kill", "cut", "thaw", "step", "messages", "write", "command")
         assert [word for word in refused if word in shown[-1]] == []
         await press(pilot, "m")
-        assert "you only watch" in text_of(pilot).splitlines()[-2]
+        assert "you can only watch" in text_of(pilot).splitlines()[-2]
         await press(pilot, "question_mark")
         assert "kill the selected server" not in text_of(pilot)
 

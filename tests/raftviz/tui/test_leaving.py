@@ -120,7 +120,7 @@ def test_a_stalled_terminal_blocks_nothing(tmp_path: Path, way: str) -> None:
 def test_what_a_terminal_missed_is_drawn_when_it_reads_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(terminal, "PATIENCE", 0.0)
+    monkeypatch.setattr(terminal, "STALL_TIMEOUT", 0.0)
     reader, writer = pty.openpty()
     tty.setraw(writer)
     missed: list[str] = []

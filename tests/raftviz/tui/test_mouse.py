@@ -60,7 +60,7 @@ async def test_buttons_that_are_the_screens_own() -> None:
         await click(pilot, "1-9 select")
         assert "▶ S3 ◀" in text_of(pilot)
         await click(pilot, "? help")
-        assert "keys (each gives the command" in text_of(pilot)
+        assert "keys (the status line shows the command" in text_of(pilot)
         await pilot.click(offset=(1, 1))
         await click(pilot, ": command")
         await pilot.press("q")

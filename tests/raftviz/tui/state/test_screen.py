@@ -63,7 +63,7 @@ def test_how_things_stood_when_one_comes_is_no_news() -> None:
     lab.feed(ServerExited(ServerId(1), 81, "killed (SIGKILL)", True))
     before, later = Moment.after(lab.emitted), Moment()
     later.fold(before.view.as_events())
-    assert [line.text for line in later.history.notable] == ["5 servers as they stood then"]
+    assert [line.text for line in later.history.notable] == ["5 servers, restored to that moment"]
     assert later.caption.line is None
 
 
@@ -226,7 +226,7 @@ async def test_the_feed_is_in_order_and_merges_a_round_of_messages() -> None:
         assert "S1 → S3 S4 S5 RequestVote term 4" in told
         words = "RequestVote  term 4, its log ends at 6/3"
         assert lines == [
-            "S1 starts an election in term 4: somebody asked it to",
+            "S1 starts an election in term 4: the user requested it",
             f"S1 → S3 S4 S5  {words}",
             f"lost, the link is cut: S1 → S3 S5  {words}",
             f"S2 → S4  {words}",

@@ -377,7 +377,7 @@ async def test_a_lesson_opens_in_the_explorer_and_can_be_left() -> None:
 @pytest.mark.parametrize("why", ["can only watch", "runs in real time"])
 async def test_a_lesson_does_not_open_where_it_cannot_be_played(why: str) -> None:
     lab = whole_cluster()
-    if why == "you only watch":
+    if why == "can only watch":
         lab.watching = True
     else:
         lab.feed(replace(started(), real_time=True))
