@@ -44,6 +44,7 @@ async def settle(pilot: Pilot[None]) -> None:
     await show(pilot)
     while any(one.group == "scene" and not one.is_finished for one in pilot.app.workers):
         await show(pilot)
+    await show(pilot)  # the worker may have finished after the last frame
 
 
 async def press(pilot: Pilot[None], *keys: str) -> None:
@@ -325,8 +326,8 @@ async def test_a_scene_that_fails_says_so_and_can_be_set_again() -> None:
         assert "✗ failed: s restarts the step" in panel
         assert "setting the scene" not in panel
         lab.react("kill 5", ok=False, answer="it is dead even now")
-        y = next(n for n, line in enumerate(panel.splitlines()) if "s sets it" in line)
-        await pilot.click(offset=(panel.splitlines()[y].index("s sets it"), y))
+        y = next(n for n, line in enumerate(panel.splitlines()) if "s restarts the" in line)
+        await pilot.click(offset=(panel.splitlines()[y].index("s restarts the"), y))
         await settle(pilot)
         assert lab.commands.count("kill 5") == 2
         await press(pilot, "s")
