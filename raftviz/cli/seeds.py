@@ -63,7 +63,7 @@ def seeds(context: click.Context, /, seeds: range, jobs: int, broken: str | None
     Exit status: 0 if all seeds passed, 1 if one failed, 3 if some were not checked.
     """
     from raft.testing.sim.search.campaign import campaign
-    from raft.testing.sim.search.progress import VIOLATED, Progress, tell_what_is_missing
+    from raft.testing.sim.search.progress import VIOLATED, Progress, report_unchecked_seeds
     from raftviz.seeds.run import SeedJob
 
     progress = Progress(len(seeds))
@@ -71,7 +71,7 @@ def seeds(context: click.Context, /, seeds: range, jobs: int, broken: str | None
     progress.end()
     for line in result.summary.lines(progress.seconds):
         _log(line)
-    status = tell_what_is_missing(result)
+    status = report_unchecked_seeds(result)
     if result.summary.failures:
         _shrink_and_print(result.summary.failures[0])
         status = VIOLATED

@@ -187,6 +187,8 @@ def _essence(event: ev.Event) -> Any:
     """Return an event's payload as JSON, without prose and without host-dependent fields."""
     what = json.loads(event_json(event, comparable=True))["event"]
     what.pop(_WORDING.get(type(event.what)), None)
+    if isinstance(event.what, ev.ServerExited):
+        del what["status"]  # raftviz 0.1 did not record it
     return what
 
 

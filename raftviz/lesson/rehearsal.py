@@ -15,7 +15,7 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.run import LessonRun, SceneError
-from raftviz.model.checkers.safety import SafetyProperty
+from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.events import CommandGiven
 from raftviz.model.view import ClusterView
 

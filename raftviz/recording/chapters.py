@@ -56,7 +56,7 @@ HEAD = struct.Struct("<BIQd")
 """A record's kind and payload size, and ``first`` and ``time`` of its chapter."""
 CHECKSUMS = struct.Struct("<II")
 """The CRC-32 of the header, and that of the payload."""
-BEGINS, GOES_ON, MARKS, LOGS = 1, 2, 3, 4
+BEGINS, CONTINUES, MARKS, LOGS = 1, 2, 3, 4
 """The kinds of record: a chapter's first piece, a later piece, its marks, its long logs."""
 CHAPTER_EVENTS = 2000
 """A chapter has at least this many events after its initial state ..."""
@@ -205,7 +205,7 @@ class Recorder:
         raw = self._packer.compress(b"".join(self._unpacked))
         raw += self._packer.flush(zlib.Z_SYNC_FLUSH)
         self._unpacked, self._unpacked_bytes = [], 0
-        kind = GOES_ON if chapter.pieces else BEGINS
+        kind = CONTINUES if chapter.pieces else BEGINS
         chapter.pieces.append(raw)
         self._size += len(raw)
         self._write(chapter, kind, raw)
@@ -280,7 +280,7 @@ class Recorder:
             self._write_marks()
             self._append(chapter)
             for index, piece in enumerate(chapter.pieces):
-                self._write(chapter, GOES_ON if index else BEGINS, piece)
+                self._write(chapter, CONTINUES if index else BEGINS, piece)
         self._evict()
 
     def close(self) -> None:
@@ -379,7 +379,7 @@ def read(file: BinaryIO) -> list[Chapter]:
     chapters: list[Chapter] = []
     logs: tuple[LogPart, ...] = ()
     for kind, first, at, raw, is_whole in _records(file):
-        if kind == GOES_ON:
+        if kind == CONTINUES:
             chapters[-1].pieces.append(raw)
         elif not is_whole:  # only a later piece is usable when it is truncated
             break
@@ -432,7 +432,7 @@ def _records(file: BinaryIO) -> Iterator[tuple[int, int, float, bytes, bool]]:
             raise RecordingError(f"it is damaged at byte {offset}")
         yield kind, first, at, raw, len(raw) == size
         offset += head_size + size
-        possible = {BEGINS} if kind == LOGS else {BEGINS, GOES_ON, MARKS, LOGS}
+        possible = {BEGINS} if kind == LOGS else {BEGINS, CONTINUES, MARKS, LOGS}
 
 
 def _magic(file: BinaryIO) -> bytes:

@@ -148,7 +148,7 @@ class ReplayPlan:
         )
         last, late = lines[-1:], self.lines[len(lines) :]
         # The lines of a script can share one instant, and a replay cannot freeze between them.
-        if submissions and last and late and last[0].simulated_time == late[0].simulated_time:
+        if submissions and last and late and _share_an_instant(last[0], late[0]):
             submissions[-1] = _cut(submissions[-1], lines, late[0])
         return replace(self, submissions=tuple(submissions), lines=lines)
 
@@ -200,6 +200,11 @@ def _recorded_command(text: str) -> Command:
     except CommandError as error:
         shown = printable(text, MAX_ECHO)
         raise RecordingError(f"it has the unknown command `{shown}`: {error.reason}") from None
+
+
+def _share_an_instant(one: LoggedCommand, other: LoggedCommand) -> bool:
+    """Compare both clocks: while the cluster is frozen, a ``wait`` advances only the loop's."""
+    return one.simulated_time == other.simulated_time or one.time == other.time
 
 
 def _cut(

@@ -8,7 +8,6 @@ from dataclasses import dataclass
 
 from raft.core.messages import ServerId
 from raft.printable import printable
-from raftviz.api.options import LabOptions
 from raftviz.commands.language import (
     Command,
     CommandError,
@@ -21,7 +20,7 @@ from raftviz.commands.language import (
 )
 from raftviz.commands.members import added
 from raftviz.commands.syntax.quantities import SECONDS, unit_pattern
-from raftviz.commands.syntax.reader import MAX_ECHO, format_duration, format_rate
+from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.commands.targets import servers_named
 from raftviz.model.conditions.condition import Condition, ConditionError
 from raftviz.model.events import Event, LabStarted, ServerAdded
@@ -125,30 +124,6 @@ def options(raw: bytes) -> list[str]:
         return shlex.split(words)
     except ValueError as error:
         raise ScriptError([Problem(1, 1, f"its options cannot be read: {error}")]) from None
-
-
-def first_line(chosen: LabOptions) -> str:
-    """Return the line that asks for these options; ``options`` reads it."""
-    plain = LabOptions()
-    low, high = chosen.election_timeout
-    words = [f"--servers {chosen.servers}", f"--seed {chosen.seed}"]
-    words.append(f"--simulation {chosen.simulation}")
-    others = {
-        "delay": format_duration(chosen.delay),
-        "rate": format_rate(chosen.rate),
-        "heartbeat": format_duration(chosen.heartbeat),
-        "election_timeout": f"{format_duration(low)}..{format_duration(high)}",
-        "snapshot_entries": str(chosen.snapshot_entries),
-        "pre_vote": "",
-        "check_quorum": "",
-        "one_entry": "",
-        "in_process": "",
-    }
-    for name, value in others.items():
-        if getattr(chosen, name) != getattr(plain, name):
-            words.append(f"--{name.replace('_', '-')} {value}".rstrip())
-    words += [f"--break {rule}" for rule in chosen.broken]
-    return f"#!/usr/bin/env -S raftviz run {' '.join(words)}"
 
 
 def read_script(raw: bytes, servers: int) -> list[Line]:

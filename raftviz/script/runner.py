@@ -17,7 +17,7 @@ from raftviz.commands.language import Expect, Until, Wait
 from raftviz.commands.syntax.reader import MAX_ECHO, format_duration
 from raftviz.model.checkers.checker import linearizability_verdict
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
-from raftviz.model.checkers.safety import SafetyProperty
+from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.events import (
     DiskDamaged,
     Event,

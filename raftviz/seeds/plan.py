@@ -13,11 +13,11 @@ from dataclasses import dataclass, replace
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.api.options import LabOptions
+from raftviz.api.shebang import shebang_line
 from raftviz.commands.chaos import CHAOS_KINDS
 from raftviz.commands.load import Load, Mix
 from raftviz.commands.syntax.reader import format_duration
 from raftviz.lab.commands.chaos import Chaos, Fault
-from raftviz.script.parser import first_line
 
 SECONDS = 3.0
 """Seconds of cluster time during which faults start."""
@@ -103,7 +103,7 @@ class Plan:
 
     def first_line(self) -> str:
         """Return the scenario's ``#!`` line."""
-        return first_line(replace(self.options, in_process=False))
+        return shebang_line(replace(self.options, in_process=False))
 
     def scenario(self, shows: str, without: frozenset[int] = frozenset()) -> str:
         """Return the scenario file for this run, with ``shows`` as its opening comment.

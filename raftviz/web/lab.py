@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from dataclasses import replace
 from urllib.parse import quote, urlencode
 
 from raftviz.api.lab import LabError
-from raftviz.api.options import LabOptions
+from raftviz.api.options import LabOptions, options_of
+from raftviz.api.shebang import setting_pairs
 from raftviz.export.scenario import scenario
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.model.events import LabStarted
 from raftviz.recording.chapters import last_cluster, recorded_events
-from raftviz.script.parser import options as options_of
 
 
 class PageLab(EmbeddedLab):
@@ -40,20 +40,10 @@ class PageLab(EmbeddedLab):
         events = [event for event in recorded_events(chapters) if event.sequence <= last]
         if not events or not isinstance(events[0].what, LabStarted):
             raise LabError("no link leads here: the start of the run is no longer in memory")
-        first, *rest = *scenario(events), "freeze" if until else ""
-        commands = [line for line in rest if line and not line.startswith("#")]
-        query = [pair for pair in _pairs(options_of(first.encode())) if pair[0] != "in-process"]
-        if events[0].what.rate == 1:  # a script's default, but not a page's
+        lines = *scenario(events), "freeze" if until else ""
+        commands = [line for line in lines if line and not line.startswith("#")]
+        options = replace(options_of(events[0].what), in_process=False)  # a page implies it
+        query = setting_pairs(options)
+        if options.rate == 1:  # a script's default, but not a page's
             query.append(("rate", "1"))
         return "?" + urlencode([*query, ("do", "\n".join(commands))], quote_via=quote)
-
-
-def _pairs(words: Sequence[str]) -> list[tuple[str, str]]:
-    """Convert command-line options to query parameters."""
-    pairs: list[tuple[str, str]] = []
-    for word in words:
-        if word.startswith("--"):
-            pairs.append((word.removeprefix("--"), ""))
-        else:
-            pairs[-1] = pairs[-1][0], word
-    return pairs

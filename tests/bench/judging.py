@@ -31,9 +31,9 @@ class Listener(ScriptRunner):
 
     heard: list[Event]
 
-    def _hear(self, event: Event) -> None:
+    def _on_event(self, event: Event) -> None:
         self.heard.append(event)
-        super()._hear(event)
+        super()._on_event(event)
 
 
 def events(script: str) -> list[Event]:

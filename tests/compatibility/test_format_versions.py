@@ -2,7 +2,7 @@
 
 ``raft.storage.formats.versions`` has the rules. If ``test_the_content_of_a_version_is_fixed``
 fails, do not edit the row in ``PINNED``: raise ``VERSION`` in the module of that file, add a row
-for the new version, and keep reading the old one (``test_data_directories.py``). """
+for the new version, and keep reading the old one (``test_data_directories.py``)."""
 
 import dataclasses
 import json

@@ -13,7 +13,7 @@ from raftviz.api.lab import RecordingError
 from raftviz.model.explain.timeline import mark_of
 from raftviz.recording.chapters import (
     BEGINS,
-    GOES_ON,
+    CONTINUES,
     HEAD,
     LOGS,
     MAGIC,
@@ -43,7 +43,7 @@ def records_of(events):
     contents = [
         (LOGS, encode_frame(Recalled(0, 0, b"", logs=logs))),
         (BEGINS, b"".join(frames[:half])),
-        (GOES_ON, b"".join(frames[half:])),
+        (CONTINUES, b"".join(frames[half:])),
         (MARKS, encode_frame(Recalled(0, 0, b"", marks))),
     ]
     return [[kind, 0, 0.0, content] for kind, content in contents]
@@ -59,7 +59,7 @@ def file_of(records, magic=MAGIC):
     for kind, first, time, content in records:
         if kind == BEGINS:
             packer = zlib.compressobj(1)
-        if kind in (BEGINS, GOES_ON):
+        if kind in (BEGINS, CONTINUES):
             content = packer.compress(content) + packer.flush(zlib.Z_SYNC_FLUSH)
         if magic == MAGIC:
             data += record(kind, first, time, content)

@@ -42,7 +42,7 @@ class LockstepServer(ABC):
     # --- Called by the scheduler -------------------------------------------------------------
 
     @property
-    def works(self) -> bool:
+    def is_busy(self) -> bool:
         """Whether the server is in a turn or about to exit. Time does not advance meanwhile."""
         return False
 
@@ -54,9 +54,9 @@ class LockstepServer(ABC):
         return 0.0 if self._multiplexer.outbox else self._next
 
     @property
-    def news(self) -> bool:
+    def has_output(self) -> bool:
         """Whether ``settle`` has output or an exit to pass on."""
-        return bool(self._outbox) or (self._exit is not None and not self.works)
+        return bool(self._outbox) or (self._exit is not None and not self.is_busy)
 
     def turn(self, now: float) -> None:
         """Send the server its pending input, and start its turn."""
@@ -78,7 +78,7 @@ class LockstepServer(ABC):
                     self.up.set_result(True)
             else:
                 self._multiplexer.receive(what)
-        if self._exit is not None and not self.works and not self._exited.done():
+        if self._exit is not None and not self.is_busy and not self._exited.done():
             self._multiplexer.disconnect_all()
             if not self.up.done():
                 self.up.set_result(False)

@@ -172,7 +172,7 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         self._scheduler.wake()
 
     @property
-    def works(self) -> bool:
+    def is_busy(self) -> bool:
         if self._ending or self._lost or self._exit is not None:
             return self._exit is None or not self._lost
         return self._signals > 0 or (self._in_turn and not self._hangs)

@@ -25,7 +25,7 @@ SLICE = 0.010
 """Real seconds of work after which the scheduler yields to the outer loop."""
 
 _Result = TypeVar("_Result")
-_IS_BUSY, _HAS_OUTPUT = attrgetter("works"), attrgetter("news")
+_IS_BUSY, _HAS_OUTPUT = attrgetter("is_busy"), attrgetter("has_output")
 
 
 class LockstepParticipant(Protocol):
@@ -34,7 +34,7 @@ class LockstepParticipant(Protocol):
     server: ServerId
 
     @property
-    def works(self) -> bool:
+    def is_busy(self) -> bool:
         """Whether it is in a turn or about to exit. Time does not advance until that is over."""
 
     @property
@@ -42,7 +42,7 @@ class LockstepParticipant(Protocol):
         """The simulated time of its next turn; infinite if it only waits for input."""
 
     @property
-    def news(self) -> bool:
+    def has_output(self) -> bool:
         """Whether ``settle`` has anything to deliver."""
 
     def turn(self, now: float) -> None:

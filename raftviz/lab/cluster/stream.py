@@ -52,17 +52,6 @@ class Stream:
         finally:
             self._discarding = False
 
-    @contextmanager
-    def listener_muted(self) -> Iterator[None]:
-        """Withhold events from the listener, then send it a snapshot of the view."""
-        listener, self.listener = self.listener, lambda event: None
-        try:
-            yield
-        finally:
-            self.listener = listener
-            for event in self.view.as_events():
-                listener(event)
-
     def renumber(self, by: int) -> None:
         """Add ``by`` to the numbers of all events so far, in the recording too."""
         self.sequence = self.view.sequence = self.sequence + by

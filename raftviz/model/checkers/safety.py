@@ -14,7 +14,7 @@ from raft.core.messages import Entry, Index, ServerId, Term
 from raft.core.value import value
 from raft.wire.frames import ServerState
 from raftviz.model.checkers.prefixes import KnownLog, Prefix, Prefixes
-from raftviz.model.checkers.properties import SafetyProperty as SafetyProperty
+from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.events import Event, LabStarted, ServerRemoved
 from raftviz.model.view import ClusterView
 

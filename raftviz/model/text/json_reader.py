@@ -15,7 +15,7 @@ from typing import Any
 
 from raft.core.messages import ServerId
 from raft.printable import printable
-from raftviz.model.events import Event, Payload
+from raftviz.model.events import Event, Payload, ServerExited
 from raftviz.model.text.json import HOST_FIELDS
 
 _Reader = Callable[[Any], Any]
@@ -81,9 +81,9 @@ def _record_reader(kind: Any) -> _Reader:
     hints, readers = typing.get_type_hints(kind), []
     for field in fields(kind):
         is_left_out = field.name in HOST_FIELDS and field.default is MISSING
-        readers.append(
-            (field.name, _reader(hints[field.name]), 0 if is_left_out else field.default)
-        )
+        is_signed = (kind, field.name) == (ServerExited, "status")
+        read = _exit_status if is_signed else _reader(hints[field.name])
+        readers.append((field.name, read, 0 if is_left_out else field.default))
     return lambda plain: kind(*_fields(readers, _object(plain)))
 
 
@@ -124,6 +124,12 @@ def _integer(plain: Any) -> int:
     if type(plain) not in (int, float) or not 0 <= plain < 2**64 or plain % 1:
         raise ValueError("expected an unsigned 64-bit integer")
     return int(plain)
+
+
+def _exit_status(plain: Any) -> int:
+    if type(plain) is not int or not -(2**31) <= plain < 2**31:
+        raise ValueError("expected a signed 32-bit integer")
+    return plain
 
 
 def _real(plain: Any) -> float:

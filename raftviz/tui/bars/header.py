@@ -6,7 +6,7 @@ from rich.style import Style
 
 from raft.core.events import Role
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
-from raftviz.model.checkers.safety import SafetyProperty
+from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.text.events import clock_text, enabled_options, rate_text
 from raftviz.model.text.faults import broken_text, load_text
 from raftviz.tui.draw.canvas import Canvas, width_of

@@ -37,7 +37,7 @@ async def test_a_damaged_log_is_got_back_from_the_others(cluster: RealCluster) -
     await cluster.put(b"after", b"y")
 
     async def recovered() -> bool | None:
-        return "the log is whole again" in cluster.log(leader.server) or None
+        return "the log is recovered" in cluster.log(leader.server) or None
 
     await eventually(recovered, "the server votes again")
     assert "recovering" not in (await cluster.command("status")).out.decode()

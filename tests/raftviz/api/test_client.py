@@ -421,8 +421,8 @@ async def test_a_viewer_that_is_behind_brings_fast_time_back_to_real_time():
     assert paces == [10.0, 1.0]
     lab.slow_down()
     slowed, warned = told
-    assert slowed.text.endswith("what happens; time runs no faster than ×1 from now on")
-    assert warned == Warned("a viewer is seconds behind what happens")
+    assert slowed.text.endswith("the cluster; time runs no faster than ×1 from now on")
+    assert warned == Warned("a viewer is seconds behind the cluster")
     paces.clear()
     lab.time.run(0.5)
     with lab.time.full_speed():

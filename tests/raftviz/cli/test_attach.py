@@ -65,7 +65,7 @@ async def test_a_watcher_gets_all_events_and_its_commands_are_refused(start_lab)
     answer = await watcher.command("kill 1")
     assert (answer.ok, answer.text) == (
         False,
-        "you only watch this laboratory; to give commands, attach to it",
+        "you only watch this lab; to give commands, attach to it",
     )
     await lab.do("pause 2")
     assert [what.text for what in lab.events_of(CommandGiven)] == ["pause 2"]
@@ -88,7 +88,10 @@ async def test_ctrl_c_cancels_a_fork_and_the_cluster_keeps_running(apart, start_
         await asyncio.sleep(0)
     process.send_signal(signal.SIGINT)
     _, errors = await process.communicate()
-    assert (process.returncode, errors.decode()) == (1, "it was stopped: all is as it was\n")
+    assert (process.returncode, errors.decode()) == (
+        1,
+        "the fork was cancelled; nothing has changed\n",
+    )
     await lab.do("thaw")
     assert await lab.do("get x") == "x is 1"
 

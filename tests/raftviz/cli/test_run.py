@@ -151,7 +151,7 @@ def test_a_failed_expectation_is_exit_status_1() -> None:
     assert (status, err) == (1, "")
     assert "line 2  expect s1.kv.x == '1' within 50ms  →  FAILED" in out
     assert "expected within 50ms: s1.kv.x == '1'" in out
-    assert "seen: s1.kv.x is not there" in out
+    assert "seen: s1.kv.x is missing" in out
     assert "line 3" not in out
 
 

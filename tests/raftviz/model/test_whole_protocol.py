@@ -42,7 +42,8 @@ from raft.core.messages import (
 )
 from raft.core.words import message_line
 from raft.machine.kv import Put, encode_command
-from raftviz.model.checkers.safety import SafetyChecker, SafetyProperty, Violation
+from raftviz.model.checkers.properties import SafetyProperty
+from raftviz.model.checkers.safety import SafetyChecker, Violation
 from raftviz.model.conditions.variables import server_values
 from raftviz.model.events import Event, MessageSent, ServerExited
 from raftviz.model.key_value import command_text
@@ -284,12 +285,12 @@ MESSAGES: list[tuple[Message, str, LookKind, str, str]] = [
     ),
     (
         answer(LeaderAlive(S2)),
-        "RequestPreVoteReply  term 3, it would not vote in term 4: it hears from the leader S2",
+        "RequestPreVoteReply  term 3, it would not vote in term 4: it still hears from leader S2",
         *(LookKind.REFUSE, "−", "has a leader"),
     ),
     (
         answer(LeaderAlive(S1)),
-        "RequestPreVoteReply  term 3, it would not vote in term 4: it leads",
+        "RequestPreVoteReply  term 3, it would not vote in term 4: it is the leader",
         *(LookKind.REFUSE, "−", "has a leader"),
     ),
     (
@@ -303,7 +304,7 @@ MESSAGES: list[tuple[Message, str, LookKind, str, str]] = [
     ),
     (
         HAS_PIECE,
-        "InstallSnapshotReply  term 3, wants the snapshot up to 90 from byte 128 on",
+        "InstallSnapshotReply  term 3, needs the snapshot up to 90 from byte 128",
         *(LookKind.BEAT_ANSWER, "○", ""),
     ),
     (
@@ -317,12 +318,12 @@ MESSAGES: list[tuple[Message, str, LookKind, str, str]] = [
     ),
     (
         ReadIndex(S3, S2, T3, 7),
-        *("ReadIndex  term 3, from where on may read 7 be answered?", LookKind.ASK, "?", "a read"),
+        *("ReadIndex  term 3, asks for the index of read 7", LookKind.ASK, "?", "a read"),
     ),
     (
         ReadIndexReply(S2, S3, T3, 7, Index(4)),
         *(
-            "ReadIndexReply  term 3, read 7 may be answered from entry 4 on",
+            "ReadIndexReply  term 3, read 7 must wait until entry 4 is applied",
             LookKind.GRANT,
             "+",
             "up to 4",
@@ -355,7 +356,7 @@ NOTABLE: list[tuple[Emitted, str]] = [
     ),
     (
         pre_candidate(RoleReason.ASKED),
-        "S3 asks whether it could win an election in term 4: somebody asked it to",
+        "S3 asks whether it could win an election in term 4: the user requested it",
     ),
     (
         becomes(Role.CANDIDATE, RoleReason.PRE_VOTES_WON),
@@ -363,11 +364,11 @@ NOTABLE: list[tuple[Emitted, str]] = [
     ),
     (
         becomes(Role.CANDIDATE, RoleReason.TRANSFER),
-        "S3 starts an election in term 4: the leader hands over to it",
+        "S3 starts an election in term 4: leadership is transferred to it",
     ),
     (
         becomes(Role.FOLLOWER, RoleReason.QUORUM_LOST),
-        "S3 becomes a follower: no majority answers it any more",
+        "S3 becomes a follower: it lost contact with the majority",
     ),
     (
         becomes(Role.FOLLOWER, RoleReason.REMOVED),
@@ -384,7 +385,7 @@ NOTABLE: list[tuple[Emitted, str]] = [
     ),
     (
         (2, ConfigurationChanged(Index(0), (S1, S2), (), ())),
-        "S2 uses the first configuration: voters S1 S2",
+        "S2 uses the initial configuration: voters S1 S2",
     ),
     (compacted(2, 90, 81, 3), "S2 has a snapshot up to 90/3; its log begins at 81"),
     (
@@ -395,15 +396,15 @@ NOTABLE: list[tuple[Emitted, str]] = [
         (1, SnapshotInstalled(Index(90), T3, True)),
         "S1 installs the leader's snapshot up to 90/3 and keeps the entries after it",
     ),
-    ((2, TransferChanged(S3)), "S2 hands over its leadership to S3"),
-    ((2, TransferChanged(None)), "S2 no longer hands over its leadership"),
+    ((2, TransferChanged(S3)), "S2 starts transferring leadership to S3"),
+    ((2, TransferChanged(None)), "S2 stops transferring leadership"),
     (
         (1, PromisesForgotten(True)),
-        "S1 has forgotten what it promised: it gives no votes, and its copy does not count. It "
+        "S1 lost its persistent state: it does not vote or count toward a majority. It "
         "recovers when the others commit an entry without it. If they cannot, replace it with a "
         "new server",
     ),
-    ((1, PromisesForgotten(False)), "S1 votes and counts again"),
+    ((1, PromisesForgotten(False)), "S1 has recovered: it votes and counts again"),
     (
         MessageSent(1, TimeoutNow(S2, S3, T3), 1.0),
         "S2 → S3  TimeoutNow  term 3, start an election now",
@@ -418,7 +419,7 @@ ROUTINE: list[tuple[Emitted, str]] = [
     ),
     (
         (2, SnapshotSent(S1, Index(90), 64, 200)),
-        "S2 sends S1 its snapshot up to 90, from byte 64 of 200 on",
+        "S2 sends S1 its snapshot up to 90, from byte 64 of 200",
     ),
     (
         (1, server_state(1, role=Role.PRE_CANDIDATE, term=3, log=LOG, behind=(90, 3))),

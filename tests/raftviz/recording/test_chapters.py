@@ -26,7 +26,7 @@ from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import (
     BEGINS,
     CHAPTER_EVENTS,
-    GOES_ON,
+    CONTINUES,
     HEAD,
     LOGS,
     MAGIC,
@@ -120,7 +120,7 @@ def test_a_file_that_is_cut_off_is_good_up_to_its_last_whole_event(recorded):
         (b"#!/bin/sh\necho no\n", "not a recording"),
         (MAGIC, "nothing is recorded"),
         (b"raftviz recording 3\n", "a newer version"),
-        (MAGIC + record(GOES_ON, 0, 0.0, b"12345"), "damaged at byte 20"),
+        (MAGIC + record(CONTINUES, 0, 0.0, b"12345"), "damaged at byte 20"),
         (MAGIC + record(BEGINS, 0, 0.0, b"12345"), "damaged: "),
         (MAGIC + record(LOGS, 0, 0.0, b"12345"), "damaged: "),
     ],

@@ -14,7 +14,7 @@ from raftviz.api.lab import LabError, RecordingError
 from raftviz.model import events as ev
 from raftviz.model.view import ClusterView
 from raftviz.recording import chapters, limits
-from raftviz.recording.chapters import BEGINS, GOES_ON, LOGS, MAGIC, Recorder, read, record
+from raftviz.recording.chapters import BEGINS, CONTINUES, LOGS, MAGIC, Recorder, read, record
 
 STARTED = ev.LabStarted("test", (1, 2, 3), 0.15, 0.3, 0.05, 7)
 APPENDED = EntriesAppended(1, (Entry(1),) * 60)
@@ -65,8 +65,8 @@ def logs(*parts):
         (chapter(STARTED, APPENDED, APPENDED), "limit of 100 log entries"),
         (logs(*[LogPart((1,), packed(APPENDED))] * 2), "limit of 100 log entries"),
         (logs(LogPart((1, 1), packed(APPENDED))), "lists too many servers"),
-        (chapter(STARTED) + record(GOES_ON, 0, 0.0, b"") * 100, "limit of 100 records"),
-        (chapter(STARTED) + record(GOES_ON, 0, 0.0, b"more"), "data follows the end"),
+        (chapter(STARTED) + record(CONTINUES, 0, 0.0, b"") * 100, "limit of 100 records"),
+        (chapter(STARTED) + record(CONTINUES, 0, 0.0, b"more"), "data follows the end"),
         (chapter(ev.MessageHeld(1)), "the first event is MessageHeld, not LabStarted"),
         (record(BEGINS, 5, 0.0, packed(STARTED)), "beginning of its last cluster is missing"),
         (chapter(replace(STARTED, servers=tuple(range(5000)))), "5,000 servers; the limit is 128"),

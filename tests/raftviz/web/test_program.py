@@ -57,7 +57,7 @@ until(lambda view: lesson.spoken_lines and lesson.spoken_lines[-1] in said)
 assert page.address() == "?lesson=figure-8&step=2"
 page.typed(":kill 9\\r")
 # The second one while the lesson's scene begins.
-refusals = "there is no S9", "another cluster has taken the place of this one"
+refusals = "there is no S9", "the cluster was replaced by another one"
 until(lambda view: any(refusal in sentence for sentence in said for refusal in refusals))
 
 from raftviz.web import more

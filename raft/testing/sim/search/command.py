@@ -14,7 +14,7 @@ from raft.testing.sim.faults import KINDS
 from raft.testing.sim.run import Outcome
 from raft.testing.sim.search.campaign import Ending, campaign
 from raft.testing.sim.search.order import Order
-from raft.testing.sim.search.progress import OK, VIOLATED, Progress, tell_what_is_missing
+from raft.testing.sim.search.progress import OK, VIOLATED, Progress, report_unchecked_seeds
 from raft.testing.sim.search.report import command, format_replay
 from raft.testing.sim.search.shrink import shrink
 
@@ -55,7 +55,7 @@ def run_command(options: argparse.Namespace) -> int:
     progress.end()
     for line in result.summary.lines(progress.seconds):
         print(line)
-    status = tell_what_is_missing(result)
+    status = report_unchecked_seeds(result)
     if not result.summary.failures:
         return status
     _report_failure(result.summary.failures[0], order)
@@ -118,7 +118,7 @@ def _mutants(options: argparse.Namespace) -> int:
         seeds = range(1, MUTANT_SEEDS + 1)
         result = campaign(_order(options, name), seeds, options.jobs, lambda _: None)
         if result.ending is not Ending.DONE:
-            return tell_what_is_missing(result)
+            return report_unchecked_seeds(result)
         caught, after = "nothing", f"not in {MUTANT_SEEDS:,}"
         if result.summary.failures:
             caught, after = caught_by(result.summary.failures[0])

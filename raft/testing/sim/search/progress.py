@@ -48,7 +48,7 @@ class Progress:
             print(file=sys.stderr)
 
 
-def tell_what_is_missing(result: Campaign[Any]) -> int:
+def report_unchecked_seeds(result: Campaign[Any]) -> int:
     """Print which seeds did not run, if any. Return the exit status for when no seed failed."""
     if result.ending is Ending.DONE:
         return OK

@@ -79,4 +79,4 @@ def test_ctrl_c_reports_the_completed_seeds(jobs: str) -> None:
 def test_the_help_names_the_exit_statuses(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit):
         command_line.main(["sim", "--help"])
-    assert "3 not all seeds were judged" in " ".join(capsys.readouterr().out.split())
+    assert "3 a worker process of --jobs was killed" in " ".join(capsys.readouterr().out.split())

@@ -112,7 +112,7 @@ def test_nothing_wrong_is_exit_status_0(capsys: pytest.CaptureFixture[str]) -> N
         (["--mutant", "nice"], "nice: unknown name"),
         (["--servers", "8"], "1 to 7 servers"),
         (["--keep", "x"], "numbers of faults"),
-        (["--jobs", "0"], "one process at least"),
+        (["--jobs", "0"], "at least one process"),
         (["--seconds", "nan"], "is not a number of seconds"),
         (["--until=-1"], "is not a number of seconds"),
         (["--operations", "x"], "is not a whole number from 0"),

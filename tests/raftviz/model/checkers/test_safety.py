@@ -24,7 +24,8 @@ from raft.machine.kv import Put, encode_command
 from raft.printable import printable
 from raft.testing.mutants import rules
 from raftviz.model.checkers import safety
-from raftviz.model.checkers.safety import KEPT_PREFIXES, SafetyChecker, SafetyProperty, Violation
+from raftviz.model.checkers.properties import SafetyProperty
+from raftviz.model.checkers.safety import KEPT_PREFIXES, SafetyChecker, Violation
 from raftviz.model.events import Event, ServerExited
 from raftviz.model.view import ClusterView
 from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned, started

@@ -110,7 +110,7 @@ MESSAGES = [
     ),
     (
         vote(StaleTerm()),
-        "RequestVoteReply  term 4, refused: the request is of an older term",
+        "RequestVoteReply  term 4, refused: the request has a stale term",
     ),
     (BEAT, "AppendEntries  term 3, after 4/3, heartbeat"),
     (APPEND, "AppendEntries  term 3, after 4/3, +1 entry"),
@@ -121,7 +121,7 @@ MESSAGES = [
     (reply(Appended(Index(5))), "AppendEntriesReply  term 3, matches up to 5"),
     (
         reply(StaleTerm()),
-        "AppendEntriesReply  term 3, refused: the request is of an older term",
+        "AppendEntriesReply  term 3, refused: the request has a stale term",
     ),
     (
         reply(Mismatch(Index(7), Term(0), Index(5))),
@@ -189,11 +189,11 @@ NOTABLE: list[tuple[Emitted, str]] = [
     (WINS, "S3 wins term 4"),
     (
         becomes(3, Role.CANDIDATE, 5, RoleReason.ASKED),
-        "S3 starts an election in term 5: somebody asked it to",
+        "S3 starts an election in term 5: the user requested it",
     ),
     (
         becomes(3, Role.FOLLOWER, 5, RoleReason.STARTED),
-        "S3 begins as a follower in term 5",
+        "S3 starts as a follower in term 5",
     ),
     (
         becomes(3, Role.FOLLOWER, 5, FOLLOWS),
@@ -202,15 +202,15 @@ NOTABLE: list[tuple[Emitted, str]] = [
     ((2, VoteCast(T4, S3, Granted())), "S2 votes for S3 in term 4"),
     (
         (1, VoteCast(T4, S3, AlreadyVoted(S2))),
-        "S1 refuses its vote to S3 in term 4: it voted for S2",
+        "S1 denies its vote to S3 in term 4: it voted for S2",
     ),
     (
         (4, VoteCast(T4, S3, LogBehind(Index(5), T3))),
-        "S4 refuses its vote to S3 in term 4: its own log is more up-to-date (ends at 5/3)",
+        "S4 denies its vote to S3 in term 4: its own log is more up-to-date (ends at 5/3)",
     ),
     (
         (1, VoteCast(T4, S3, StaleTerm())),
-        "S1 refuses its vote to S3 in term 4: the request is of an older term",
+        "S1 denies its vote to S3 in term 4: the request has a stale term",
     ),
     ((2, EntriesAppended(Index(4), (X,))), "S2 appends 4/3 x=9"),
     ((2, EntriesAppended(Index(4), entries(3))), "S2 appends 4/3 no-op"),
@@ -218,7 +218,7 @@ NOTABLE: list[tuple[Emitted, str]] = [
     ((2, EntriesAppended(Index(4), (X,) * 9)), "S2 appends 9 entries, 4/3 to 12/3"),
     (
         (5, EntriesTruncated(Index(4))),
-        "S5 removes its entries from 4 on: they conflict with the leader's",
+        "S5 deletes its entries from index 4: they conflict with the leader's",
     ),
     ((2, CommitAdvanced(Index(4))), "S2 commits up to 4"),
     (started(5, seed=9), "a cluster of 5 servers starts (seed 9)"),
@@ -253,14 +253,14 @@ ROUTINE: list[tuple[Emitted, str]] = [
         "S4 waits 214 ms before it starts an election",
     ),
     ((2, TimerArmed(TimerKind.HEARTBEAT, 9.0, 0.05)), "S2 sends heartbeats again in 50 ms"),
-    ((2, Applied(Index(4))), "S2 has applied all up to 4"),
+    ((2, Applied(Index(4))), "S2 applies up to 4"),
     (
         (2, ProgressChanged(S3, Index(5), Index(4))),
-        "S2 notes for S3: nextIndex 5, matchIndex 4",
+        "S2 records for S3: nextIndex 5, matchIndex 4",
     ),
     (
         (2, ProgressChanged(S3, Index(5), Index(0))),
-        "S2 notes for S3: nextIndex 5, matchIndex 0",
+        "S2 records for S3: nextIndex 5, matchIndex 0",
     ),
     (
         (1, MessageIgnored(S3, "RequestVoteReply", "the election is over")),
@@ -400,12 +400,12 @@ FIVE = cluster(5, leader=2, term=3)
         (
             FIVE,
             becomes(2, Role.FOLLOWER, 5, FOLLOWS),
-            "S2 stops leading: another server is in term 5",
+            "S2 steps down: another server is in term 5",
         ),
         (
             [*FIVE, (3, CANDIDATE)],
             becomes(3, Role.FOLLOWER, 4, RoleReason.LEADER_EXISTS),
-            "S3 gives up its election: term 4 has a leader",
+            "S3 abandons its election: term 4 has a leader",
         ),
         (
             [*FIVE, (3, server_state(3, role=Role.CANDIDATE, term=4, votes=[3]))],
