@@ -230,6 +230,7 @@ def test_the_top_level_is_the_design() -> None:
         ".gitignore",
         "LICENSE",
         "README.md",
+        "docs",
         "lessons",
         "pyproject.toml",
         "raft",

@@ -1,0 +1,21 @@
+"""The shell commands of the lesson on production."""
+
+import re
+
+from tests.docs.blocks import run_page
+from tests.docs.pages import Page
+from tests.paths import ROOT
+
+LESSON = Page(ROOT / "lessons/production.md")
+BLOCKS = [block for block in LESSON.blocks if block.language == "sh"]
+
+
+def test_the_commands_fit_beside_the_cluster_on_80_columns():
+    assert [line for block in BLOCKS for line in block.text.splitlines() if len(line) > 32] == []
+
+
+def test_the_cluster_serves_and_a_new_one_continues_with_its_data(tmp_path):
+    outputs = run_page(LESSON, tmp_path)
+    printed = "".join(outputs[block] for block in BLOCKS)
+    assert re.search(r"^\d +127\.0\.0\.1:\d+ +leader ", printed, flags=re.M)
+    assert printed.endswith("\n1")
