@@ -38,7 +38,8 @@ def _problem(text: str) -> str | None:
     except ValueError as error:
         return str(error)
     command = programs()[next(words)]
-    for word in (word.strip("[]") for word in words):
+    for written in words:
+        word = written.strip("[]")
         flag, equals, _ = word.partition("=")
         if _END.fullmatch(word) or flag in ("-h", "--help"):
             break

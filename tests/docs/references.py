@@ -17,9 +17,13 @@ from raft.deprecated.table import DEPRECATED
 from raft.testing.mutants.catalogue import catalogue
 from raftviz import lesson, scenarios
 from raftviz.commands.chaos import CHAOS_KINDS
+from raftviz.commands.hosts import FILES
 from raftviz.commands.language import TABLE, Scope
+from raftviz.commands.settings import SETTINGS
 from raftviz.model.conditions import variables
+from raftviz.model.conditions.spelling import CALLABLES
 from raftviz.model.link_rules import MESSAGE_KINDS
+from raftviz.model.text.events import MessageKind
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
 from tests.docs.parsers import Command, Parameter, programs
 from tests.paths import ROOT
@@ -62,6 +66,19 @@ def _join(*parts: str) -> str:
     return "\n\n".join(filter(None, parts))
 
 
+def _settings() -> str:
+    rows = (
+        (
+            _code(f"{one.keyword} {one.syntax.metavar if one.syntax else '[off]'}"),
+            _code(f"--{one.flag}"),
+        )
+        for one in SETTINGS
+        if one.keyword
+    )
+    intro = "Each `SETTING` of `begin` and `fork` corresponds to a lab option:"
+    return _join(intro, _table(("Setting", "[Lab option](cli.md#lab-options)"), rows))
+
+
 def commands() -> str:
     parts = []
     for scope in Scope:
@@ -78,6 +95,8 @@ def commands() -> str:
         if scope is Scope.LAB:
             parts.append(_wrap(f"`KIND` is one of {_code(*MESSAGE_KINDS)}."))
             parts.append(_wrap(f"The `kinds` of `chaos` are {_code(*CHAOS_KINDS)}."))
+            parts.append(_wrap(f"The `FILE` of `disk` is one of {_code(*FILES)}."))
+            parts.append(_settings())
     return _join(*parts)
 
 
@@ -96,7 +115,12 @@ def conditions() -> str:
                 ("Name", "Value"), ((_code(name), _prose(what)) for name, what in rows.items())
             )
             for title, rows in sections.items()
-        )
+        ),
+        "### Message kinds and functions",
+        _wrap(
+            f"A message's `kind` is one of {_code(*(kind.name.lower() for kind in MessageKind))}."
+        ),
+        _wrap(f"The functions, methods and macros are {_code(*dict.fromkeys(CALLABLES))}."),
     )
 
 
