@@ -34,11 +34,11 @@ def wrong_commands(page: Page) -> Iterator[str]:
 
 def _problem(text: str) -> str | None:
     try:
-        words = iter(shlex.split(text, comments=True))
+        arguments = iter(shlex.split(text, comments=True))
     except ValueError as error:
         return str(error)
-    command = programs()[next(words)]
-    for written in words:
+    command = programs()[next(arguments)]
+    for written in arguments:
         word = written.strip("[]")
         flag, equals, _ = word.partition("=")
         if _END.fullmatch(word) or flag in ("-h", "--help"):
@@ -48,7 +48,7 @@ def _problem(text: str) -> str | None:
             if option is None:
                 return f"{command.name} has no option {flag}"
             if option.metavar and not equals:
-                next(words, None)
+                next(arguments, None)
         elif word in command.subcommands:
             command = command.subcommands[word]
         elif command.subcommands:

@@ -33,7 +33,7 @@ class Shell:
 
     def __init__(self, folder: Path) -> None:
         # The labs' sockets go here too: a page sees only its own labs, and the path stays short.
-        self._scratch = tempfile.TemporaryDirectory()
+        self._scratch = tempfile.TemporaryDirectory(ignore_cleanup_errors=True)
         self._count = 0
         environment = {
             k: v for k, v in os.environ.items() if not k.startswith(("RAFT_", "PYTEST_"))

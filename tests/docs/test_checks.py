@@ -12,6 +12,7 @@ from tests.docs.blocks import run_page
 from tests.docs.inline import wrong_commands
 from tests.docs.links import broken_links
 from tests.docs.pages import Block, Page, PageError
+from tests.docs.parsers import programs
 from tests.docs.references import REFERENCES
 
 
@@ -53,10 +54,12 @@ def test_a_malformed_region_is_refused(page, lines, message):
 
 @pytest.mark.parametrize("name", REFERENCES)
 def test_a_reference_is_independent_of_the_terminal_width(name, monkeypatch):
-    monkeypatch.setenv("COLUMNS", "30")
-    narrow = REFERENCES[name]()
-    monkeypatch.setenv("COLUMNS", "300")
-    assert REFERENCES[name]() == narrow
+    def render(columns):
+        monkeypatch.setenv("COLUMNS", columns)
+        programs.cache_clear()
+        return REFERENCES[name]()
+
+    assert render("30") == render("300")
 
 
 def test_broken_links_and_anchors_are_reported(page):
