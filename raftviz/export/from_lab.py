@@ -36,6 +36,14 @@ async def clusters_of(lab: Lab) -> list[list[Event]]:
     return clusters
 
 
+async def events_up_to(lab: Lab, last: int) -> list[Event]:
+    """Return the events of one cluster, from its start to the event ``last``. Raises LabError."""
+    for cluster in reversed(await clusters_of(lab)):
+        if cluster[0].sequence <= last:
+            return [event for event in cluster if event.sequence <= last]
+    raise LabError(FORGOTTEN)
+
+
 async def comparison(lab: Lab, fork: tuple[int, int] = (0, 0)) -> str:
     """Compare the current cluster with the previous one and return the report. Raises LabError.
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -42,9 +43,9 @@ class FileActions:
         """Execute a typed ``save`` command.
 
         The file's suffix selects the format: a lesson that opens at the moment on screen, or a
-        scenario of the whole run.
+        scenario of the current cluster's whole run.
         """
-        from raftviz.export.from_lab import clusters_of
+        from raftviz.export.from_lab import clusters_of, events_up_to
         from raftviz.export.scenario import scenario
         from raftviz.lesson.library import SUFFIX
 
@@ -52,14 +53,12 @@ class FileActions:
         assert isinstance(command, language.Save)
         is_lesson = command.file.endswith(SUFFIX)
         try:
-            events = (await clusters_of(lab))[-1]
             if is_lesson:
                 from raftviz.export.lesson import lesson
 
-                shown = self._state.view.sequence
-                lines = list(lesson(event for event in events if event.sequence <= shown))
+                lines = list(lesson(await events_up_to(lab, self._state.view.sequence)))
             else:
-                lines = list(scenario(events))
+                lines = list(scenario((await clusters_of(lab))[-1]))
             path = self._deliver(_write_new(command.file, "\n".join([*lines, ""])))
         except OSError as error:
             return Answer(False, f"{command.file}: {error.strerror}")
@@ -92,7 +91,8 @@ class FileActions:
 
 def _write_new(file: str, text: str) -> Path:
     """Create a file and return its absolute path. Raises OSError, also if the file exists."""
-    path = Path(file).expanduser().absolute()
+    # Path.expanduser would raise RuntimeError for a name such as "~notes.txt".
+    path = Path(os.path.expanduser(file)).absolute()
     with path.open("x", encoding="utf-8") as stream:
         stream.write(text)
     return path

@@ -1,0 +1,40 @@
+"""``save`` picks the cluster on screen, and reports a bad file name instead of crashing."""
+
+import pytest
+
+from raftviz.api.options import LabOptions
+from raftviz.api.trust import Trusted
+from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.tui.file_actions import FileActions
+from raftviz.tui.state.screen import ScreenState
+
+
+@pytest.fixture(autouse=True)
+def in_empty_directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+async def save_while_showing_the_first_cluster(file):
+    lab = await EmbeddedLab().start(LabOptions(servers=3, seed=5, in_process=True))
+    try:
+        state = ScreenState()
+        await lab.command("kill 2")
+        state.live.fold(await lab.next_events())
+        await lab.command("begin seed 6")
+        return await FileActions(None, state, lambda path: path).save(lab, Trusted(f"save {file}"))
+    finally:
+        await lab.close()
+
+
+async def test_a_lesson_opens_at_the_moment_shown_of_an_earlier_cluster(tmp_path):
+    answer = await save_while_showing_the_first_cluster("moment.md")
+    assert answer.ok, answer.text
+    text = (tmp_path / "moment.md").read_text()
+    assert "seed = 5" in text
+    assert '"kill 2"' in text
+
+
+async def test_a_tilde_that_names_no_user_is_part_of_the_file_name(tmp_path):
+    answer = await save_while_showing_the_first_cluster("~notes.txt")
+    assert answer.ok, answer.text
+    assert "--seed 6" in (tmp_path / "~notes.txt").read_text()
