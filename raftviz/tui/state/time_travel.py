@@ -248,7 +248,7 @@ class TimeTravel:
 
     async def to_mark(self, step: int) -> None:
         """Seek to the next (1) or previous (-1) election, fault or violation."""
-        events = [mark.event for mark in self.marks if mark.kind in _STOPS]
+        events = _mark_stops(self.marks)
         if step > 0:
             ahead = [event for event in events if event > self.position]
             if ahead and self.in_past:
@@ -314,4 +314,17 @@ def _stops(events: tuple[Event, ...]) -> list[int]:
         elif matters:
             stops.append(event.sequence)
             moment = event.virtual_time
+    return stops
+
+
+def _mark_stops(marks: Iterable[Mark]) -> list[int]:
+    """Return the sequence numbers at which ``to_mark`` stops.
+
+    The simultaneous faults of one command, such as the cuts of a partition, are a single stop.
+    """
+    stops: list[int] = []
+    for (kind, _), group in groupby(marks, key=lambda mark: (mark.kind, mark.time)):
+        if kind in _STOPS:
+            events = [mark.event for mark in group]
+            stops += events[-1:] if kind is MarkKind.FAULT else events
     return stops
