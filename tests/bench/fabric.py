@@ -22,7 +22,7 @@ from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.lab.cluster.stream import Stream
 from raftviz.lab.network.fabric import Fabric
-from raftviz.model.events import ClockChanged, LabStarted, Payload
+from raftviz.model.events import ClockChanged, LabStarted, MessageDelivered, Payload
 from tests.bench.machine import asked, describe, quantile
 from tests.raftviz.lab.network.test_fabric import PROOF, WELCOME, End, ServerEnd, preamble
 
@@ -132,8 +132,15 @@ def child(role: str, *arguments: str) -> subprocess.Popen[str]:
     )
 
 
-async def throughput(kind: str, clock: VirtualClock, tell: Callable[[Payload], None]) -> None:
-    fabric = Fabric((1, 2), 0.010, clock, tell)
+async def throughput(kind: str, clock: VirtualClock, emit: Callable[[Payload], None]) -> None:
+    delivered = 0
+
+    def count(what: Payload) -> None:
+        nonlocal delivered
+        delivered += isinstance(what, MessageDelivered)
+        emit(what)
+
+    fabric = Fabric((1, 2), 0.010, clock, count)
     await fabric.open()
     far = child("sink")
     assert far.stdout is not None
@@ -146,7 +153,7 @@ async def throughput(kind: str, clock: VirtualClock, tell: Callable[[Payload], N
     near.stdin.write("\n")
     near.stdin.flush()
     began, used = time.perf_counter(), time.process_time()
-    while fabric.delivered[2] < THROUGHPUT_MESSAGES:
+    while delivered < THROUGHPUT_MESSAGES:
         await asyncio.sleep(0.01)
     took, used = time.perf_counter() - began, time.process_time() - used
     fabric.close()

@@ -116,7 +116,7 @@ def test_a_leader_is_elected_and_another_when_a_key_kills_it(
 
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
-def test_a_recorded_run_can_be_watched_travelled_and_gone_on_with(
+def test_a_recorded_run_can_be_watched_rewound_and_forked(
     address: str, folder: Path, tmp_path: Path
 ) -> None:
     record(folder / "run.raftviz")
@@ -126,7 +126,7 @@ def test_a_recorded_run_can_be_watched_travelled_and_gone_on_with(
         page.press(",")
         page.until(drawn("PAST"))
         page.press("f")
-        page.until(drawn("stands"))
+        page.until(drawn("forked at"))
         page.press("k")
         page.until(drawn("DEAD"))
         assert page.errors == []
@@ -234,7 +234,7 @@ def test_a_window_that_changes_while_the_page_loads_is_filled(address: str, tmp_
 def test_a_static_host_has_no_class_to_watch(address: str, tmp_path: Path) -> None:
     with browser(tmp_path) as page:
         page.open(f"{address}?watch")
-        page.until("document.getElementById('stage')?.textContent.includes('Nobody shows')")
+        page.until("document.getElementById('stage')?.textContent.includes('No cluster is shared')")
         assert page.evaluate("document.getElementById('loading').checkVisibility()")
 
 
