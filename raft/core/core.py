@@ -117,7 +117,10 @@ class Core:
 
     @property
     def has_forgotten(self) -> bool:
-        """Whether this server lost its disk, and does not count yet (``raft.core.forgotten``)."""
+        """Whether this server lost its disk and does not yet count toward a majority.
+
+        See ``raft.core.forgotten``.
+        """
         return self._state.recovery > 0
 
     @property

@@ -33,9 +33,9 @@ MOST_SERVERS = 7
 
 
 class Simulation:
-    """The history of ``size`` servers that ``seed`` stands for.
+    """A simulated run of ``size`` servers, which ``seed`` determines.
 
-    An exception from it carries a note with the seed, the step and the last events.
+    An exception from the run carries a note with the seed, the step and the last events.
     """
 
     def __init__(self, seed: int, size: int, rules: Rules | None = None) -> None:

@@ -103,7 +103,7 @@ class Requests:
 
     @property
     def busy(self) -> bool:
-        """Whether a client waits for an entry."""
+        """Whether a proposal or a membership change of a client is still unanswered."""
         return bool(self.proposals or self._changes)
 
     def begin(self, connection: Connection, request: FromClient) -> None:

@@ -289,7 +289,7 @@ class Server:
         )
 
     def _stop_if_left(self) -> None:
-        """After ``leave``, stop once another server leads and no client waits for an entry."""
+        """After ``leave``, stop once another server leads and every proposal is answered."""
         core = self.core
         replaced = core.role is not Role.LEADER and core.leader is not None
         if self._leaving and replaced and not self._requests.busy:

@@ -314,7 +314,7 @@ def _read_list(message: _Message, at: int, element: str | None, field: Field) ->
 
 
 def _read_structs(message: _Message, at: int, room: int, schema: Schema) -> list[Reader]:
-    """Return the structs of a list, whose first word holds their count and size."""
+    """Decode a Cap'n Proto list of structs. A leading tag word gives their count and size."""
     tag: int = _POINTER.unpack_from(message.data, at)[0]
     length, words, count = tag >> 2 & 0x1FFFFFFF, tag >> 32 & 0xFFFF, tag >> 48
     if length * (words + count) > room or tag & 3 != _STRUCT:
@@ -513,8 +513,9 @@ class Root:
         return _new_struct(self.schema, bytearray(2 * WORD), WORD)
 
     def from_bytes(self, data: bytes, limit: int, nesting_limit: int = 0) -> Reader:
-        """Return the root of a frame, of which at most ``limit`` words are visited.
+        """Return a reader for the root struct of a Cap'n Proto message.
 
+        ``limit`` is the traversal limit: how many 8-byte words the reader may read in total.
         No schema here is recursive, so ``nesting_limit`` is not needed.
         """
         if len(data) < 2 * WORD:

@@ -149,9 +149,10 @@ def is_lab_option(flag: str) -> bool:
 
 
 def read_settings(words: Sequence[str]) -> dict[str, Any]:
-    """Parse the options of a script or a link. Raises SettingsError.
+    """Parse the options in a script's ``#!`` line or a page's URL. Raises SettingsError.
 
-    This parser lacks the options that have effects, so its result holds no ``Trusted`` value.
+    Options that start a program or write a file are not accepted, so the result holds no
+    ``Trusted`` value.
     """
     parser = click.Command("run", add_help_option=False)
     for option in _SETTINGS:

@@ -76,17 +76,17 @@ class MachineClock:
             return self.machine
         return self.machine + self.speed * (time.monotonic() - self.monotonic)
 
-    def seconds_until(self, machine: float) -> float:
-        """Return the real seconds until the loop time ``machine`` is due, or 0 if it is overdue."""
+    def seconds_until(self, loop_time: float) -> float:
+        """Return the real seconds until ``loop_time`` is due, or 0 if it is overdue."""
         if self.speed == math.inf:
             return 0.0
-        return max(0.0, self.monotonic + (machine - self.machine) / self.speed - time.monotonic())
+        return max(0.0, self.monotonic + (loop_time - self.machine) / self.speed - time.monotonic())
 
-    def is_lagging(self, machine: float) -> bool:
-        """Return whether a loop at time ``machine`` needs a new clock instead of catching up."""
+    def is_lagging(self, loop_time: float) -> bool:
+        """Return whether a loop at ``loop_time`` is so late that its schedule must be reset."""
         if self.speed == math.inf:
             return time.monotonic() - self.monotonic > FRAME_SECONDS
-        return self.now() - machine > MAX_LAG * self.speed
+        return self.now() - loop_time > MAX_LAG * self.speed
 
 
 @value

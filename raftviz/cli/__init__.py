@@ -1,4 +1,4 @@
-"""What can be typed in a shell?
+"""Which subcommands and options does the ``raftviz`` command accept?
 
 ``main`` imports every module here at start-up, so each one imports slow modules (Textual, the lab,
 the lessons) only inside the function that needs them.

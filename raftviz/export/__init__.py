@@ -1,1 +1,1 @@
-"""What can be made of a recording?"""
+"""How is a recording exported to other formats, or compared with another?"""

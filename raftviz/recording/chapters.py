@@ -242,7 +242,7 @@ class Recorder:
                 file.close()
 
     def chapter(self, event: int) -> Chapter | None:
-        """Flush the newest events, then return ``chapter_of`` the event."""
+        """Flush the newest events. Return the chapter that contains ``event``, else the oldest."""
         self._write_piece()
         return chapter_of(self.chapters, event)
 

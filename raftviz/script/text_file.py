@@ -87,7 +87,7 @@ def _in_any_code_page(raw: bytes) -> str | None:
 
 
 def _with_newlines(text: str) -> str:
-    """Convert CRLF, and CR where it is the usual line ending: elsewhere a CR may be data."""
+    """Convert line endings to LF. A lone CR is kept as data unless most lines end with one."""
     text = text.replace("\r\r\n", "\n").replace("\r\n", "\n")
     return text.replace("\r", "\n") if text.count("\r") > text.count("\n") else text
 

@@ -152,7 +152,7 @@ class Batch(NamedTuple):
 
 
 def encode_header(header: Header) -> bytes:
-    """Encode a header. ``seed_of`` the result is the initial value of the chain checksum."""
+    """Encode a header. ``seed_of`` derives the initial chain checksum from the result."""
     cluster = header.cluster.encode()
     fixed = _FILE_HEAD.pack(
         MAGIC,

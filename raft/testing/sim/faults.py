@@ -67,7 +67,7 @@ class Kind:
 
     @property
     def description(self) -> str:
-        """The template with generic words in place of servers and amounts."""
+        """The fault as text, with "a server" or "N" in place of each of its arguments."""
         blanks = {"{0}": "a server", "{1}": "another", "{all}": "some servers"}
         return re.sub(r"\{[^}]*\}", lambda blank: blanks.get(blank[0], "N"), self.template)
 

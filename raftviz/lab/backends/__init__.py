@@ -1,1 +1,1 @@
-"""Where does a server run?"""
+"""Where does a server run: in a process of its own, or inside the lab's?"""

@@ -1,1 +1,1 @@
-"""When does time advance?"""
+"""When does simulated time advance, and how is it paced against real time?"""

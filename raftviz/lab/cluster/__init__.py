@@ -1,1 +1,1 @@
-"""What do commands act on?"""
+"""What does a running cluster consist of? Its hosts, supervisor, clients and event stream."""

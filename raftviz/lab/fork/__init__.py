@@ -1,1 +1,1 @@
-"""How does a past moment become the present?"""
+"""How is a run forked? A second lab replays it up to a past moment and replaces the first."""

@@ -111,7 +111,10 @@ class _Key:
             self.checker.foresee(read.invoked, read.result)
 
     def check_next(self) -> None:
-        """Check the oldest item of the backlog. Raises Undecided."""
+        """Check the oldest queued invocation or response.
+
+        Raises Undecided if the search for a linearization exceeds its budget.
+        """
         operation, self.checked = self.backlog.pop(0)
         if operation.invoked == self.checked:
             self._invoke(operation)

@@ -70,7 +70,7 @@ class ProtocolProperty(Property):
 
 
 class ClientProperty(Property):
-    """The guarantee to clients, verified by ``linearizability``."""
+    """The property that clients observe: linearizability of their operations."""
 
     LINEARIZABILITY = "Linearizability", "§8"
     """Each operation appears to take effect once, between its invocation and its response."""

@@ -157,7 +157,7 @@ class Node:
 
     @property
     def running(self) -> bool:
-        """Whether the server is neither down nor stopped."""
+        """Whether the server is up and not paused by ``pause`` (SIGSTOP)."""
         return self.core is not None and not self.stopped
 
     @property
