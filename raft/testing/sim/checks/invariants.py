@@ -3,7 +3,7 @@
 Each invariant is a write-once fact: the leader of a term, a server's vote, the log that ends at an
 index and term, the entry committed at an index. Observing a second, different value is a violation,
 so each check costs one lookup however long the run is. The numbers refer to the table of invariants
-in ``tests/README.md``.
+in ``docs/simulator.md``.
 """
 
 from __future__ import annotations

@@ -22,7 +22,7 @@ from raft.testing.sim.search.order import Order
 from tests.paths import ROOT
 
 MUTANT = "half-is-a-quorum"
-README = (ROOT / "tests" / "README.md").read_text()
+PAGE = (ROOT / "docs" / "simulator.md").read_text()
 
 
 def test_a_failing_seed_is_shrunk_and_the_command_that_is_printed_fails_alike(
@@ -89,8 +89,8 @@ def test_on_a_terminal_a_bar_shows_how_far_it_is() -> None:
 
 
 def rows() -> list[tuple[str, ...]]:
-    """The README's table: mutant, what it breaks, what catches it, and the seed."""
-    table = README.partition("\n".join(MUTANTS_HEAD) + "\n")[2].partition("\n\n")[0]
+    """The table in docs/simulator.md: mutant, what it breaks, what catches it, and the seed."""
+    table = PAGE.partition("\n".join(MUTANTS_HEAD) + "\n")[2].partition("\n\n")[0]
     return [tuple(row.strip("| ").split(" | ")) for row in table.splitlines()]
 
 
@@ -121,7 +121,7 @@ def test_a_mutant_that_nothing_catches_is_named_and_is_exit_status_1(
     assert shown.err == "not caught: log-compared-as-vector\n"
     head, rule, *rows = shown.out.splitlines()
     assert (head, rule) == MUTANTS_HEAD
-    table = README.splitlines()
+    table = PAGE.splitlines()
     assert rows[0] in table
     assert rows[1] in table
     assert rows[2].endswith("| nothing | not in 2 |")
