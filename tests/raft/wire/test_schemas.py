@@ -1,4 +1,4 @@
-"""The schemas beside their page, for someone who writes a server in another language."""
+"""The schemas and their specification agree with the code, and suit other languages."""
 
 from collections import Counter
 
@@ -59,34 +59,34 @@ def ms(seconds: float) -> str:
     "sentence",
     [
         f"protocol version **{PROTOCOL_VERSION}**",
-        f"not yet proved himself | {connection.HANDSHAKE_FRAME:,} |",
+        f"still in the handshake | {connection.HANDSHAKE_FRAME:,} |",
         f"at most 2<sup>{bounds.CERTAIN.bit_length() - 1}</sup> plus the number of microseconds",
         f"less than 2<sup>{bounds.MAX_SERVER.bit_length()}</sup>",
         f"| to a server, and to a client | {MAX_FRAME:,} |",
         f"| to an observer | {MAX_OBSERVATION:,} |",
-        f"proved itself {connection.HANDSHAKE_SECONDS:g} seconds after",
+        f"has not authenticated {connection.HANDSHAKE_SECONDS:g} seconds after",
         f"when {listener.MAX_UNPROVEN + 1} are in the handshake at once",
-        f"keeps up to {connection.MAX_UNSENT >> 20} MiB for a peer that reads slowly",
-        f"keeps up to {connection.MAX_UNSENT >> 20} MiB for an observer that reads slowly",
+        f"buffers up to {connection.MAX_UNSENT >> 20} MiB for a peer that reads slowly",
+        f"buffers up to {connection.MAX_UNSENT >> 20} MiB for an observer that reads slowly",
         f"If more than {listener.MAX_UNREAD >> 20} MiB wait for all clients and observers",
-        f"calls again after {ms(link.BACKOFF_MIN)} ms",
+        f"redials after {ms(link.BACKOFF_MIN)} ms",
         f"intervals of up to {link.BACKOFF_MAX:g} s",
         f"each time | {ms(CONFIG.election_timeout_min)} to {ms(CONFIG.election_timeout_max)} ms |",
         f"| heartbeat | every {ms(CONFIG.heartbeat_interval)} ms |",
         f"| after {SNAPSHOTS.entries:,} entries, or {SNAPSHOTS.bytes:,} bytes of them |",
-        f"| piece of a snapshot | {CONFIG.snapshot_chunk_bytes:,} bytes |",
+        f"| snapshot chunk | {CONFIG.snapshot_chunk_bytes:,} bytes |",
         f"puts at most {CONFIG.max_append_bytes:,} bytes of entries into one",
-        f"these names, and has at most {MAX_CONFIGURATION_BYTES:,} bytes",
+        f"these keys, and has at most {MAX_CONFIGURATION_BYTES:,} bytes",
         f"a command of more than {base.MAX_COMMAND_BYTES:,} bytes",
         f"a key of more than {kv.MAX_KEY_BYTES:,} bytes",
         f"or a `value` of more than {kv.MAX_VALUE_BYTES:,};",
-        f"`failed` if these would be more than {kv.MAX_VALUE_BYTES:,} |",
+        f"`failed` if that would be more than {kv.MAX_VALUE_BYTES:,} |",
         f"An answer of more than {base.MAX_ANSWER_BYTES:,} bytes is not sent",
         f"up to {kv.MAX_SCAN_BYTES:,} bytes of them",
         f"or lower than that by {sessions.MAX_UNANSWERED:,} or more",
         f"at most **{sessions.MAX_SESSIONS:,}** sessions",
         f"at most **{sessions.MAX_KEPT_BYTES:,}** bytes",
-        f"Each kept answer counts for {sessions.KEPT_OVERHEAD} bytes, and besides",
+        f"Each cached answer counts for {sessions.KEPT_OVERHEAD} bytes, plus",
     ],
 )
 def test_the_page_has_the_numbers_of_the_code(sentence):

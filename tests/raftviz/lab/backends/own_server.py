@@ -1,9 +1,8 @@
 """A server that knows nothing of ``raft`` but the folder ``schemas/``.
 
 It votes, follows a leader and keeps the log, and never leads itself. A lab runs it with
-``raftviz --program 3='python tests/raftviz/lab/backends/own_server.py'``. What it does, and no
-more, is what
-``schemas/README.md`` asks of a held server: if that page leaves something out, this server fails.
+``raftviz --program 3='python tests/raftviz/lab/backends/own_server.py'``. It does only what
+``schemas/README.md`` requires of a server in lockstep: if that page omits something, it fails.
 """
 
 import argparse
