@@ -1,0 +1,88 @@
+"""The programs of docs/library.md that need more than one run of a code block."""
+
+import re
+import socket
+import subprocess
+import sys
+import time
+
+from raft.security.secret import write_secret
+from tests.cluster import free_ports
+from tests.docs.blocks import with_free_ports
+from tests.docs.pages import Page
+from tests.paths import ROOT
+
+PAGE = Page(ROOT / "docs/library.md")
+PYTHON = (sys.executable, "-W", "error")
+
+
+def save(path, word):
+    """Write the program that contains ``word`` to ``path``, with free ports, and return it."""
+    program = PAGE.block(word).text
+    path.write_text(with_free_ports(program)(program), encoding="utf-8")
+    return program
+
+
+def run_python(folder, *arguments):
+    """Run Python in ``folder``, require a clean exit, and return the output."""
+    finished = subprocess.run(
+        [*PYTHON, *arguments], cwd=folder, capture_output=True, text=True, timeout=120, check=False
+    )
+    assert (finished.returncode, finished.stderr) == (0, ""), finished.stdout
+    return finished.stdout
+
+
+def buy(port, request):
+    """Request a seat as soon as the server listens, and return the seat's owner."""
+    deadline = time.monotonic() + 60
+    while True:
+        try:
+            connection = socket.create_connection(("127.0.0.1", port), timeout=60)
+        except ConnectionRefusedError:
+            assert time.monotonic() < deadline, f"no server listens at port {port}"
+            time.sleep(0.02)
+            continue
+        with connection, connection.makefile("rw") as lines:
+            lines.write(request + "\n")
+            lines.flush()
+            return lines.readline().strip()
+
+
+def test_each_seat_is_sold_once_although_a_server_is_killed(tmp_path):
+    assert len(save(tmp_path / "seats.py", "class Seats(").splitlines()) <= 40
+    write_secret(tmp_path / "demo.secret")
+    ports = free_ports(3)
+
+    def start(me):
+        return subprocess.Popen([*PYTHON, "seats.py", str(me), str(ports[me - 1])], cwd=tmp_path)
+
+    running = [start(me) for me in (1, 2, 3)]
+    try:
+        assert buy(ports[0], "A7 Ann") == "Ann"
+        assert buy(ports[1], "A7 Bob") == "Ann"
+        running[0].kill()
+        running[0].wait()
+        assert buy(ports[2], "B1 Cid") == "Cid"
+        running.append(start(1))
+        assert buy(ports[0], "B1 Ann") == "Cid"
+    finally:
+        for process in running:
+            process.kill()
+            process.wait()
+
+
+def test_the_sqlite_store_keeps_a_value_across_runs(tmp_path):
+    save(tmp_path / "sqlite_store.py", "class SqliteStore:")
+    assert run_python(tmp_path, "sqlite_store.py") == "Holds(value=b'')\n"
+    assert run_python(tmp_path, "sqlite_store.py") == "Holds(value=b'remembered')\n"
+
+
+def test_the_examples_pass_the_conformance_suites(tmp_path, monkeypatch):
+    save(tmp_path / "counter.py", "class Counter(")
+    save(tmp_path / "sqlite_store.py", "class SqliteStore:")
+    save(tmp_path / "test_examples.py", "class TestSqliteStore(")
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")  # the suites need only pytest itself
+    report = run_python(tmp_path, "-m", "pytest", "-v", "-W", "error", "-p", "no:cacheprovider")
+    passed = re.findall(r"::(Test\w+)::\S+ PASSED", report)
+    assert passed.count("TestSqliteStore") >= 10
+    assert "TestCounter" in passed
