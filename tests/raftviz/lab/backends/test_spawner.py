@@ -164,7 +164,7 @@ async def test_a_server_that_is_killed_while_it_starts_is_gone(place):
     while not set(psutil.Process().children(recursive=True)) - before:
         await asyncio.sleep(0)
     starting.cancel()
-    await starting.over
+    await starting.finished
     async with asyncio.timeout(30):
         while set(psutil.Process().children(recursive=True)) != before:
             await asyncio.sleep(0)

@@ -39,15 +39,15 @@ def with_lab(play, options=OPTIONS):
     asyncio.run(run_batch(options, watch))
 
 
-def any_command(chance):
+def any_command(rng):
     """Return an example of the table, for any servers."""
-    text = chance.choice(chance.choice((EXAMPLES, OF_MEMBERS)))
-    return re.sub(r"\b[1-6]\b", lambda _: str(chance.randint(1, 8)), text)
+    text = rng.choice(rng.choice((EXAMPLES, OF_MEMBERS)))
+    return re.sub(r"\b[1-6]\b", lambda _: str(rng.randint(1, 8)), text)
 
 
 @pytest.mark.parametrize("seed", range(1, 13))
 def test_every_command_ends_whatever_else_is_done(seed):
-    chance = random.Random(seed)
+    rng = random.Random(seed)
     unanswered = {}
 
     async def give(lab, number, text):
@@ -58,8 +58,8 @@ def test_every_command_ends_whatever_else_is_done(seed):
     async def play(lab):
         given = []
         for number in range(30):
-            given.append(asyncio.ensure_future(give(lab, number, any_command(chance))))
-            await asyncio.wait(given[-1:], timeout=chance.choice((0, 0.01, 0.3, 5)))
+            given.append(asyncio.ensure_future(give(lab, number, any_command(rng))))
+            await asyncio.wait(given[-1:], timeout=rng.choice((0, 0.01, 0.3, 5)))
         await asyncio.wait(given, timeout=HOUR)
         assert not lab.ended
         assert unanswered == {}

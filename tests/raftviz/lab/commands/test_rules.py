@@ -19,7 +19,7 @@ async def test_a_broken_rule_is_a_restart_in_place_with_the_data_kept(reset_lab)
     await lab.do("put x 1")
     pids = {server.id: server.pid for server in lab.view.servers.values()}
     answer = await lab.do("break vote-twice in 2,3")
-    assert answer.startswith("S2 and S3 broken on purpose: Votes for whoever asks")
+    assert answer.startswith("S2 and S3 broken on purpose: Votes for more than one")
     assert answer.endswith("(§5.2)")
     assert lab.view.broken == {2: ("vote-twice",), 3: ("vote-twice",)}
     assert {s for s, pid in pids.items() if lab.view.servers[s].pid != pid} == {2, 3}
