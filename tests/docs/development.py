@@ -13,13 +13,13 @@ import subprocess
 import sys
 from dataclasses import replace
 
-from tests.docs.pages import Block, PageError
+from tests.docs.pages import Block, Page, PageError
 from tests.paths import ROOT
 
 PAGES = ("tests/README.md", "docs/performance.md")
 """The pages to which this applies. On other pages, these commands run like any other."""
 
-_COMMAND = re.compile(r"^(?:\w+=\S* +)*(?:\S*/)?(?:pytest\b|python3? -m (\S+))(.*)$", re.MULTILINE)
+_COMMAND = re.compile(r"^(?:\w+=\S* +)*(?:\S*/)?(?:pytest |python3? -m (\S+))(.*)$", re.MULTILINE)
 
 
 def check(block: Block, *, slow: bool) -> Block:
@@ -31,6 +31,15 @@ def check(block: Block, *, slow: bool) -> Block:
         else:
             _check_module(module, slow=slow)
     return replace(block, text=_COMMAND.sub("", text))
+
+
+def check_inline(page: Page, *, slow: bool) -> None:
+    """Check the ``pytest`` and ``python -m`` commands in a page's code spans. Raises PageError."""
+    for where, text in page.inline_code():
+        try:
+            check(Block(where, "sh", text, ()), slow=slow)
+        except PageError as error:
+            raise PageError(f"{where}: {error}") from None
 
 
 def _check_pytest(arguments: list[str], *, slow: bool) -> None:

@@ -155,6 +155,6 @@ def test_tests_and_benchmarks_are_not_run():
         pytest.param("pytest tests/docs/test_readme.py -k gone", True, marks=pytest.mark.slow),
     ],
 )
-def test_a_missing_test_or_benchmark_is_reported(command, slow):
-    with pytest.raises(PageError, match="gone"):
-        development.check(Block("", "sh", command, ()), slow=slow)
+def test_a_missing_test_or_benchmark_is_reported(page, command, slow):
+    with pytest.raises(PageError, match=r"page\.md:1: .*gone"):
+        development.check_inline(page(f"`{command}`"), slow=slow)

@@ -41,3 +41,9 @@ def test_examples_work(page, tmp_path):
 )
 def test_slow_examples_work(page, tmp_path):
     run_page(page, tmp_path, slow=True)
+
+
+@pytest.mark.parametrize("slow", [False, pytest.param(True, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("page", [p for p in manual() if str(p) in development.PAGES], ids=str)
+def test_mentioned_tests_and_benchmarks_exist(page, slow):
+    development.check_inline(page, slow=slow)
