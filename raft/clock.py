@@ -41,19 +41,23 @@ class SimulatedHost(Protocol):
     def run_in_background(self, work: Callable[[], object], done: Callable[[], None]) -> float:
         """Simulate a thread: run ``work``, and call ``done`` on the loop when it has ended.
 
-        Returns the end time by the clock passed to ``extend_background``, or 0 if it ends now.
+        ``work`` sets its simulated duration by calling ``extend_background``. Return when it ends,
+        on the clock passed to that call, or 0 if it takes no time.
         """
 
     def extend_background(
         self, clock: VirtualClock, seconds: float, then: Callable[[], None]
     ) -> None:
-        """Make the running background work take ``seconds`` longer, by ``clock``.
+        """Add ``seconds``, measured on ``clock``, to the work that ``run_in_background`` runs.
 
         ``then`` is called when the work ends, unless the host stops first.
         """
 
     def reschedule_background(self, *, over: bool = False) -> None:
-        """Recompute when background work ends. With ``over``, end it now."""
+        """Recompute when simulated threads finish, after their clock has changed.
+
+        With ``over``, finish them now.
+        """
 
 
 def simulated_host() -> SimulatedHost | None:
@@ -116,7 +120,7 @@ class VirtualClock:
         self._monotonic = host_clock()
 
     def set(self, virtual: float, monotonic: float, rate: float) -> None:
-        """Set the three parameters of the clock."""
+        """Make the clock read ``virtual`` at host time ``monotonic``, and advance at ``rate``."""
         self.virtual = virtual
         self.monotonic = monotonic
         self.rate = rate

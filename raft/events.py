@@ -59,7 +59,10 @@ class Events(AsyncIterator[Event]):
         return self._waiting.popleft()
 
     async def something(self) -> None:
-        """Wait until an event is available. At the end, raise the error or StopAsyncIteration."""
+        """Wait until an event is available, without consuming it.
+
+        If the stream has ended, raise the error passed to ``end``, or else StopAsyncIteration.
+        """
         while not (self._lost or self._waiting):
             if self._error is not None:
                 raise self._error

@@ -73,7 +73,7 @@ class Member(Raft):
         return self
 
     def _ended(self, running: asyncio.Task[None]) -> None:
-        """Cancel the block if the server failed."""
+        """Cancel the task inside ``async with`` if the server's task ended with an exception."""
         failure = None if running.cancelled() else running.exception()
         if failure is not None:
             _log.critical("server %d failed: %s", self.id, failure)

@@ -91,7 +91,10 @@ def _escaped(character: str) -> str:
 
 
 def _shortened(pieces: Iterable[str], limit: int) -> list[str]:
-    """Truncate between pieces, so that no escape is cut in half."""
+    """Return the leading ``pieces`` that fit in ``limit`` characters, with ``…`` if any is cut.
+
+    Each piece is one character or its escape sequence, and is never split.
+    """
     taken: list[str] = []
     length = 0
     for piece in pieces:

@@ -79,7 +79,7 @@ def path(text: str) -> Path:
 
 
 def directory(text: str) -> Path:
-    """Return the absolute path."""
+    """Parse a directory name into an absolute path. The directory need not exist."""
     try:
         return path(text).absolute()
     except FileNotFoundError:

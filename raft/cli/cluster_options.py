@@ -54,7 +54,10 @@ def cluster_name(options: argparse.Namespace, secret: bytes | Certificate) -> st
 
 
 def credentials(options: argparse.Namespace) -> bytes | Certificate:
-    """Read the certificate or secret. Either option overrides both environment variables."""
+    """Read the file given with ``--certificate`` or ``--secret-file``.
+
+    Only if neither option is given, use RAFT_CERTIFICATE or RAFT_SECRET_FILE.
+    """
     certificate, secret = options.certificate, options.secret_file
     if certificate is None and secret is None:
         certificate = os.environ.get("RAFT_CERTIFICATE")
@@ -105,7 +108,10 @@ def servers(options: argparse.Namespace) -> dict[ServerId, str]:
 def addresses_by_id(
     options: argparse.Namespace, given: Iterable[tuple[ServerId, str]], source: str
 ) -> dict[ServerId, str]:
-    """Return the pairs as a dict, rejecting duplicate ids. ``source`` names them in the error."""
+    """Return (id, address) pairs as a dict. Exit with a usage error if an id occurs twice.
+
+    ``source`` says where the pairs came from, and begins the error message.
+    """
     addresses: dict[ServerId, str] = {}
     for server, address in given:
         if server in addresses:
@@ -117,7 +123,10 @@ def addresses_by_id(
 def require_distinct_addresses(
     options: argparse.Namespace, addresses: dict[ServerId, str], source: str
 ) -> None:
-    """Reject two servers with the same address. ``source`` names them in the error."""
+    """Exit with a usage error if two servers have the same address.
+
+    ``source`` says where the addresses came from, and begins the error message.
+    """
     owners: dict[str, ServerId] = {}
     for server, address in addresses.items():
         other = owners.setdefault(address, server)

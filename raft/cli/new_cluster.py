@@ -1,4 +1,4 @@
-"""``raft new-cluster``: creates a one-server cluster from a survivor of a lost majority."""
+"""``raft new-cluster``: creates a cluster from one server's data, after a majority is lost."""
 
 from __future__ import annotations
 

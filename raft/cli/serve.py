@@ -29,7 +29,7 @@ STOPPED, FAILED, STORAGE_UNUSABLE = 0, 1, 3
 """Exit statuses."""
 
 HELD_SEGMENT_BYTES = 16 * 1024
-"""The log segment size with ``--held``: small, so that a full disk takes effect quickly."""
+"""The log segment size in lockstep (``--held``): small, so that a full disk takes effect soon."""
 
 _log = logging.getLogger(__name__)
 

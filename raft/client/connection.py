@@ -44,7 +44,7 @@ Answer = bytes | Reply
 Answers = Sequence[Answer]
 
 Early = Callable[[int, Answer], None]
-"""Called with a request's position in its frame and its reply, while other replies are missing."""
+"""Called with a request's position in its frame and its reply, before the frame's other replies."""
 
 
 class LostError(RaftError):
@@ -167,7 +167,7 @@ class ServerConnection:
             self._stop_opening()
 
     def renew(self) -> None:
-        """Use a new connection from now on. Requests on the old one still get their replies."""
+        """Make future requests open a new connection. The old one closes after its last reply."""
         if (channel := self.ready) is not None:
             self._leaving.add(channel)
             channel.close_when_idle()
@@ -225,9 +225,9 @@ class Exchange:
         self._missing = len(ids)
 
     def take(self, first: int, replies: Sequence[Answer]) -> Answers | None:
-        """Add replies to consecutive ids from ``first``. Return all replies once none is missing.
+        """Record ``replies``, which answer consecutive request ids starting at ``first``.
 
-        A duplicate reply is ignored.
+        Return the replies to all requests once none is missing, else None. Duplicates are ignored.
         """
         if len(replies) == len(self.ids):
             return replies
@@ -275,7 +275,7 @@ class Channel:
         """Send a request and return its reply.
 
         Raises UnreachableError or InvalidRequestError if the request was not sent. Raises LostError
-        if it was sent and the connection broke, or ``patience`` seconds passed, without a reply.
+        if it was sent, but the connection broke or no reply came within ``patience`` seconds.
         """
         (ident,) = ids = self._new_ids(1)
         (reply,) = await self._replies(ids, ClientRequest(ident, request), patience)
@@ -286,7 +286,8 @@ class Channel:
     ) -> Answers:
         """Send commands or queries in one frame, and return the replies in request order.
 
-        Raises as ``ask`` does. In that case only the outcomes passed to ``early`` are known.
+        ``early`` receives each reply that arrives while others are missing. Raises as ``ask`` does;
+        only the outcomes that were passed to ``early`` are then known.
         """
         ids = self._new_ids(len(datas))
         return await self._replies(ids, _frame_for(columns, ids, datas), patience, early)
@@ -299,7 +300,10 @@ class Channel:
         then: Callable[[Answers | LostError], None],
         early: Early,
     ) -> Exchange:
-        """Like ``ask_all``, but call ``then`` with the replies or the LostError."""
+        """Send commands or queries in one frame, without waiting: ``ask_all`` with a callback.
+
+        ``then`` is called once, with all replies in request order or with a LostError.
+        """
         ids = self._new_ids(len(datas))
         return self._begin(ids, _frame_for(columns, ids, datas), patience, then, early)
 
@@ -377,7 +381,7 @@ class Channel:
             self._take(frame.id, (body.data if isinstance(body, Result) else body,))
 
     def _take_results(self, ids: tuple[int, ...], datas: tuple[bytes, ...]) -> None:
-        """Dispatch results to their exchanges. Usually an exchange's results arrive together."""
+        """Pass each result to the Exchange that waits for its request id."""
         at = 0
         while at < len(ids):
             exchange, count = self._exchange_of(ids[at]), 1
@@ -451,9 +455,10 @@ def _resolve(replied: asyncio.Future[Answers], outcome: Answers | LostError) -> 
 async def observe(
     server: ServerId, addresses: Sequence[str], identity: Identity
 ) -> tuple[Connection, Events]:
-    """Observe a server at one of its addresses. The caller must close the connection.
+    """Connect to a server as an observer, and return the connection and the server's events.
 
-    Raises UnreachableError, AccessDeniedError.
+    The ``addresses`` are tried in turn. The caller must close the connection. Raises
+    UnreachableError, AccessDeniedError.
     """
     events = Events()
 

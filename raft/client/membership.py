@@ -26,7 +26,7 @@ from raft.errors import (
 from raft.wire.frames import Members
 
 LOOK_SECONDS = 0.05
-"""Real seconds between two polls."""
+"""Real seconds between two polls of the cluster's membership."""
 SILENT_SECONDS = 1.0
 """Real seconds to retry after SilentError: a server may be unresponsive only because of load."""
 ROUND_SECONDS = 0.3
@@ -34,7 +34,10 @@ ROUND_SECONDS = 0.3
 
 Changes = tuple[Change, ...]
 Plan = Callable[[Members], Changes]
-"""Returns the changes that a configuration lacks. Raises RaftError if the goal is impossible."""
+"""Given the current members, returns the changes still needed to reach a desired membership.
+
+Raises RaftError if that membership cannot be reached.
+"""
 
 
 _RETRIED = ChangeInProgressError, ConfigurationMovedError, OutcomeUnknownError, SilentError
@@ -81,7 +84,10 @@ async def reach(
     *,
     force: bool = False,
 ) -> Members:
-    """Change the configuration until ``plan`` returns no changes; return it once committed."""
+    """Request the membership changes that ``plan`` returns, until it returns none.
+
+    Return the resulting configuration once it is committed. ``timeout`` is in real seconds.
+    """
     deadline, asked = Deadline(timeout), False
     silence = Deadline(min(timeout, SILENT_SECONDS))
     while True:
@@ -120,7 +126,7 @@ def _in_progress(members: Members) -> ChangeInProgressError:
 
 
 def _outcome_unknown(error: RaftError) -> OutcomeUnknownError:
-    """Wrap an error that follows a change whose outcome is unknown."""
+    """Convert ``error`` to OutcomeUnknownError, because an earlier attempt may have succeeded."""
     if isinstance(error, OutcomeUnknownError):
         return error
     return OutcomeUnknownError(f"the change may have been made; then: {error}")
@@ -128,7 +134,10 @@ def _outcome_unknown(error: RaftError) -> OutcomeUnknownError:
 
 @contextmanager
 def added_as_learner(server: ServerId) -> Iterator[None]:
-    """Convert failures to LaggingError, which reports that the server remains a learner."""
+    """Convert a RaftError in the block to LaggingError, which says that ``server`` is a learner.
+
+    OutcomeUnknownError passes unchanged.
+    """
     try:
         yield
     except (LaggingError, OutcomeUnknownError):

@@ -68,13 +68,13 @@ class Waiter:
         self, data: bytes, answer: asyncio.Future[bytes], since: float, deadline: float, ticket: int
     ) -> None:
         self.ticket = ticket
-        """Increases in the order in which requests are made."""
+        """The request's serial number, which restores the original order when it is requeued."""
         self.data = data
         self.answer = answer
-        """Cancelled or failed when the caller gives up."""
+        """The future that the caller awaits. It is cancelled or failed if the caller gives up."""
         self.since = since
         self.deadline = deadline
-        """``since`` and ``deadline`` are in loop time."""
+        """When the request was made (``since``) and when it times out, by the loop's clock."""
         self.batch: Batch | None = None
         """The batch that carries the request, or None while it is queued."""
 
@@ -103,7 +103,7 @@ class Batch(PendingRequest):
         return all(waiter.answer.done() for waiter in self.waiters)
 
     def requests(self) -> Sequence[bytes]:
-        """Return the data to send for the open requests."""
+        """Return the command or query bytes of each unanswered request."""
         return [waiter.data for waiter in self.waiters]
 
     async def ask(self, channel: Channel, patience: float | None) -> Reply:
@@ -118,14 +118,21 @@ class Batch(PendingRequest):
         return self.take(answers)
 
     def take_early(self, place: int, answer: Answer) -> None:
-        """Deliver a final reply to its caller without waiting for the rest of the batch."""
+        """Deliver the reply to request number ``place`` without waiting for the whole batch.
+
+        A reply that calls for a retry is left to ``take``.
+        """
         if isinstance(answer, bytes):
             self._answer(self.waiters[place], answer)
         elif self._is_final(answer):
             self._refuse(self.waiters[place], answer)
 
     def take(self, answers: Answers) -> Reply:
-        """Deliver the final replies. Return the least certain of the remaining replies, if any."""
+        """Deliver each answer or permanent refusal to its caller; keep the rest for a retry.
+
+        Return one reply that stands for all the kept requests: it claims "no effect" only if each
+        of their replies does. If no request is kept, return ``_ANSWERED``.
+        """
         left: list[Waiter] = []
         reply: Reply = _ANSWERED
         for waiter, answer in zip(self.waiters, answers, strict=True):
@@ -157,7 +164,7 @@ class Batch(PendingRequest):
         waiter.fail(self.refusal(self.sent_to, reply))
 
     def _is_final(self, reply: Reply) -> bool:
-        """Return whether a refusal concerns this request, so that no other server would help."""
+        """Return whether a refusal must go to the caller, because a retry is useless or unsafe."""
         if isinstance(reply, OutcomeUnknown):
             return not self.numbered
         return isinstance(reply, Rejected | AnswerTooLong)
@@ -393,7 +400,7 @@ class RequestQueue:
 
     @property
     def _ahead(self) -> PendingRequest | None:
-        """The oldest in-flight request, which blocks the queued ones."""
+        """The oldest in-flight batch, behind which the queued requests wait; None if none."""
         return next(iter(self._in_flight), None)
 
     def _schedule_cleanup(self) -> None:
@@ -411,7 +418,10 @@ class RequestQueue:
         self._sweep()
 
     def _sweep(self, *, late: bool = False) -> None:
-        """Cancel batches whose callers are all gone. With ``late``, distrust their servers."""
+        """Cancel the in-flight batches for which no caller waits any more.
+
+        With ``late``, also mark the servers that they were sent to as unresponsive.
+        """
         for batch in [batch for batch in self._in_flight if batch.deserted]:
             if late and batch.sent_to is not None:
                 self._router.distrust(batch.sent_to)

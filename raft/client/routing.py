@@ -173,7 +173,10 @@ class Router:
         timeout: Limit,  # noqa: ASYNC109
         server: ServerId | None = None,
     ) -> AsyncIterator[None]:
-        """Apply a timeout. A failure becomes OutcomeUnknownError if the request may have run."""
+        """Limit the block that sends ``request`` to ``timeout``, and raise a RaftError on expiry.
+
+        Any failure becomes OutcomeUnknownError if the request may have taken effect.
+        """
         if isinstance(timeout, asyncio.Timeout):
             limit, within = timeout, "in time"
         elif timeout is None:
@@ -328,7 +331,7 @@ class Router:
         self._order.append(server)
 
     def _on_configuration(self, configuration: Index) -> None:
-        """Fetch the configuration if a reply shows that it has changed."""
+        """Fetch the members if a reply names a newer ``configuration`` index than is known."""
         if configuration > self._configuration and self._learning is None:
             self._learning = asyncio.create_task(self._learn())
 
@@ -358,13 +361,13 @@ class PendingRequest:
 
     body: Request
     numbered: bool = False
-    """Whether it has a sequence number, so that a retry cannot apply it twice."""
+    """Whether the request has a session sequence number, so that a retry cannot apply it twice."""
     unsure: bool = False
     """Whether an unanswered attempt may have taken effect."""
     sent_to: ServerId | None = None
-    """The server that may be executing it."""
+    """The server that was sent the request and has not replied yet, if any."""
     asked: frozenset[ServerId] = frozenset()
-    """The servers that are not asked again before the next pause."""
+    """The servers that were already tried in the current pass over all servers."""
     hint: ServerId | None = None
     """The leader, according to the last server that was asked."""
     answered: bool = False
@@ -374,7 +377,7 @@ class PendingRequest:
     denied: AccessDeniedError | None = None
     """The error of a server that refuses this client."""
     heard: dict[ServerId, str] = field(default_factory=dict)
-    """Why each server did not execute it, for the error message."""
+    """Why each server did not execute the request, for the error message."""
 
     async def ask(self, channel: Channel, patience: float | None) -> Reply:
         """Send the request and return the reply. Raises as ``Channel.ask`` does."""
@@ -392,7 +395,7 @@ class PendingRequest:
 
     @property
     def suits_anybody(self) -> bool:
-        """Whether any server may answer it, so that one server's refusal is not final."""
+        """Whether this is a stale read, which another server may answer if one refuses."""
         return isinstance(self.body, Read) and self.body.consistency is Consistency.STALE
 
     def unanswered(self, server: ServerId, reason: str) -> RaftError:
@@ -405,7 +408,11 @@ class PendingRequest:
         return OutcomeUnknownError(f"server {server} took {what} and did not answer: {reason}")
 
     def out_of_time(self, when: str, only: ServerId | None) -> RaftError:
-        """Return the error for a request that has timed out."""
+        """Return the error for a request that has timed out.
+
+        ``when`` is a phrase for the message, such as "within 5 s". ``only`` is the server that the
+        request was restricted to, or None.
+        """
         if (server := self.sent_to) is not None:
             lost = self.unanswered(server, f"no answer {when}")
             if only is not None or not self.may_go_elsewhere:
@@ -445,7 +452,10 @@ class PendingRequest:
 
 
 def _rounds() -> Iterator[tuple[float, float]]:
-    """Yield each round's per-server timeout and the pause after it. Both grow exponentially."""
+    """Yield, for each pass over all servers, the per-server timeout and the pause afterwards.
+
+    Both are in real seconds, and grow exponentially.
+    """
     patience, pause = PATIENCE, PAUSE_MIN
     while True:
         # Jitter, so that clients that failed together do not retry together.

@@ -134,7 +134,7 @@ class _Commands(Batch):
         self.numbering = numbering
         self.first = numbering.take(len(waiters))
         self.expired: list[Waiter] = []
-        """Commands that found no session, and that no earlier attempt can have applied."""
+        """Commands whose session had expired, and that no earlier attempt can have applied."""
         commands = [waiter.data for waiter in waiters]
         performs = encode_performs(
             numbering.session, self.first, numbering.first_unanswered, commands
@@ -146,12 +146,12 @@ class _Commands(Batch):
         return [self._performs[waiter] for waiter in self.waiters]
 
     def take_early(self, place: int, answer: Answer) -> None:
-        """Deliver a final reply, but leave session errors to ``take``."""
+        """Deliver one command's reply before the batch completes, unless it is a session error."""
         if not isinstance(answer, bytes) or answer.startswith(PERFORMED_MARK):
             super().take_early(place, answer)
 
     def release(self) -> None:
-        """Also clear ``_performs``, whose waiters refer back to this batch."""
+        """Break the reference cycles of a finished batch, including those through ``_performs``."""
         super().release()
         self._performs.clear()
 

@@ -1,7 +1,8 @@
 """The hooks through which deprecated names and calls reach ``raft.deprecated``.
 
 A hook acts only where Python would otherwise raise an error, so a program that uses nothing
-deprecated never loads the table. The hooks live in the core because the core needs them too.
+deprecated never loads ``raft.deprecated.table``. The hooks live in the core because the core needs
+them too.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ def _deprecated(module: str) -> Any:
 
 
 class MovedModuleFinder:
-    """Finds the moved modules of ``raft``. Every other finder takes precedence."""
+    """An import hook of last resort that resolves the old paths of moved ``raft`` modules."""
 
     @classmethod
     def find_spec(cls, name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
@@ -35,7 +36,7 @@ class MovedModuleFinder:
 
 
 class StarOnly(str):
-    """A deprecated name in ``__all__``. ``import *`` binds it silently: it may never be used."""
+    """Marks a deprecated name in ``__all__``, so that ``import *`` binds it without a warning."""
 
     __slots__ = ()
 
@@ -61,9 +62,9 @@ def old_names(module: str) -> Callable[[str], Any]:
 
 
 def keep_old_names(module: str) -> None:
-    """Let a module serve its deprecated names.
+    """Install a ``__getattr__`` in ``module`` that resolves its deprecated names.
 
-    A visible ``__getattr__`` would make type checkers accept every misspelled name.
+    If the module defined that function itself, type checkers would accept every misspelled name.
     """
     vars(sys.modules[module])["__getattr__"] = old_names(module)
 
@@ -85,8 +86,9 @@ def old_arguments(
 ) -> Callable[[_Callable], _Callable]:
     """Decorate a function or class that also accepts the arguments of an earlier release.
 
-    A call goes to the table if its arguments do not fit the signature. If an old call can fit it
-    by accident, ``when`` receives the arguments and returns whether the call is an old one.
+    A call whose arguments do not fit the signature is translated by ``raft.deprecated.table``. If
+    an old call could fit by accident, pass ``when``: it receives the arguments and returns whether
+    the call is an old one.
     """
 
     def decorate(target: Any) -> Any:

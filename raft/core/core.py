@@ -554,7 +554,10 @@ class Core:
         return first_index, state.log.entries(first_index, state.commit_index)
 
     def decide_by(self, rules: Callable[[Callable[[CoreEvent], None]], Rules]) -> None:
-        """Replace the rules with ``rules(emit)``, where ``emit`` adds an event to the core's."""
+        """Replace the Rules that make this core's decisions with ``rules(emit)``.
+
+        The new rules can call ``emit`` to add an event to those that ``take_events`` returns.
+        """
         self.rules = self._state.rules = rules(self._state.emit)
 
     def take_events(self) -> list[CoreEvent]:

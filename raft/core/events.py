@@ -238,7 +238,7 @@ class TransferChanged:
 
 @value
 class RuleValue:
-    """An expression in a rule's source and its value when the rule ran: ``entry_term``, ``2``."""
+    """One input of a rule's decision, as text: for example name ``entry_term``, value ``2``."""
 
     name: str
     value: str

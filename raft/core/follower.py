@@ -34,7 +34,7 @@ from raft.core.value import value
 
 
 def on_request_vote(state: State, request: RequestVote, now: float) -> None:
-    """RequestVote, receiver implementation 1 and 2."""
+    """Grant or deny a vote, and reply (Figure 2, RequestVote, receiver steps 1 and 2)."""
     outcome = state.rules.vote(request, state.term, state.voted_for, state.log)
     granted = isinstance(outcome, Granted)
     if granted:
@@ -44,7 +44,10 @@ def on_request_vote(state: State, request: RequestVote, now: float) -> None:
 
 
 def _reset_election_timer(state: State, now: float, *, accepted: bool) -> None:
-    """Reset the election timer if the rules require it for an accepted or rejected request."""
+    """Reset the election timer after an RPC, if ``Rules.waits_anew`` says so.
+
+    ``accepted`` is whether this server granted the request. A leader's timer is never reset.
+    """
     if state.rules.waits_anew(accepted=accepted) and state.role is not Role.LEADER:
         state.arm_election_timer(now)
 
@@ -88,7 +91,7 @@ def on_request_pre_vote(state: State, request: RequestPreVote, now: float) -> No
 
 
 def on_append_entries(state: State, request: AppendEntries) -> None:
-    """AppendEntries, receiver implementation 2 to 5; the request is of the current term."""
+    """Handle an AppendEntries of the current term (Figure 2, receiver steps 2 to 5)."""
     fault = LogSlice(request.prev_log_index, request.prev_log_term, request.entries).fault(
         request.term
     )
@@ -166,9 +169,9 @@ def answer_append(state: State, request: AppendEntries, outcome: AppendOutcome) 
 
 
 def refuse_append(state: State, request: AppendEntries, now: float) -> None:
-    """AppendEntries, receiver implementation 1: reply false if term < currentTerm.
+    """Reject an AppendEntries whose term < currentTerm (Figure 2, receiver step 1).
 
-    The reply has no round, because rounds count the broadcasts of one term.
+    The reply does not echo the heartbeat round, because round numbers are valid only in one term.
     """
     _reset_election_timer(state, now, accepted=False)
     state.promise(AppendEntriesReply(state.me, request.src, state.term, StaleTerm()))
@@ -196,7 +199,7 @@ class SnapshotReceiver:
         self._data = bytearray()
 
     def receive(self, request: InstallSnapshot) -> None:
-        """InstallSnapshot, receiver implementation 2 to 8; the request is of the current term.
+        """Handle a snapshot chunk of the current term (Figure 13, receiver steps 2 to 8).
 
         The reply carries the number of bytes received, which is the offset of the next chunk.
         """
@@ -264,7 +267,7 @@ class SnapshotReceiver:
 
 
 def refuse_snapshot(state: State, request: InstallSnapshot, now: float) -> None:
-    """InstallSnapshot, receiver implementation 1: reply immediately if term < currentTerm."""
+    """Reject an InstallSnapshot whose term < currentTerm (Figure 13, receiver step 1)."""
     _reset_election_timer(state, now, accepted=False)
     state.promise(
         InstallSnapshotReply(

@@ -164,7 +164,10 @@ class Leadership:
     def _record_reply(
         self, reply: AppendEntriesReply | InstallSnapshotReply, index: Index, now: float
     ) -> Progress | None:
-        """Record a follower's reply about ``index``. Return its Progress, or None to ignore it."""
+        """Validate a follower's reply about ``index``, and record its time and heartbeat round.
+
+        Return the follower's Progress, or None if the reply must not be processed further.
+        """
         last_index = self._state.log.last_index
         if index > last_index or reply.round > self._round:
             raise ImpossibleMessage(
@@ -190,9 +193,10 @@ class Leadership:
         return progress
 
     def _note_recovery(self, follower: ServerId, progress: Progress, recovery: int) -> None:
-        """Reset the progress of a follower that lost its disk, or count a recovered one again.
+        """Handle a follower's report that it lost its disk, or has recovered (``recovery`` is 0).
 
-        The other servers must commit the no-op without this follower (``raft.core.forgotten``).
+        After a loss, reset its progress and append a no-op, which the other servers must commit
+        without this follower (``raft.core.forgotten``).
         """
         state = self._state
         if recovery:
@@ -331,7 +335,10 @@ class Leadership:
         )
 
     def _recovered(self, progress: Progress) -> int:
-        """Return the follower's recovery number if its recovery is complete, else 0."""
+        """Return the value for ``AppendEntries.recovered``, which ends a disk-loss recovery.
+
+        It is the follower's recovery number once the follower may vote again, and otherwise 0.
+        """
         state, recovery = self._state, progress.recovery
         over = recovery and state.rules.has_returned(
             progress.first_new, progress.match_index, state.commit_index
@@ -387,12 +394,12 @@ class Leadership:
             self._reads.wait_for_commit(request)
 
     def _begin_read(self, request: ReadRequest) -> None:
-        """Record commitIndex, and queue the read until a majority acknowledges the next round."""
+        """Record commitIndex for a read, and queue it until the next heartbeats reach a quorum."""
         self._reads.wait_for_round(PendingRead(request, self._round + 1, self._state.commit_index))
         self._broadcast_due = True
 
     def _confirm_round(self, now: float) -> None:
-        """Release the reads of the rounds that a majority acknowledged, and extend the lease."""
+        """Release the reads whose heartbeat round a majority acknowledged; extend the lease."""
         if not self._reads.waiting and not self._rounds_sent_at:
             return
         state = self._state

@@ -59,7 +59,10 @@ class LogSlice:
         return Index(self.prev_index + len(self.entries))
 
     def fault(self, leader_term: Term) -> str | None:
-        """Describe the first violated invariant, or return None. A correct leader violates none."""
+        """Return why a leader of ``leader_term`` cannot have sent these entries, or None.
+
+        Terms must not decrease or exceed ``leader_term``, and configurations must be decodable.
+        """
         term = self.prev_term
         if (self.prev_index == 0) != (self.prev_term == 0):
             return f"entry {self.prev_index} cannot have term {self.prev_term}"

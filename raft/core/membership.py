@@ -115,17 +115,21 @@ class Configuration:
         return server in self.voters or server in self.outgoing
 
     def is_quorum(self, agreeing: Iterable[ServerId], quorum: Callable[[int], int]) -> bool:
-        """Return whether enough voters agree; in a joint configuration, of both sets (§6)."""
+        """Return whether ``agreeing`` is a quorum; if joint, of both old and new voters (§6).
+
+        ``quorum`` maps a number of voters to the number that must agree.
+        """
         agreed = set(agreeing)
         return all(is_quorum(half, agreed, quorum(len(half))) for half in self._halves())
 
     def quorum_value(
         self, values: Mapping[ServerId, Number], quorum: Callable[[int], int], missing: Number
     ) -> Number:
-        """Return the highest value that enough voters have reached.
+        """Return the highest value, such as a matchIndex, that a quorum of voters has reached.
 
-        A voter that is not in ``values`` has the value ``missing``. In a joint configuration, the
-        result is the lower of the results for the two sets of voters.
+        ``quorum`` maps a number of voters to the quorum size. A voter that is not in ``values`` has
+        the value ``missing``. In a joint configuration, the result is the lower of the results for
+        the old and the new voters.
         """
         reached = quorum_value(
             [values.get(v, missing) for v in self.voters], quorum(len(self.voters))
@@ -189,7 +193,7 @@ class Configuration:
         return _configuration(voters, learners, (), addresses, removed)
 
     def next_step(self, target: Configuration) -> Configuration:
-        """Return the next configuration to append: ``target``, or the joint one before it."""
+        """Return ``target`` if at most one voter changes, else the joint configuration (§6)."""
         if len(set(self.voters) ^ set(target.voters)) <= 1:
             return target
         return _configuration(

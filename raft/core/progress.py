@@ -80,7 +80,7 @@ class Transfer:
     waiting: bool = False
     """Whether the chunk at ``offset`` is in flight."""
     sent_in: int = 0
-    """The heartbeat round in which that chunk was sent."""
+    """The heartbeat round in which the chunk at ``offset`` was sent."""
 
     def sent(self, round_: int) -> None:
         """Record that the chunk at ``offset`` was sent."""
@@ -88,7 +88,7 @@ class Transfer:
         self.sent_in = round_
 
     def go_on_from(self, offset: int, round_: int) -> bool:
-        """Continue at the ``offset`` in a reply. Return False if the reply may be stale.
+        """Resume at the ``offset`` that the follower asks for; False if its reply may be stale.
 
         A reply with the same or an earlier offset is ambiguous: either the chunk was lost, or the
         reply was sent before the chunk arrived. Only a reply from a later round proves the loss.
@@ -116,19 +116,19 @@ class Progress:
     round: int = 0
     """The latest heartbeat round that the follower has acknowledged."""
     patience: int = 0
-    """For how many milliseconds after that round the follower denies votes to other servers."""
+    """For how many milliseconds after acknowledging ``round`` the follower denies other votes."""
     heard_at: float = 0.0
     """The time of the follower's last reply, in virtual seconds."""
     waiting: bool = False
     """PROBE only: whether an append is in flight. Heartbeats probe the same index."""
     back_since: int = 0
-    """The first round after ``next_index`` last decreased. Earlier rejections are stale."""
+    """The first heartbeat round after ``next_index`` last decreased. Older rejections are stale."""
     recovery: int = 0
-    """The recovery number of a follower that lost its disk, else 0."""
+    """The random id of the follower's recovery from a lost disk; 0 if it is not recovering."""
     recovering_since: int = 0
-    """The first round after the leader learned of the loss. Earlier replies are ignored."""
+    """The first heartbeat round since the follower reported disk loss. Older replies are stale."""
     first_new: Index = Index(0)
-    """The index of the first entry appended after the leader learned of the loss."""
+    """The index of the first entry appended after the follower reported a lost disk."""
     transfer: Transfer | None = None
     """SNAPSHOT only: the snapshot that is being sent."""
 

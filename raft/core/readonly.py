@@ -13,7 +13,7 @@ from raft.core.value import value
 
 @value
 class ReadState:
-    """The read ``context`` may be served once ``index`` is applied."""
+    """A confirmed ReadIndex read: serve the read with id ``context`` once ``index`` is applied."""
 
     context: int
     index: Index
@@ -21,7 +21,7 @@ class ReadState:
 
 @value
 class ReadRequest:
-    """A read that ``server`` wants to serve."""
+    """A request for a read index, from ``server``: the leader itself or a follower."""
 
     server: ServerId
     context: int
@@ -50,7 +50,7 @@ class ReadQueue:
 
     @property
     def waiting(self) -> bool:
-        """Whether any read waits for its round to be confirmed."""
+        """Whether any read waits for a majority to acknowledge a round of heartbeats."""
         return bool(self._pending)
 
     def wait_for_commit(self, request: ReadRequest) -> None:
@@ -63,11 +63,14 @@ class ReadQueue:
         return early
 
     def wait_for_round(self, read: PendingRead) -> None:
-        """Queue a read until its round is confirmed. Rounds must not decrease between calls."""
+        """Queue a read until a majority acknowledges its heartbeat round.
+
+        Rounds must not decrease between calls.
+        """
         self._pending.append(read)
 
     def take_confirmed(self, round_: int) -> list[PendingRead]:
-        """Remove and return the reads that wait for ``round_`` or an earlier round."""
+        """Remove and return the reads that wait for heartbeat round ``round_`` or earlier."""
         done = 0
         while done < len(self._pending) and self._pending[done].round <= round_:
             done += 1

@@ -49,7 +49,11 @@ def refuse_if_silent(
 
 
 def _missing(state: State, step: Configuration, absent: set[ServerId]) -> list[ServerId]:
-    """Return the ``absent`` servers that ``step`` needs."""
+    """Return the unresponsive (``absent``) servers that block the new configuration ``step``.
+
+    These are all of them if ``step`` has no quorum without them, and otherwise the current learners
+    among them.
+    """
     if not state.rules.is_quorum(step, {*step.voters, *step.outgoing} - absent):
         return sorted(absent)
     return sorted(absent & set(state.configuration.learners))

@@ -141,13 +141,16 @@ class State:
             self.emit(PromisesForgotten(True))
 
     def promise_anew(self, leader: ServerId) -> None:
-        """End the recovery. Set votedFor to ``leader``: the server may have voted in this term."""
+        """End the recovery from a lost disk, and set votedFor to ``leader``.
+
+        The server may have voted in this term before the loss, so it must not vote in it again.
+        """
         self.recovering, self.recovery = Term(0), 0
         self.remember(self.term, leader)
         self.emit(PromisesForgotten(False))
 
     def _new_recovery_number(self) -> int:
-        """Return a random recovery number, which is never 0."""
+        """Return a random, nonzero id for a recovery from a lost disk."""
         return self._random.getrandbits(63) + 1
 
     # --- Terms and time --------------------------------------------------------------------------
@@ -183,10 +186,10 @@ class State:
                 self.remember(self.term, self.voted_for)
 
     def begin(self, now: float) -> None:
-        """Act as if this server had heard from a leader at ``now``.
+        """At startup, with check-quorum, act as if a leader had been heard from at ``now``.
 
-        It may have heard from one just before it crashed, and that leader's lease depends on it.
-        Term 0 has no leader.
+        The server may have heard from one just before it crashed, and that leader's lease depends
+        on this server denying votes. Term 0 has no leader.
         """
         if self.config.check_quorum and self.term > 0:
             self.heard_at = now
@@ -270,7 +273,7 @@ class State:
         self.emit(LogCompacted(snapshot.index, snapshot.term, self.log.first_index))
 
     def install(self, snapshot: Snapshot) -> None:
-        """Install a leader's snapshot (InstallSnapshot, receiver implementation 5 to 8)."""
+        """Install a leader's snapshot (Figure 13, receiver steps 5 to 8)."""
         # 5. Save the snapshot (``saves.install``), and discard any with a smaller index.
         self.snapshot = snapshot
         # 6. If an entry has the snapshot's last index and term, retain the entries after it.

@@ -10,24 +10,24 @@ Function = Callable[..., Any]
 
 
 def decode(data: bytes) -> Any:
-    """Decode a frame. Today's function calls its parameter ``frame``."""
+    """Support the old call ``decode(data=...)``; the parameter is now named ``frame``."""
     from raft.wire import encoding
 
     return encoding.decode(data)
 
 
 def propose(function: Function, self: Any, data: bytes, now: float) -> Any:
-    """Drop ``now``, which had no effect."""
+    """Adapt the old call ``propose(data, now)`` by dropping ``now``, which had no effect."""
     return function(self, data)
 
 
 def read_index(function: Function, self: Any, context: int, now: float) -> Any:
-    """Drop ``now``, which had no effect."""
+    """Adapt the old call ``read_index(context, now)`` by dropping ``now``, which had no effect."""
     return function(self, context)
 
 
 def peer_attached(function: Function, self: Any, peer: Any, address: str) -> Any:
-    """Build the preamble of a peer that does not identify its disk."""
+    """Adapt the old call ``peer_attached(peer, address)`` by building a Preamble from it."""
     from raft.wire.frames import PROTOCOL_VERSION, Caller, Preamble
 
     cluster, server = self._config.cluster, self._config.core.server
@@ -49,7 +49,7 @@ def step(
     task: str | None = None,
     **newer: Any,
 ) -> Any:
-    """Pass the fields of a lesson step by keyword, and plain-text hints as ``Advice``."""
+    """Adapt the old parameter order of a lesson step, and wrap plain-text hints in ``Advice``."""
     # This library does not import the explorer, but the class at hand comes from it.
     advice = sys.modules[function.__module__].Advice
     hints = tuple(advice(hint) if isinstance(hint, str) else hint for hint in hints)
@@ -60,12 +60,15 @@ def step(
 
 
 def peer_link(function: Function, self: Any, identity: Any, dst: int, address: str) -> Any:
-    """Pass the peer's only address by position."""
+    """Adapt the old call ``PeerLink(identity, dst, address=...)``: pass the address by position."""
     return function(self, identity, dst, address)
 
 
 def messages_sent(link: Any) -> Any:
-    """Count the messages that were written, or that wait for an open connection."""
+    """Compute a PeerLink's deprecated count of sent messages.
+
+    It includes the messages that are still queued, if the link is connected.
+    """
     return link._written + (len(link._queue) if link.connected else 0)
 
 
@@ -81,5 +84,5 @@ class _OldHandlers:
 
 
 def listener(function: Function, self: Any, identity: Any, handlers: Any, members: int = 0) -> Any:
-    """Wrap handlers whose ``peer_attached`` takes an id and an address."""
+    """Adapt a ``Listener`` whose handlers have the old ``peer_attached(id, address)`` method."""
     return function(self, identity, _OldHandlers(handlers), members)

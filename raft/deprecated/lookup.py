@@ -1,4 +1,4 @@
-"""Resolves a deprecated name or call through the table, and warns the caller."""
+"""Resolves a deprecated name or call through ``raft.deprecated.table``, and warns the caller."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _MACHINERY = (
 
 
 def find(kind: type[_Row], old: str) -> _Row | None:
-    """Return the row of this kind for an old name."""
+    """Return the deprecation table's row of type ``kind`` for the name ``old``, or None."""
     return next((row for row in DEPRECATED if isinstance(row, kind) and row.old == old), None)
 
 
@@ -46,7 +46,10 @@ def warn(row: Row) -> None:
 
 
 def warn_about(usage: str) -> None:
-    """Warn about the ``Usage`` row with this text."""
+    """Issue the DeprecationWarning for ``usage``, such as an old command-line flag.
+
+    ``usage`` must be the ``old`` text of a ``Usage`` row in the deprecation table.
+    """
     row = find(Usage, usage)
     assert row is not None, usage
     if usage.startswith("raft "):
@@ -57,7 +60,7 @@ def warn_about(usage: str) -> None:
 
 
 def module_attribute(module: str, name: str, *, warned: bool = False) -> Any:
-    """Return what ``module.name`` used to be. Raises AttributeError.
+    """Return the object behind the deprecated name ``module.name``. Raises AttributeError.
 
     ``warned`` means that importing the module has warned about its move already.
     """
@@ -84,7 +87,7 @@ def _star_names(module: str, target: dict[str, Any]) -> list[str]:
 
 
 def instance_attribute(instance: object, name: str) -> Any:
-    """Return what ``instance.name`` used to be. Raises AttributeError."""
+    """Return the value of the deprecated attribute ``instance.name``. Raises AttributeError."""
     for cls in type(instance).__mro__:
         if row := find(Attribute, f"{cls.__module__}.{cls.__qualname__}.{name}"):
             warn(row)

@@ -34,7 +34,7 @@ class _Forwarder(Loader):
         )
 
     def get_code(self, name: str) -> CodeType:
-        """Return what ``python -m`` runs."""
+        """Return code that makes ``python -m OLD_NAME`` run the module under its new name."""
         source = (
             "import runpy\n"
             f"import {self._row.old}\n"

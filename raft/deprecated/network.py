@@ -19,7 +19,7 @@ def _cuts(network: Any) -> set[Link]:
 
 
 class _BoundCut(MutableSet[Link]):
-    """Calling it calls the method. Any other use goes to the set."""
+    """The value of ``network.cut``: callable as the method, and usable as the set of cut links."""
 
     def __init__(self, network: Any, method: Callable[..., None]) -> None:
         self._network = network
@@ -54,7 +54,7 @@ class _BoundCut(MutableSet[Link]):
 
 
 class AlsoTheSetOfCuts:
-    """Decorates the method ``Network.cut``."""
+    """A descriptor that lets the method ``Network.cut`` also act as the set ``Network.cuts``."""
 
     def __init__(self, method: Callable[..., None]) -> None:
         self._method = method

@@ -1,4 +1,4 @@
-"""The kinds of row in the table. Every row unpacks as ``(old, replacement)``.
+"""The kinds of row in the deprecation table. Every row unpacks as ``(old, replacement)``.
 
 A row names a class or function by the module that defines it today. Each kind says which hook of
 ``raft.core.compat`` the code needs; one hook serves all rows of its module, class or function.
@@ -13,7 +13,7 @@ from typing import Any
 
 @dataclass(frozen=True)
 class Row:
-    """Something deprecated, and what to write instead."""
+    """One row of the deprecation table: the ``old`` spelling and its ``new`` replacement."""
 
     old: str
     new: str
@@ -24,10 +24,13 @@ class Row:
 
 @dataclass(frozen=True)
 class Module(Row):
-    """A moved module. It needs no hook, unless a package took its name: ``keep_old_names``."""
+    """A module that moved from the path ``old`` to ``new``.
+
+    If a package now has the old path, that package must call ``keep_old_names``.
+    """
 
     kept_in: str = ""
-    """The module that has the old names, if the replacement does not."""
+    """The module that still defines the old names, if ``new`` does not; otherwise empty."""
 
 
 @dataclass(frozen=True)
@@ -38,14 +41,15 @@ class Name(Row):
     """
 
     kept_in: str = ""
-    """The object to return, if the replacement has another signature."""
+    """The dotted name of a stand-in with the old signature, if ``new`` has a different one."""
 
 
 @dataclass(frozen=True)
 class Attribute(Row):
     """A renamed attribute or method, as ``module.Class.name``.
 
-    Hook: ``@old_attributes``, or ``members.old_members`` for a class on a hot path.
+    The class must be decorated with ``@old_attributes``, or with ``members.old_members`` if it is
+    on a hot path.
     """
 
     adapter: Callable[[Any], Any] | None = None
@@ -54,7 +58,7 @@ class Attribute(Row):
 
 @dataclass(frozen=True)
 class Call(Row):
-    """An old way to call ``function``. Hook: ``@old_arguments()``."""
+    """A deprecated way to call ``function``, which must be decorated with ``@old_arguments()``."""
 
     function: str
 
@@ -75,8 +79,11 @@ class Signature(Call):
     """A changed list of parameters."""
 
     adapter: Callable[..., Any]
-    """Takes today's function, then the old parameters, and makes the call."""
+    """Translates an old call: receives the current function, followed by the old arguments."""
 
 
 class Usage(Row):
-    """Anything else, such as a flag. The code that accepts it calls ``lookup.warn_about``."""
+    """A deprecation that is not a Python name or signature, such as a command-line flag.
+
+    The code that accepts the old usage must call ``lookup.warn_about``.
+    """

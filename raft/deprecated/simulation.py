@@ -91,7 +91,7 @@ class Simulation:
     def recover(self) -> None:
         """End all faults. Raises NoProgress unless all members apply a new command in time.
 
-        Servers that are no members any more are switched off when that is certain.
+        A removed server is switched off once its removal is committed.
         """
         self._do(self._end_faults)
         wanted: tuple[int, int] | None = None
@@ -175,7 +175,7 @@ class Simulation:
         self.network.transfer(self._running(), self._random.choice((None, *self.network.servers)))
 
     def _change_members(self) -> None:
-        """Ask for one to three changes; most are legal."""
+        """Propose one to three random membership changes, most of them valid."""
         leader = self._running()
         configuration = self.network.cores[leader].configuration
         candidates = [ServerId(number + 1) for number in range(MOST_SERVERS)]

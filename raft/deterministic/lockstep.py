@@ -181,7 +181,7 @@ class ServerLoop(DeterministicLoop):
         return await self.multiplexer.reach(port, caller)
 
     def idle_frame(self) -> Resting:
-        """Return the frame that ends a turn, with the time of the next timer."""
+        """Return the frame that tells the lab that this server is idle until its next timer."""
         return Resting(self.next_timer() or 0.0)
 
 
@@ -228,7 +228,10 @@ class LockstepLoop(ServerLoop):
     def add_signal_handler(  # type: ignore[override]
         self, sig: int, callback: Callable[..., object], *args: Any
     ) -> None:
-        """Call ``callback`` in the turn after the signal. The lab sends a Turn after each one."""
+        """Schedule ``callback`` when signal ``sig`` arrives.
+
+        It runs on the next Turn frame, which the lab sends after each signal.
+        """
         signal.signal(sig, lambda *_: self.call_soon(callback, *args))
 
     def remove_signal_handler(self, sig: int) -> bool:

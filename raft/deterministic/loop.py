@@ -72,11 +72,11 @@ class _Job:
     """The clock and the time at which the job ends. None means immediately."""
     timer: asyncio.TimerHandle | None = None
     then: list[Callable[[], None]] = field(default_factory=list)
-    """Effects of the job, which are applied when it ends, before ``done``."""
+    """Callbacks from ``extend_background``, which run when the job ends, before ``done``."""
 
 
 class _Timer(asyncio.TimerHandle):
-    """Breaks ties by creation order. Otherwise the order would depend on the shape of the heap."""
+    """A timer that orders equal deadlines by creation, so that their order is deterministic."""
 
     __slots__ = ("number",)
     number: int
@@ -167,7 +167,10 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         return waiter
 
     def wake_idle_waiters(self) -> bool:
-        """Resume all ordinary idle waiters, or else one ``last`` waiter. Return False if none."""
+        """Resume the tasks blocked in ``until_idle``. Return False if there are none.
+
+        Tasks that passed ``last=True`` resume one per call, and only when no other task waits.
+        """
         waiters, self._idle_waiters = self._idle_waiters, []
         if not waiters and self._last_waiters:
             waiters.append(self._last_waiters.pop(0))
@@ -247,8 +250,8 @@ class DeterministicLoop(asyncio.BaseEventLoop):
     def run_in_background(self, work: Callable[[], object], done: Callable[[], None]) -> float:
         """Run ``work`` now, and call ``done`` once its simulated duration has elapsed.
 
-        ``work`` sets its duration with ``extend_background``. Returns the end time by the clock
-        passed to that method, or 0 if the work takes no time.
+        ``work`` sets its duration by calling ``extend_background``. Return when it ends, on the
+        clock passed to that call, or 0 if it takes no time.
         """
         self._running_job = job = _Job(done)
         work()
@@ -260,7 +263,10 @@ class DeterministicLoop(asyncio.BaseEventLoop):
     def extend_background(
         self, clock: VirtualClock, seconds: float, then: Callable[[], None]
     ) -> None:
-        """Add ``seconds`` to the running job, and call ``then`` at its end (now, without a job)."""
+        """Add ``seconds``, measured on ``clock``, to the work that ``run_in_background`` runs.
+
+        ``then`` is called when that work ends, or immediately if no such work is running.
+        """
         if (job := self._running_job) is None:
             then()
             return
@@ -269,7 +275,10 @@ class DeterministicLoop(asyncio.BaseEventLoop):
         job.then.append(then)
 
     def reschedule_background(self, *, over: bool = False) -> None:
-        """Recompute when jobs end, after their clock has changed. With ``over``, end them now."""
+        """Recompute when simulated threads finish, after their clock has changed.
+
+        With ``over``, finish them now.
+        """
         for job in self._jobs:
             if over:
                 job.until = None
@@ -412,7 +421,7 @@ class Transport(asyncio.Transport):
     def begin(
         self, factory: Callable[[], asyncio.BaseProtocol], made: asyncio.Future[None] | None = None
     ) -> None:
-        """Create this end's protocol in its own context, and then complete ``made``."""
+        """Schedule the creation of this transport's protocol; complete ``made`` once connected."""
 
         def make() -> None:
             self.protocol = factory()

@@ -72,7 +72,7 @@ class EntryMachine:
     def __init__(self, machine: StateMachine) -> None:
         self._machine = machine
         self._shared = 0
-        """The number of commands that had no entry of their own."""
+        """Commands applied minus entries used: the offset from entry index to command index."""
         self.check = machine.check
         self.query = machine.query
 
@@ -108,7 +108,7 @@ class EntryMachine:
                 raise
 
     def snapshot(self) -> bytes:
-        """Return the inner machine's state and the number of commands that had no own entry."""
+        """Return the inner machine's snapshot, prefixed by the command index offset if not 0."""
         state = self._machine.snapshot()
         return _SHARED.pack(_MARK, self._shared) + state if self._shared else state
 

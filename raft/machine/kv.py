@@ -30,7 +30,7 @@ MAX_SCAN_BYTES = 256 * 1024
 """The maximum size of the pairs in one answer to a Scan. The client scans again for the rest."""
 
 _PAIR = 16
-"""The overhead of a pair in an answer, besides its key and value, which are padded to words."""
+"""Bytes of overhead for each key-value pair in a Scan's answer, excluding padding."""
 
 
 @value_class
@@ -183,7 +183,7 @@ _values = FrameTemplate(_answers.encode(Value(True, b"value")), b"value")
 
 _DONE = _answers.encode(Done())
 _NUMBER_HEAD = _answers.encode(Number(1))[:-8]
-"""The bytes before the number in such an answer, as this server encodes it."""
+"""The bytes that precede the 8-byte number in an encoded Number answer."""
 _NO_COMMAND = "(not a command)"
 
 

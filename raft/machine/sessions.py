@@ -279,14 +279,17 @@ class Numbering:
         self.give_back(perform.sequence)
 
     def take(self, count: int) -> int:
-        """Return the first of ``count`` new numbers, for commands that are answered together."""
+        """Reserve ``count`` consecutive sequence numbers, and return the first.
+
+        They count as unanswered until ``give_back`` is called with that number.
+        """
         first = self._last + 1
         self._last += count
         self._unanswered[first] = None
         return first
 
     def give_back(self, first: int) -> None:
-        """Like ``answered``, for all numbers of the ``take`` that returned ``first``."""
+        """Mark as answered all the sequence numbers that ``take`` reserved from ``first`` on."""
         self._unanswered.pop(first, None)
         self.first_unanswered = next(iter(self._unanswered), self._last + 1)
 
@@ -296,7 +299,7 @@ class Numbering:
 
 @dataclass(slots=True)
 class _Session:
-    """Invariant: every key of ``answers`` is at least ``first_unanswered``."""
+    """One session's cached answers, by sequence number. All are ≥ ``first_unanswered``."""
 
     first_unanswered: int = 1
     answers: dict[int, bytes] = field(default_factory=dict)
@@ -335,7 +338,7 @@ class Sessions:
         self._max_sessions = max_sessions
         self._max_kept_bytes = max_kept_bytes
         self._sessions: dict[int, _Session] = {}
-        """By id, in the order of their last use."""
+        """The open sessions by id, least recently used first."""
         self._kept_bytes = 0
 
     @property

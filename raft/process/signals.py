@@ -37,7 +37,7 @@ def ended_by(
     leave: Callable[[], object],
     seconds: float = SECONDS_TO_END,
 ) -> Iterator[None]:
-    """Have the running event loop call ``leave`` for each of these signals.
+    """While the block runs, have the event loop call ``leave`` when one of the signals arrives.
 
     After a signal, the process has ``seconds`` to exit this context, and the same time again to
     terminate. The loop's own signal handlers are not used, because they do not run while it hangs.
@@ -61,7 +61,8 @@ def ended_by(
 def die_with_parent(by: signal.Signals = signal.SIGKILL) -> None:
     """On Linux, have the kernel send signal ``by`` to this process when its parent dies.
 
-    The end of standard input shows that too, but not while this process is loading or stopped.
+    Watching for EOF on standard input is not enough: a process cannot notice it while it is still
+    loading or is stopped.
     """
     if sys.platform == "linux":
         import ctypes

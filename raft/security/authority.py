@@ -162,7 +162,10 @@ def read_authority(directory: Path) -> Authority:
 def make(
     directory: Path, authority: Authority, who: Iterable[tuple[Holder, str]], days: float
 ) -> list[Path]:
-    """Write a PEM file for each subject, or none if any exists. Raises CertsError, OSError."""
+    """Issue a PEM file, valid for ``days``, for each (holder, name) in ``who``; return the paths.
+
+    Raises CertsError, before writing anything, if one of the files exists. Raises OSError.
+    """
     subjects = [Subject(authority.cluster, holder, name) for holder, name in who]
     files = {directory / _file_name(subject): subject for subject in subjects}
     for path in files:
@@ -186,9 +189,10 @@ def renew(authority: Authority, paths: Sequence[Path], days: float) -> None:
 
 
 def certificates(directory: Path) -> list[Path]:
-    """Return the files in a directory that ``make`` wrote: no copy, link or other PEM file.
+    """Return the certificate files that ``make`` wrote in ``directory``.
 
-    Raises OSError, and CertsError if a file has a name that ``make`` uses but cannot be read.
+    Renamed copies, symbolic links and other PEM files are skipped. Raises OSError, and CertsError
+    if a file has a name that ``make`` uses but cannot be read.
     """
     named = (path for holder in _USES for path in directory.glob(f"{holder}-*.pem"))
     files = (path for path in named if not path.is_symlink())

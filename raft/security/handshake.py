@@ -46,9 +46,9 @@ _HOLDERS = {
     Caller.CLIENT: (Holder.CLIENT, Holder.SERVER),
     Caller.OBSERVER: (Holder.OBSERVER, Holder.SERVER),
 }
-"""The certificate holders that may connect in each role.
+"""The kinds of certificate that may connect as a peer, as a client and as an observer.
 
-An application in a server's process uses the server's certificate for all three.
+A server's certificate is valid for all three, for applications that run in a server's process.
 """
 
 _FACTS = struct.Struct("<IHQQ")
@@ -87,9 +87,12 @@ class Identity:
     """None for clients and observers."""
     secret: bytes | Certificate = field(repr=False)
     address: str = ""
-    """This server's announced address. Not covered by the proof: a server there authenticates."""
+    """The address that this server announces to its peers.
+
+    The handshake's HMAC need not cover it: any server that is dialed there must authenticate.
+    """
     disks: KnownDisks = field(default_factory=KnownDisks)
-    """The disk ids of this server and its peers. Not covered by the proof."""
+    """The disk ids of this server and its peers. The handshake's HMAC does not cover them."""
 
     def __post_init__(self) -> None:
         require_cluster_name(self.cluster)

@@ -167,7 +167,7 @@ class Applier:
         return self._core.last_applied - (snapshot.index if snapshot else 0)
 
     def _snapshot_due(self) -> bool:
-        """Return whether to take a snapshot now. Checked after every slice and every snapshot."""
+        """Return whether a snapshot is requested or due by the policy, and can be taken now."""
         count = self._uncompacted()
         due = self._snapshot_requested or self._policy.is_due(count, self._size)
         return (

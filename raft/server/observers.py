@@ -25,7 +25,7 @@ ENTRY_BYTES = 32
 """The maximum overhead of one entry in a frame, in bytes."""
 
 STATE_BYTES = MAX_OBSERVATION // 2
-"""Bytes from the end of the log that a new observer receives; the state must fit in one frame."""
+"""The maximum bytes of log entries, from the log's end, in the state sent to a new observer."""
 
 
 def server_state(core: Core, address: str, disk_busy_until: float = 0.0) -> ServerState:
@@ -136,7 +136,7 @@ class Observers:
 
 
 class Watchers:
-    """The event subscribers in the server's process. Each lasts while its Events is referenced."""
+    """The event subscribers in the server's process, held by weak reference."""
 
     def __init__(self) -> None:
         self._all: weakref.WeakSet[Events] = weakref.WeakSet()

@@ -158,7 +158,10 @@ class Proposals:
 
 
 def _entries(new: Sequence[_Proposed], limit: int) -> Iterator[tuple[list[Client], list[bytes]]]:
-    """Yield the clients and commands of each entry, which has at most ``limit`` bytes."""
+    """Group commands into log entries of at most ``limit`` bytes.
+
+    Yield the waiting clients and the commands of each entry.
+    """
     clients: list[Client] = []
     commands: list[bytes] = []
     size = 0

@@ -1,8 +1,8 @@
 """Linearizable reads with ReadIndex, which append no entry to the log (§8; thesis §6.4).
 
 The server asks the leader for a read index, and answers once it has applied that index. All reads
-that arrive in one turn share one request. A leader asks its own core; a follower sends a ReadIndex
-message, and retries if no reply arrives.
+that arrive in one event loop iteration share one request. A leader asks its own core; a follower
+sends a ReadIndex message, and retries if no reply arrives.
 """
 
 from __future__ import annotations

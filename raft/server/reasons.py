@@ -18,9 +18,10 @@ from raft.core.rules import Rules
 from raft.core.words import configuration_text, entries_text, message_line
 
 AT_ONCE, A_SECOND = 40, 2.0
-"""The burst size and sustained rate of reports for each rule and result.
+"""The rate limit on RuleApplied events for each rule and result: burst size, and rate per second.
 
-Under load the reports repeat themselves. Interactive use and frozen time stay below the limit."""
+Under load the events repeat themselves. Interactive use and frozen time stay below the limit.
+"""
 LONGEST = 200
 """The maximum length of a reported value, in characters."""
 
@@ -94,7 +95,10 @@ class _Instrumenter:
         return decide
 
     def _comparing(self, name: str, matters: Callable[..., bool]) -> Callable[..., Any]:
-        """Wrap a broken rule so that it also reports each incorrect result."""
+        """Wrap the mutated rule ``name`` so that it is compared with the correct one on each call.
+
+        A call is reported if the results differ, or if the filter ``matters`` selects it.
+        """
         method, correct = getattr(self._base, name), getattr(_CORRECT, name)
 
         def decide(rules: Rules, *args: Any, **kwargs: Any) -> Any:
@@ -109,9 +113,10 @@ class _Instrumenter:
         return decide
 
     def _reporting_matches(self, first_new: Callable[..., int]) -> Callable[..., int]:
-        """Wrap ``first_new`` to report ``matches`` as the reason for accepting new entries.
+        """Wrap ``Rules.first_new`` to report the passed consistency check when entries are new.
 
-        ``matches`` itself cannot distinguish a request with new entries from a heartbeat.
+        The check itself, ``Rules.matches``, cannot tell a request with new entries from a
+        heartbeat.
         """
 
         def decide(rules: Rules, log: Log, request: AppendEntries) -> int:
@@ -154,7 +159,10 @@ def _parameters(rule: Any) -> tuple[str, ...]:
 def _values(
     names: tuple[str, ...], args: Sequence[Any], read: tuple[str, ...]
 ) -> Iterator[RuleValue]:
-    """Yield the arguments by name. For an object, yield the attributes that the rule reads."""
+    """Yield the arguments of a rule call as named values for a RuleApplied event.
+
+    An argument that has attributes listed in ``read`` is replaced by those attributes.
+    """
     arguments = dict(zip(names, args, strict=True))
     for name, value in arguments.items():
         parts = {part: getattr(value, part) for part in read if hasattr(value, part)}

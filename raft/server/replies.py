@@ -33,7 +33,7 @@ class Client:
     many: bool = False
 
     def part(self, begin: int, end: int) -> Client:
-        """Return the same client with only the requests from ``begin`` to ``end``."""
+        """Return a copy of this Client that has only the request ids ``ids[begin:end]``."""
         return Client(self.connection, self.ids[begin:end], self.many)
 
 

@@ -56,7 +56,7 @@ from raft.wire.frames import (
 )
 
 ANSWERS_AT_ONCE = 1024 * 1024
-"""Bytes of query answers to send in one turn. The rest waits until the client has read them."""
+"""Bytes of query answers to send at a time. The rest wait until the client has read these."""
 
 _LOST = OutcomeUnknown("another leader's entry took its place in this server's log")
 _SKIPPED = OutcomeUnknown("a snapshot from the leader covers the entry, but not its answer")
@@ -68,8 +68,8 @@ class Requests:
     """The pending client requests of one server.
 
     ``may_batch`` and ``frame_by_frame`` are as for ``Proposals``. ``take_snapshot`` requests a
-    snapshot of the applied state. ``go_on`` must schedule a turn. ``address`` returns a server's
-    address, or "" if it is unknown.
+    snapshot of the applied state. ``go_on`` must schedule a call of ``Server._turn``. ``address``
+    returns a server's address, or "" if it is unknown.
     """
 
     def __init__(
@@ -345,7 +345,11 @@ class Requests:
     # --- Results ----------------------------------------------------------------------------------
 
     def settle(self, events: list[CoreEvent]) -> None:
-        """Send the replies that follow from these events."""
+        """Answer the waiting clients whose outcome these core events decide.
+
+        Examples are a truncated entry, a finished leadership transfer and a committed membership
+        change.
+        """
         for event in events:
             match event:
                 case EntriesTruncated(from_index):

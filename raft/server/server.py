@@ -102,7 +102,7 @@ class ServerConfig:
     seed: int | None = None
     """Makes the election timeouts reproducible. With None they are random."""
     held: bool = False
-    """Lets an observer control the clock, timers and disk. Time is frozen until it sets a clock."""
+    """Lets an observer control the clock, timers and disk. Time stays frozen until SetClock."""
     advertise: str = ""
     """The ``host:port`` at which others reach this server, if it differs from ``listen``."""
     snapshots: SnapshotPolicy = field(default_factory=SnapshotPolicy)

@@ -60,7 +60,7 @@ class Connection(asyncio.BufferedProtocol):
         self.unsent_limit = MAX_UNSENT
         """The size limit for the send buffer, in bytes. Frames beyond it are dropped."""
         self.writable: Callable[[], None] | None = None
-        """Called when ``paused`` ends."""
+        """Called when the send buffer has drained and writing may resume."""
         self.paused = False
         """Whether the send buffer is above the transport's high-water mark."""
         self.make_room: Callable[[], None] | None = None
@@ -76,7 +76,7 @@ class Connection(asyncio.BufferedProtocol):
         self._reason: str | None = None
         self.address = ""
         self.host = ""
-        """The other end: ``address`` is host and port, ``host`` only the host."""
+        """The remote host, without the port. ``address`` has both."""
 
     def send(self, frame: Frame | bytes, *, at_once: bool = False) -> bool:
         """Send a frame, encoded or not. Return False if it is dropped.

@@ -205,7 +205,7 @@ class PeerLink:
         self._pump()
 
     def _pump(self) -> None:
-        """Write until the connection pauses, so that its own buffer stays small."""
+        """Write queued messages to the connection until its send buffer signals backpressure."""
         while self._queue and self._connection is not None and not self._connection.paused:
             batch: list[bytes] = []
             size = 0

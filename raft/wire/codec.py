@@ -274,7 +274,10 @@ class _Union:
 
 @dataclasses.dataclass(frozen=True, slots=True)
 class _Kind:
-    """The converters of one field. None means that the value needs no conversion."""
+    """The functions that convert one field between its dataclass value and pycapnp's value.
+
+    A function is None if the value needs no conversion.
+    """
 
     read: Callable[[Any], Any] | None = None
     """Converts what pycapnp read to the value of the dataclass."""
@@ -321,7 +324,7 @@ def _kind(hint: Any, field: Any) -> _Kind:
 
 
 def _bounded_type(hint: Any) -> Any:
-    """Return the bounded type in ``hint`` (Term, Index or ServerId), or None."""
+    """Return Term, Index or ServerId if the annotation ``hint`` is or allows one; else None."""
     kinds = (hint,) if typing.get_origin(hint) is tuple else (hint, *typing.get_args(hint))
     return next((kind for kind in kinds if kind in (Term, Index, ServerId)), None)
 

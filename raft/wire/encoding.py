@@ -39,7 +39,7 @@ MAX_FRAME = 1024 * 1024
 """The size of the largest frame that a server accepts. Entries take at most half of it."""
 
 MAX_COLUMN = 256 * 1024
-"""The maximum size of the requests, or results, in one frame. A larger one is sent alone."""
+"""The maximum total bytes of the requests or results in one frame. A larger item is sent alone."""
 
 _CELL = 24
 """The overhead of each request or result in a frame: an id, a pointer and padding."""
@@ -114,7 +114,7 @@ _EXAMPLE = AppendEntries(
 )
 _DST = encode(_EXAMPLE).index(_ID.pack(_EXAMPLE.dst))
 _MATCH = encode(_EXAMPLE).index(_PROGRESS.pack(_EXAMPLE.match_index, _EXAMPLE.recovered))
-"""The offsets of ``dst``, and of ``match_index`` followed by ``recovered``, in such a frame."""
+"""Byte offsets in an encoded AppendEntries: of ``dst``, and of ``match_index``, ``recovered``."""
 
 
 class FrameSplitter:

@@ -1,4 +1,4 @@
-"""The template forms (``raft.wire.templates``) of the frames of heartbeats, writes and reads."""
+"""Lists the frequent frames that ``raft.wire.templates`` encodes and decodes on its fast path."""
 
 from __future__ import annotations
 

@@ -127,7 +127,11 @@ class _Message:
         self.left = limit
 
     def target(self, at: int, pointer: int, kind: int, size: int, cost: int = 0) -> int:
-        """Return the offset of a pointer's target, whose ``size`` bytes must be in the frame."""
+        """Return the byte offset that ``pointer``, stored at offset ``at``, points to.
+
+        Raises MalformedError unless the pointer is of this ``kind`` and the target's ``size`` bytes
+        are in the frame. At least ``cost`` words are charged to the traversal limit.
+        """
         if pointer & 3 != kind:
             raise MalformedError("a pointer's kind does not match the schema")
         distance = pointer >> 2 & 0x3FFFFFFF
@@ -365,7 +369,7 @@ def _read_other_list(
 
 
 class Builder:
-    """A struct in a frame under construction. Each part is appended when it is set."""
+    """A struct in a frame under construction. A pointer field's data is appended when it is set."""
 
     __slots__ = ("frame", "numbers", "pointers", "schema")
 
@@ -395,7 +399,7 @@ class Builder:
         return _new_struct(schema, self.frame, self.pointers + WORD * field.offset)
 
     def init(self, name: str, length: int) -> list[Builder]:
-        """Make a list of structs."""
+        """Allocate ``length`` structs for the list field ``name``, and return their builders."""
         field = self.schema.fields[name]
         self._choose(field)
         schema = field.schema.elementType
@@ -484,7 +488,7 @@ def _append(frame: bytearray, data: bytes | bytearray) -> int:
 
 
 def _point(frame: bytearray, at: int, target: int, size_code: int, count: int) -> None:
-    """Write a pointer to a list."""
+    """Write at byte offset ``at`` a pointer to the list that starts at byte offset ``target``."""
     distance = (target - at) // WORD - 1
     _POINTER.pack_into(frame, at, _LIST | distance << 2 | size_code << 32 | count << 35)
 

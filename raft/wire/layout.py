@@ -52,13 +52,16 @@ class _Layout:
         return struct.unpack_from(f"<{form}", self._frame, place)
 
     def _struct(self, at: int, name: str, schema: Any) -> None:
-        """Explain the pointer in word ``at`` and the struct that it points to."""
+        """Annotate the pointer in word ``at`` and the struct that it points to."""
         offset, numbers, pointers = self._read("iHH", at * WORD)
         self._annotate(at, f"→ {name}: {_count(numbers, 'word')}, {_count(pointers, 'pointer')}")
         self._fields(schema, at + 1 + (offset >> 2), numbers, pointers)
 
     def _fields(self, schema: Any, begin: int, numbers: int, pointers: int) -> None:
-        """Explain a struct, or a group in one, that begins at word ``begin``."""
+        """Annotate the fields of the struct or group that begins at word ``begin``.
+
+        The struct has ``numbers`` data words, followed by ``pointers`` pointers.
+        """
         chosen, place = _NO_TAG, begin * WORD + 2 * schema.node.struct.discriminantOffset
         if schema.node.struct.discriminantCount and numbers:
             (chosen,) = self._read("H", place)
@@ -74,7 +77,10 @@ class _Layout:
                 self._field(field, begin, numbers, pointers)
 
     def _field(self, field: Any, begin: int, numbers: int, pointers: int) -> None:
-        """Explain a field of the struct that begins at word ``begin``, if it has that field."""
+        """Annotate one field of the struct at word ``begin``, unless the struct is too short.
+
+        The struct has ``numbers`` data words, followed by ``pointers`` pointers.
+        """
         name, slot = field.proto.name, field.proto.slot
         kind = slot.type.which()
         if kind in _NUMBERS or kind == "bool":
@@ -100,7 +106,7 @@ class _Layout:
         return f"{number}"
 
     def _list(self, at: int, name: str, kind: Any) -> None:
-        """Explain the pointer in word ``at`` and the list, text or data that it points to."""
+        """Annotate the pointer in word ``at`` and the list, text or data that it points to."""
         offset, size = self._read("iI", at * WORD)
         begin, count = at + 1 + (offset >> 2), size >> 3
         if kind.which() != "list":

@@ -78,7 +78,10 @@ class FrameTemplate:
         return known.unpack(frame)
 
     def _learn(self, frame: bytes) -> struct.Struct | None:
-        """Cache and return the layout for this frame's head, or None if it does not match."""
+        """Build and cache the Struct that unpacks the byte strings of frames sized like this one.
+
+        Return None if the frame does not match the template.
+        """
         head = frame[: self._end]
         if len(head) < self._end:
             return None

@@ -32,26 +32,26 @@ T = TypeVar("T")
 
 
 class _Gap(NamedTuple):
-    """A placeholder for a number in a form."""
+    """A placeholder for a number that varies between the frames of one template."""
 
     code: str
     """The ``struct`` format character."""
     example: float
     """A value that no narrower field could hold, and that is easy to find in a frame."""
     written: str = "{}"
-    """The source of the expression to write; ``{}`` stands for the number."""
+    """Python source for the value to pack; ``{}`` stands for the number."""
     check: str = ""
-    """The source of the condition under which the number needs no validation by the codec."""
+    """Python source for a test of the number ``{}``. If it fails, the general codec takes over."""
 
 
 NUMBER: Final[Any] = _Gap("Q", 0x7A7B7C7D00, check=f"{{}} <= {CERTAIN}")
-"""Any UInt64; not for a field in which 0 stands for None."""
+"""The placeholder for any UInt64, except in a field in which 0 stands for None."""
 SIZE: Final[Any] = _Gap("I", 0x6A6B6C00)
-"""Any UInt32."""
+"""The placeholder for any UInt32."""
 TIME: Final[Any] = _Gap("d", math.pi, "{} or 0.0", "isfinite({})")
-"""Any Float64. The codec writes -0.0 as 0.0."""
+"""The placeholder for any Float64. The codec writes -0.0 as 0.0."""
 DATA: Final = b"any data"
-"""Any non-empty bytes. They must be the last part of the frame."""
+"""The placeholder for any non-empty byte string, which must come last in the frame."""
 
 _WORD: Final = 8
 _KIND: Final = 16
@@ -71,18 +71,18 @@ def read(frame):
 
 
 class Template(Generic[T]):
-    """Writes and reads the frames of one form."""
+    """A generated encoder and decoder for frames that differ only in a few numbers and a string."""
 
     write: Callable[[T], bytes | None]
-    """Returns None for a value of another form. Raises struct.error for a number out of range."""
+    """Encodes a value; None if it does not match. Raises struct.error for a number out of range."""
     read: Callable[[bytes], T | None]
-    """Returns None for a frame of another form."""
+    """Decodes a frame; None if it does not match the template."""
 
     def __init__(self, form: T, codec: UnionCodec[T]) -> None:
         """Compile the template. Raises ValueError if the form's frames have another layout."""
         self._scope: dict[str, Any] = {"isfinite": math.isfinite}
         self._fits: list[str] = []
-        """The conditions under which a value has this form. They also bind names to its parts."""
+        """Python source of the tests that a value must pass to match. They also bind variables."""
         self._gaps: dict[str, _Gap] = {}
         self._has_data = False
         example, value = self._destructure(form, "value")
@@ -94,7 +94,11 @@ class Template(Generic[T]):
             raise ValueError(f"{example} is not a frame of numbers and one final byte string")
 
     def _destructure(self, form: Any, path: str) -> tuple[Any, str]:
-        """Add the conditions for the part at ``path``. Return an example and source to build it."""
+        """Walk ``form`` recursively, and add to ``_fits`` the tests that a value must pass.
+
+        ``path`` is the Python expression for the value. Return ``form`` with examples in place of
+        its placeholders, and the Python source that rebuilds the value from a decoded frame.
+        """
         name = f"part{len(self._fits)}"
         if isinstance(form, _Gap):
             self._gaps[name] = gap = form._replace(example=form.example + len(self._gaps))
@@ -120,7 +124,10 @@ class Template(Generic[T]):
         return form, name
 
     def _source(self, frame: bytes, value: str) -> str:
-        """Return the source of ``write`` and ``read``. ``value`` is the source of the result."""
+        """Generate the Python source of ``write`` and ``read`` from an encoded example ``frame``.
+
+        ``value`` is the expression that ``read`` returns.
+        """
         head = len(frame) - len(DATA) * self._has_data
         offsets = {
             frame.index(struct.pack(f"<{gap.code}", gap.example)): (name, gap)
@@ -153,7 +160,10 @@ def _listed(parts: Iterable[tuple[Any, str]]) -> str:
 def _with_constants(
     head: bytes, offsets: dict[int, tuple[str, _Gap]]
 ) -> Iterable[tuple[str, _Gap]]:
-    """Yield the gaps in order of their offsets, and the constant bytes between them."""
+    """Split ``head`` into named ``struct`` fields, and yield them in order.
+
+    The fields are the placeholders at ``offsets`` and the runs of constant bytes between them.
+    """
     at = 0
     for offset in (*sorted(offsets), len(head)):
         if offset > at:

@@ -10,7 +10,7 @@ from raft.transport import parse_address
 
 
 def may_be_aliases(one: str, other: str) -> bool:
-    """Return whether only name resolution can tell these addresses apart. No IO."""
+    """Return whether the addresses share a port and at least one has a host name. No lookup."""
     try:
         (host, port), (other_host, other_port) = parse_address(one), parse_address(other)
     except ValueError:
@@ -19,7 +19,7 @@ def may_be_aliases(one: str, other: str) -> bool:
 
 
 async def are_aliases(one: str, other: str) -> bool:
-    """Return whether both resolve to a common socket address now; False if a lookup fails."""
+    """Return whether two addresses resolve to the same socket address; False if a lookup fails."""
     try:
         return not (await _resolve(one)).isdisjoint(await _resolve(other))
     except (OSError, UnicodeError):

@@ -37,7 +37,7 @@ from raft.wire.frames import BATCHES
 
 DISCOVERY_MIN = 0.25
 DISCOVERY_MAX = 2.0
-"""Real seconds between two searches for the leader: doubled each time."""
+"""The longest pause between two searches for the leader, in real seconds. Pauses double."""
 
 _log = logging.getLogger(__name__)
 
@@ -73,7 +73,7 @@ class Links:
         self._lookups: dict[ServerId, asyncio.Task[None]] = {}
         self._identity: Identity | None = None
         self._outdated: set[ServerId] = set()
-        """Servers for which the lack of batch support has been logged."""
+        """Peers that are too old to read batch entries, and that were already logged as such."""
         self._append_encoder = AppendEncoder()
 
     def start(self, identity: Identity) -> None:
@@ -230,7 +230,10 @@ class Links:
         self._check_for_alias(peer)
 
     def _check_for_alias(self, peer: ServerId) -> None:
-        """Find out whether a link that seems to go through a relay goes to the peer itself."""
+        """Check in the background whether the dialed address is an alias of the announced one.
+
+        If both resolve to the same socket, the link reaches the peer directly, not through a proxy.
+        """
         route = self._routes[peer]
         address, announced = self._links[peer].address, route.announced
         if address != route.preferred or not may_be_aliases(address, announced):
@@ -255,7 +258,7 @@ class Links:
         return any(has_moved or peer not in self._links for peer in absent)
 
     async def _discover(self, identity: Identity) -> None:
-        """Keep a link to the leader that other servers name, for as long as that is needed."""
+        """Repeatedly ask other servers who leads, and dial that server, while that is needed."""
         await asyncio.sleep(pause := DISCOVERY_MIN)
         while self._needs_discovery():
             reachable = {peer: link.address for peer, link in self._links.items() if link.connected}

@@ -27,21 +27,24 @@ class Route:
     """What this server knows about the addresses of one peer. An unknown address is empty."""
 
     given: str = ""
-    """From this server's settings."""
+    """The peer's address in this server's own settings."""
     configured: str = ""
-    """From the cluster's configuration."""
+    """The peer's address in the cluster's configuration."""
     announced: str = ""
-    """From the peer's last Preamble."""
+    """The address that the peer itself announced in its last handshake."""
     reported: str = ""
-    """From another server, which named this peer as its leader."""
+    """The peer's address according to another server, which named this peer as its leader."""
     _relay: str = ""
-    """The assigned address, once it has answered and unless the peer has announced it."""
+    """An address that reaches the peer but is not the one it announces, so presumably a proxy."""
     _direct: set[str] = field(default_factory=set)
-    """Assigned addresses that are not relays: the peer announced them, or an alias of them."""
+    """Addresses from the settings or configuration that are known to be the peer's, not proxies."""
 
     @property
     def preferred(self) -> str:
-        """The address that is or may be a relay: the link uses it whenever it answers."""
+        """The address from the settings or configuration if it may be a proxy, else "".
+
+        The link uses this address whenever the peer answers there, so as not to bypass the proxy.
+        """
         assigned = self._relay or self.given or self.configured
         return "" if assigned == self.announced or assigned in self._direct else assigned
 
