@@ -116,7 +116,7 @@ class Progress:
     round: int = 0
     """The latest heartbeat round that the follower has acknowledged."""
     patience: int = 0
-    """For how many milliseconds after acknowledging ``round`` the follower denies other votes."""
+    """Milliseconds for which the follower denies other votes after heartbeat ``round`` arrived."""
     heard_at: float = 0.0
     """The time of the follower's last reply, in virtual seconds."""
     waiting: bool = False
