@@ -178,7 +178,7 @@ def _typed(params: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def on_command_line(context: click.Context, given: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the lab options that were typed. A subcommand's override those before its name."""
+    """Return the lab options typed on the command line. Those after a subcommand's name win."""
     return _typed(context.parent.params if context.parent else {}) | _typed(given)
 
 

@@ -21,9 +21,10 @@ from raftviz.model.events import Event
 from raftviz.model.explain.timeline import Mark
 
 MAX_LAG = 0.1
-"""Real seconds of lag that a lab catches up on. With more lag it resets its clock instead."""
+"""The real seconds that a lab may fall behind schedule and still catch up. Beyond this, it
+restarts its schedule from the current time."""
 FRAME_SECONDS = 0.030
-"""The interval between clock updates to viewers while time runs as fast as possible."""
+"""Real seconds between clock updates to viewers while time runs as fast as possible."""
 MAX_CHAPTER = 256 * 1024 * 1024
 """The largest uncompressed size of a chapter, in bytes."""
 
@@ -64,9 +65,9 @@ class MachineClock:
     """
 
     machine: float
-    """The loop's time at the reference point, in seconds."""
+    """The time of the lab's event loop when this clock was set, in seconds."""
     monotonic: float
-    """``time.monotonic()`` at the reference point."""
+    """``time.monotonic()`` when this clock was set."""
     speed: Unbounded
     """Seconds of loop time per real second."""
 
@@ -91,7 +92,7 @@ class MachineClock:
 
 @value
 class Recall:
-    """A request for the chapter of the recording that contains ``event``."""
+    """A request for the recording's chapter that contains the event with the number ``event``."""
 
     id: int
     event: int
@@ -99,13 +100,14 @@ class Recall:
 
 @value
 class LogPart:
-    """Log entries that one or more servers have at the start of a chapter."""
+    """A range of log entries that ``servers`` have in common at the start of a chapter."""
 
     servers: tuple[ServerId, ...]
     packed: bytes
     """One frame with an ``EntriesAppended`` event, compressed with zlib."""
     same_as: int = 0
-    """Only in files, instead of ``packed``: the same part's position in the previous chapter."""
+    """If not 0, ``packed`` is omitted: it equals that of the previous chapter's part with this
+    number (from 1). Only files use this."""
 
 
 @value
@@ -120,7 +122,8 @@ class Recalled:
     marks: tuple[Mark, ...] = ()
     size: int = 0
     logs: tuple[LogPart, ...] = ()
-    """The long logs of that state, lowest indexes first. The events in ``chapter`` omit them."""
+    """The long server logs of the chapter's initial state, lowest indexes first. The events in
+    ``chapter`` omit them."""
 
 
 @value
@@ -151,7 +154,10 @@ def encode_event(event: Event) -> bytes:
 
 
 def events_of(packed: Iterable[bytes]) -> Iterator[Event]:
-    """Yield the events in the pieces of a chapter, which may be cut off. Raises RecordingError."""
+    """Decompress and decode a chapter's events from chunks of a zlib stream.
+
+    The stream may be truncated. Raises RecordingError.
+    """
     unpacker, splitter = zlib.decompressobj(), FrameSplitter(MAX_OBSERVATION)
     size = 0
     try:
@@ -170,7 +176,10 @@ def events_of(packed: Iterable[bytes]) -> Iterator[Event]:
 
 
 def with_logs(events: Iterable[Event], parts: Iterable[LogPart]) -> Iterator[Event]:
-    """Yield a chapter's events with the logs in ``parts`` restored. Raises RecordingError."""
+    """Yield a chapter's events, with the log entries in ``parts`` put back into each ServerState.
+
+    Raises RecordingError.
+    """
     logs: dict[ServerId, list[Entry]] = {}
     for part in parts:
         match [event.what for event in events_of([part.packed])]:

@@ -37,7 +37,7 @@ class Past:
     events: tuple[Event, ...]
     """The events that describe the state at the chapter's start, then the chapter's own."""
     marks: tuple[Mark, ...] = ()
-    """The timeline marks of the whole recording, oldest first."""
+    """The notable events of the whole recording, for the timeline, oldest first."""
     size: int = 0
     """The size of the whole recording in bytes."""
 

@@ -177,7 +177,10 @@ def started_event(options: LabOptions) -> LabStarted:
 
 
 def options_of(started: LabStarted) -> LabOptions:
-    """Return the recorded settings, never the programs. Raises RecordingError if unrepeatable."""
+    """Return the options that a ``LabStarted`` event records, except for ``programs``.
+
+    Raises RecordingError if they are invalid, or if the run used real time and cannot be replayed.
+    """
     if started.real_time:
         raise RecordingError("it ran with --real-time, so it cannot be replayed")
     try:

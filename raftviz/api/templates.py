@@ -1,4 +1,4 @@
-"""Frame templates for the events of heartbeats, writes and reads (see ``raft.wire.templates``)."""
+"""The most frequent event frames, for which ``raft.wire.templates`` compiles fast codecs."""
 
 from __future__ import annotations
 

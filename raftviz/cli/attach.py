@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from raftviz.api.client import LabClient
 
 POLL_SECONDS = 0.1
-"""The interval at which the progress of a fork is redrawn."""
+"""Real seconds between two redraws of a fork's progress bar."""
 
 
 def _complete_lab(context: click.Context, parameter: click.Parameter, prefix: str) -> list[str]:
@@ -173,7 +173,7 @@ async def _watch_plain(socket: Path) -> None:
 
 
 async def narrate(lab: Lab, write: Callable[[str], object]) -> None:
-    """Describe the lab's events in sentences until it ends, no faster than they can be spoken."""
+    """Write the lab's events as sentences until it ends, no faster than they can be read aloud."""
     from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
 
     narrator, arrived = Narrator(), asyncio.Event()

@@ -126,7 +126,7 @@ def _replay_both(
 
 
 async def _stop(lab: object) -> None:
-    """End the batch as soon as the replay is complete."""
+    """Do nothing, so that ``run_batch`` ends as soon as its replay is complete."""
 
 
 def _print_comparison(one: Path, other: Path, names: tuple[str, str]) -> int:

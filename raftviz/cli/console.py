@@ -41,7 +41,7 @@ def fail(text: str, status: int = UNUSABLE) -> NoReturn:
 
 @contextmanager
 def naming_file(path: str | os.PathLike[str]) -> Iterator[None]:
-    """Add ``path`` to an OSError that names no file, as those of ``write`` and ``close`` do not."""
+    """Add ``path`` to any OSError without a file name, such as one from ``write`` or ``close``."""
     try:
         yield
     except OSError as error:

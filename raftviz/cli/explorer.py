@@ -98,7 +98,10 @@ def explore(
     in_class: bool = False,
     first: Trusted[str] | None = None,
 ) -> int:
-    """Run the explorer on a new lab and return the exit status. It runs ``first`` at start-up."""
+    """Run the explorer on a new lab and return the exit status.
+
+    ``guide`` is a lesson or walkthrough to open, and ``first`` a command to run at start-up.
+    """
     require_terminal("raftviz run FILE")
     from raftviz.tui import app
 

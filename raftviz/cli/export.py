@@ -63,7 +63,10 @@ def _scenario(file: Path) -> Iterator[str]:
 
 
 def _verify(events: Iterable[Event]) -> None:
-    """Replay a cluster that an export will run again. Raises LabError if the replay diverges."""
+    """Check that a recorded cluster replays exactly, before it is exported as something to run.
+
+    Raises LabError if the replay diverges. A run that used ``--program`` is not checked.
+    """
     from raftviz.lab.launch.batch import verify
     from raftviz.recording.replay_plan import ReplayPlan
 

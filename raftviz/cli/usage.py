@@ -19,7 +19,7 @@ POSITIVE = ValueType(replace(whole_number(1, sys.maxsize), expected="a positive 
 """Like ``click.IntRange(1)``, but without its "x>=1" in the help."""
 
 _MAX_TERM_WIDTH = 22
-"""An option that is wider has its description on the next line."""
+"""In ``--help``, an option wider than this many columns has its description on the next line."""
 
 
 def examples(*rows: tuple[str, str]) -> str:

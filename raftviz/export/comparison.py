@@ -125,7 +125,7 @@ def _releases(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
 
 
 def _failures(run: ComparedRun, other: ComparedRun) -> Iterator[str]:
-    """Yield the first commands that failed in this run, and not in the other."""
+    """Yield a report line for up to three commands that failed in ``run`` but not in ``other``."""
     for text in islice((one for one in run.summary.refused if one not in other.summary.refused), 3):
         yield f"{run.name}: `{printable(text, 40)}` failed"
 

@@ -48,7 +48,8 @@ async def comparison(lab: Lab, fork: tuple[int, int] = (0, 0)) -> str:
     """Compare the current cluster with the previous one and return the report. Raises LabError.
 
     ``fork`` holds the sequence numbers at which the last fork branched off and at which it was
-    complete. If that fork created the current cluster, its origin counts as the previous one.
+    complete. If that fork created the current cluster, the comparison is with the cluster that it
+    branched off from.
     """
     clusters = await clusters_of(lab)
     if len(clusters) < 2:

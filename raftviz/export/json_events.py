@@ -14,24 +14,24 @@ from raftviz.model.text.json_reader import event_of
 from raftviz.model.validation import EventValidator
 
 MAX_FILE = 1024 * 1024 * 1024
-"""Bytes: about five million events. The file is read one line at a time."""
+"""The most bytes in a file: about five million events. It is read one line at a time."""
 MAX_LINE = 64 * 1024 * 1024
-"""Characters. One event can hold a whole log or a snapshot."""
+"""The most characters in a line. One event can hold a whole log or a snapshot."""
 MAX_CONTAINERS = 1_000_000
-"""Objects and arrays in one line. Parsed, each takes many times the bytes of its text."""
+"""The most JSON objects and arrays in a line. Each takes far more memory than its text."""
 MAX_LINES = 20_000_000
 _SNIFFED = 4096
 
 
 def is_json_events(path: Path) -> bool:
-    """Return whether a file begins like JSON, in any encoding that is read. Raises OSError."""
+    """Return whether a file begins like JSON, in any supported encoding. Raises OSError."""
     with path.open("rb") as file:
         head = file.read(_SNIFFED)
     return head.decode(_encoding(head), "replace").lstrip().startswith(("{", "["))
 
 
 def open_json_events(path: Path) -> Iterator[Event]:
-    """Yield the events of the last cluster in a file. Raises RecordingError, which names it."""
+    """Yield the events of the last cluster in a file. Raises RecordingError with its name."""
     try:
         with path.open("rb") as file:
             yield from read_json_events(file, str(path))

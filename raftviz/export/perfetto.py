@@ -18,7 +18,7 @@ from raftviz.model.text.events import describe, message_name
 from raftviz.model.view import ClusterView, ServerView
 
 ROLES, MESSAGES = 1, 2
-"""The threads of a server."""
+"""The Perfetto thread ids of each server's two tracks."""
 MESSAGE_SLICE = 1.0
 """The length in microseconds of the slice for a send or a delivery. A flow arrow must start and end
 at a slice, and slices must not overlap."""

@@ -79,9 +79,10 @@ class _Steps:
         self._steps: list[tuple[int, float, str]] = []
         """The number, start time (0 if time was frozen) and text of each command."""
         self._in_flight: set[int] = set()
-        """The unfinished time commands. They account for any change of the clock."""
+        """The numbers of unfinished time commands. Any clock change is attributed to them."""
         self._long: dict[int, str] = {}
-        """The unfinished multi-step commands, each with its substitute if the run ends in it."""
+        """For each unfinished command that advances time by several steps, by number: the line
+        that replaces it if the recording ends first."""
         self._runs = True
 
     def command(self, number: int, text: str, now: float) -> None:
@@ -108,15 +109,16 @@ class _Steps:
         self._long.pop(number, None)
 
     def clock(self, now: float, *, runs: bool) -> None:
-        """Record a clock change. Add a line if no command caused it, as after a fork."""
+        """Record a freeze or a thaw. If no command caused it, add one to the script."""
         if now > 0 and runs != self._runs and not self._in_flight:
             self._add(0, now, "thaw" if runs else "freeze")
         self._runs = runs
 
     def lines(self, refused: set[int], end: float) -> Iterator[str]:
-        """Yield the lines of a script that runs until ``end``.
+        """Yield the lines of a script that runs until ``end``, without the ``refused`` commands.
 
-        A multi-step command that is unfinished at ``end`` would overshoot, so time runs instead.
+        A command such as ``advance`` that is unfinished at ``end`` would overshoot, so the script
+        lets time run until ``end`` instead.
         """
         reached = 0.0
         last = (0, end if self._runs or self._long else 0.0, "")

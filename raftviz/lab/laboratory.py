@@ -42,7 +42,7 @@ class LabHandle:
     tasks: asyncio.TaskGroup
     """Tasks in this group end with the lab."""
     slow_down: Callable[[], None]
-    """Call this when a viewer is seconds behind the stream."""
+    """Limits the cluster to real-time speed, for a viewer that is seconds behind the stream."""
 
 
 class Forker(Protocol):
@@ -73,7 +73,7 @@ class Laboratory:
         The first event gets the sequence number ``after + 1``.
         """
         self.on_advance: Callable[[], object] = lambda: None
-        """Called at each progress mark, and when a new cluster has started."""
+        """Called after every ``MARK_EVENTS`` events, and when a new cluster has started."""
         self._options = options
         self._secret = secret
         self._backend = backend

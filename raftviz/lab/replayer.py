@@ -18,7 +18,7 @@ from raftviz.recording.replay_plan import ReplayPlan, forked_message, too_late_m
 from raftviz.recording.verification import Verifier
 
 MARK_EVENTS = 500
-"""Events between two progress marks."""
+"""A replayer notes the simulated time (a *progress mark*) after every this many events."""
 PROGRESS_EVENTS = 250
 """Events between two calls of a replay's ``on_progress``."""
 
@@ -26,8 +26,8 @@ PROGRESS_EVENTS = 250
 class Replayer:
     """Replays plans on one cluster, and provides the plan that reproduces that cluster.
 
-    It must be created before the cluster emits its first event. It calls ``on_mark`` after each
-    new progress mark.
+    It must be created before the cluster emits its first event. It calls ``on_mark`` after every
+    ``MARK_EVENTS`` events.
     """
 
     def __init__(self, run: ClusterRun, on_mark: Callable[[], object]) -> None:
@@ -51,7 +51,7 @@ class Replayer:
 
     @property
     def plan(self) -> ReplayPlan:
-        """The replay plan up to now."""
+        """The plan that reproduces the cluster's run up to now."""
         run = self._run
         return ReplayPlan(
             run.options, tuple(run.submissions), tuple(run.lines), run.time.clock.now()
@@ -144,7 +144,7 @@ class Replayer:
                 self._run.submit_now(submission.text)
 
     async def _freeze_when(self, reached: asyncio.Future[None]) -> None:
-        """Run until ``reached`` is done and freeze, or until the commands leave time frozen."""
+        """Freeze time once ``reached`` is done. Return early if the replayed commands freeze it."""
         time = self._run.time
         while True:
             await until_idle(last=True)  # a fork includes all events of its last instant

@@ -66,7 +66,7 @@ class EventCounter:
             self._excluded += range(last + 1, self._stream.sequence + 1)
 
     def renumber(self, by: int) -> None:
-        """Account for ``Stream.renumber``."""
+        """Adjust the stored sequence numbers after ``Stream.renumber`` has added ``by`` to all."""
         self.start += by
         self._excluded = [sequence + by for sequence in self._excluded]
 
@@ -190,7 +190,7 @@ class ClusterRun:
     async def submit(self, text: str) -> Answer:
         """Log a command or script and pass it to the dispatcher, as soon as the lab is idle.
 
-        Idleness is the only point within an instant at which a replay can submit it again.
+        Waiting until the lab is idle lets a replay submit the text at exactly the same point.
         """
 
         async def when_idle() -> Answer:

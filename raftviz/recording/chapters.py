@@ -1,13 +1,16 @@
 """Stores a lab's event stream in chapters, each of which starts with the cluster's full state.
 
-Restoring any moment therefore takes one chapter and a fold over a few thousand events. Long logs
-are stored separately (``raftviz.recording.log_parts``). A file is a sequence of chapters::
+Restoring any moment therefore takes one chapter and a fold over a few thousand events. A file is a
+sequence of chapters::
 
     MAGIC   [logs]  piece  piece  …  marks   [logs]  piece  piece  …  marks   …
 
+*Logs* are the servers' long Raft logs (``raftviz.recording.log_parts``). A *piece* is a batch of
+events, compressed with zlib, and is written as soon as it is full or ``PIECE_SECONDS`` old. *Marks*
+are the chapter's notable events, for the timeline.
+
 Each item is a record: a header with checksums, followed by viewer frames (``schemas/lab.capnp``).
-The frames of a piece are compressed with zlib. A piece is written as soon as it is full or
-``PIECE_SECONDS`` old. A truncated file can be read up to its last complete event.
+A truncated file can be read up to its last complete event.
 """
 
 from __future__ import annotations
@@ -53,23 +56,25 @@ NAME = b"raftviz recording "
 VERSION = 2
 MAGIC, WITHOUT_CHECKSUMS = NAME + b"%d\n" % VERSION, NAME + b"1\n"
 HEAD = struct.Struct("<BIQd")
-"""A record's kind and payload size, and ``first`` and ``time`` of its chapter."""
+"""A record's header: its kind, payload size, and its chapter's ``first`` and ``time``."""
 CHECKSUMS = struct.Struct("<II")
 """The CRC-32 of the header, and that of the payload."""
 BEGINS, CONTINUES, MARKS, LOGS = 1, 2, 3, 4
-"""The kinds of record: a chapter's first piece, a later piece, its marks, its long logs."""
+"""The kinds of record: a chapter's first batch of events, a later batch, its timeline marks, and
+its long server logs."""
 CHAPTER_EVENTS = 2000
-"""A chapter has at least this many events after its initial state ..."""
+"""A chapter normally has at least this many events after its initial state."""
 CHAPTER_SHARE = 4
-"""... and this many times the bytes of that state, so repeating the state costs little."""
+"""A chapter's events normally take at least this many times the bytes of its initial state, so
+that repeating the state in each chapter costs little."""
 PIECE_BYTES = 64 * 1024
 PIECE_SECONDS = 0.5
 MAX_BYTES = 32 * 1024 * 1024
 """Bytes of history that a lab keeps in memory. The oldest chapters are dropped first."""
 MAX_FILE = 512 * 1024 * 1024
-"""Bytes of a recording, which is read into memory whole: more than 20 million events."""
+"""The most bytes in a recording, which is read into memory whole: over 20 million events."""
 MAX_RECORDS = 2_000_000
-"""An idle lab writes two a second."""
+"""The most records in a file. An idle lab writes two a second."""
 
 
 @dataclass(slots=True)
@@ -78,16 +83,16 @@ class Chapter:
 
     first: int
     time: float
-    """The cluster time at which it starts, in seconds."""
+    """The cluster time at which the chapter starts, in seconds."""
     pieces: list[bytes] = field(default_factory=list)
-    """Concatenated, they form one zlib stream."""
+    """The chapter's compressed event frames, as consecutive chunks of one zlib stream."""
     marks: list[Mark] = field(default_factory=list)
     logs: tuple[LogPart, ...] = ()
-    """The long logs of the initial state."""
+    """The servers' long logs in the initial state, which are stored apart from the events."""
     logs_size: int = 0
-    """The bytes of the log parts that it does not share with the previous chapter."""
+    """The compressed bytes of ``logs``, excluding those shared with the previous chapter."""
     from_file: bool = False
-    """Its content is untrusted: it is measured and validated when it is unpacked."""
+    """The chapter was read from a file, so it is untrusted and is validated when unpacked."""
 
     @property
     def size(self) -> int:
@@ -106,7 +111,7 @@ class Chapter:
         return with_logs(self.events_without_logs(), self.logs)
 
     def events_without_logs(self) -> Iterator[Event]:
-        """Yield the same events without the long logs of the state. Raises RecordingError."""
+        """Like ``events``, but omit the initial state's long server logs. Raises RecordingError."""
         return checked_events(self.pieces) if self.from_file else events_of(self.pieces)
 
 
@@ -177,7 +182,7 @@ class Recorder:
         self._evict()
 
     def _append(self, chapter: Chapter) -> None:
-        """Append a chapter and write its logs."""
+        """Append a chapter, and write the long server logs of its initial state to the file."""
         logs = deduplicated(chapter.logs, self.chapters[-1].logs if self.chapters else ())
         chapter.logs_size = sum(len(part.packed) for part in logs)
         self.chapters.append(chapter)
@@ -211,7 +216,7 @@ class Recorder:
         self._write(chapter, kind, raw)
 
     def _write_marks(self) -> None:
-        """Write the marks of a finished chapter, so that a reader need not decode its events."""
+        """Write a finished chapter's timeline marks, so a reader need not decode its events."""
         if self._file is not None and self.chapters:
             chapter = self.chapters[-1]
             marks = Recalled(0, 0, b"", tuple(chapter.marks))
@@ -247,7 +252,7 @@ class Recorder:
         return chapter_of(self.chapters, event)
 
     def recall(self, event: int, number: int = 0) -> Recalled:
-        """Return the reply to the ``Recall`` request ``number``, which asks for an event."""
+        """Answer the ``Recall`` with the id ``number``: return the chapter containing ``event``."""
         chapter = self.chapter(event)
         if chapter is None:
             return Recalled(number, 0, b"")
@@ -324,7 +329,7 @@ def chapter_of(chapters: Iterable[Chapter], event: int) -> Chapter | None:
 
 
 def marks_of(chapters: Iterable[Chapter]) -> tuple[Mark, ...]:
-    """Return the newest ``MAX_MARKS`` marks of these chapters."""
+    """Return the newest ``MAX_MARKS`` timeline marks (notable events) of these chapters."""
     return tuple([mark for chapter in chapters for mark in chapter.marks][-MAX_MARKS:])
 
 
@@ -343,9 +348,9 @@ def recorded_events(chapters: Iterable[Chapter]) -> Iterator[Event]:
 
 
 def past_at(chapters: list[Chapter], at: float | None = None) -> tuple[Past, float]:
-    """Return the last cluster's history up to time ``at`` (default: its end), and that time.
+    """Return the last cluster's chapter at cluster time ``at``, cut off there, and that time.
 
-    Raises RecordingError.
+    ``at`` defaults to the end of the recording. Raises RecordingError.
     """
     known = last_cluster(chapters)
     end = max(event.virtual_time for event in known[-1].events_without_logs())
@@ -411,7 +416,10 @@ def record(kind: int, first: int, at: float, raw: bytes) -> bytes:
 
 
 def _records(file: BinaryIO) -> Iterator[tuple[int, int, float, bytes, bool]]:
-    """Yield each record's fields and whether its payload is complete. Raises RecordingError."""
+    """Yield ``(kind, first event, time, payload, payload is complete)`` for each record of a file.
+
+    Raises RecordingError.
+    """
     magic = _magic(file)
     head_size = HEAD.size + CHECKSUMS.size * (magic == MAGIC)
     offset, possible = len(magic), {BEGINS, LOGS}

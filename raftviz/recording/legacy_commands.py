@@ -1,6 +1,6 @@
 """Rewrites the commands in recordings of releases that knew only straight quotation marks.
 
-Those releases stored ``put x “ab”`` with the marks, so a replay must store the marks too.
+Those releases took the curly quotes in ``put x “ab”`` as part of the value, so a replay must too.
 """
 
 from __future__ import annotations

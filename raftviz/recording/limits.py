@@ -18,12 +18,12 @@ from raftviz.model.validation import MAX_CLUSTER_SIZE, EventValidator, InvalidEv
 from raftviz.recording.log_parts import PART_ENTRIES
 
 MAX_CHAPTER_EVENTS = 1_000_000
-"""A usual chapter has 2,000."""
+"""The most events that a chapter may have. A usual one has 2,000."""
 MAX_CHAPTER_ENTRIES = 5_000_000
-"""Log entries in the events of a chapter, and as many again in its long logs."""
+"""The most log entries in a chapter's events. Its separately stored logs may have as many again."""
 MAX_LOG_PARTS = MAX_CHAPTER_ENTRIES // PART_ENTRIES
 SMALL_LOGS = 16 * 1024 * 1024
-"""Frames of at most this many bytes cannot hold ``MAX_CHAPTER_ENTRIES`` entries."""
+"""Logs of at most this many unpacked bytes cannot exceed the entry limit, so are not counted."""
 STEP = 4096
 """Compressed bytes that are unpacked at once."""
 
@@ -41,7 +41,7 @@ def checked_events(pieces: Sequence[bytes]) -> Iterator[Event]:
 
 
 def check_logs(parts: Sequence[LogPart]) -> None:
-    """Raise RecordingError unless the long logs of a chapter are within the limits."""
+    """Raise RecordingError if a chapter's separately stored server logs exceed the limits."""
     if len(parts) > MAX_LOG_PARTS:
         raise RecordingError(f"its logs have {len(parts):,} parts; the limit is {MAX_LOG_PARTS:,}")
     for part in parts:

@@ -18,7 +18,7 @@ from raftviz.api.lab import RecordingError
 from raftviz.model.events import Event
 
 PART_ENTRIES = 250
-"""A part has at most this many entries. A log with fewer stays in its event."""
+"""Long server logs are split into parts of at most this many entries. Shorter logs stay inline."""
 
 
 @dataclass(slots=True)
@@ -33,13 +33,17 @@ _Parts = dict[Index, list[_Part]]
 
 
 class LogPacker:
-    """Extracts the long logs from successive states, and compresses only the new parts."""
+    """Splits the long server logs of each chapter's state into parts, and compresses new ones."""
 
     def __init__(self) -> None:
         self._before: _Parts = {}
 
     def extract(self, state: Iterable[Event]) -> tuple[list[Event], tuple[LogPart, ...], int]:
-        """Return the events without their long logs, those logs, and the bytes newly encoded."""
+        """Move the long server logs out of the events that describe a cluster's state.
+
+        Return the stripped events, the logs in parts, and the uncompressed size in bytes of the
+        parts that the previous state did not have.
+        """
         events, encoded = [], 0
         parts: _Parts = {}
         for event in state:
@@ -58,7 +62,10 @@ class LogPacker:
         return events, tuple(LogPart(tuple(part.servers), part.packed) for part in ordered), encoded
 
     def _part_of(self, entries: EntriesAppended) -> tuple[_Part, int]:
-        """Return a part with no servers yet, and the bytes that had to be encoded for it."""
+        """Compress a range of entries, or reuse the previous state's result for the same range.
+
+        Return a ``_Part`` with no servers yet, and the number of bytes encoded (0 if reused).
+        """
         if (old := _find(entries, self._before)) is not None:
             return _Part(entries, old.packed), 0
         frame = encode_frame(Event(0, 0.0, 0.0, ServerId(0), entries))
@@ -80,7 +87,7 @@ def _find(entries: EntriesAppended, parts: _Parts) -> _Part | None:
 
 
 def deduplicated(parts: Iterable[LogPart], before: Iterable[LogPart]) -> tuple[LogPart, ...]:
-    """Replace each part that the previous chapter also has with a reference to it."""
+    """Replace each ``LogPart`` that is also in ``before``, the previous chapter, by a reference."""
     numbers = {part.packed: number for number, part in enumerate(before, 1)}
     return tuple(
         LogPart(part.servers, b"", numbers[part.packed]) if part.packed in numbers else part

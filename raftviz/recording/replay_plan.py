@@ -48,13 +48,16 @@ class LoggedCommand(NamedTuple):
     after: int
     """The number of events between the cluster's start and this command."""
     number: int
-    """Its position among all commands, from 1. It is 0 for a submission, which may be a script."""
+    """The command's position among all commands, from 1; 0 in a live run's ``submissions``."""
     text: str
     leader: int = 0
     """The most recent leader at that moment; 0 before the first election."""
 
     def matches(self, wanted: str) -> bool:
-        """Return whether ``wanted`` is its number or its text, where ``leader`` names a server."""
+        """Return whether ``wanted`` is this command's number or text.
+
+        The word "leader" in ``wanted`` also matches the id of the leader at that moment.
+        """
         named = re.sub(r"\bleader\b", str(self.leader), wanted)
         return wanted == str(self.number) or any(
             _is_same_command(self.text, one) for one in (wanted, named)
@@ -73,7 +76,7 @@ class ReplayPlan:
     time: float
     """The target, in cluster time."""
     event: int | None = None
-    """If set, the target is right after this many events instead."""
+    """If set, the replay stops right after this many events, instead of at ``time``."""
     added: tuple[float, str] | None = None
     """A command that the original run did not have, with the cluster time at which to add it."""
     trace: RecordedTrace | None = None
@@ -82,7 +85,7 @@ class ReplayPlan:
     """The unchanged plan, if this one changes a recorded run. Unless the baseline reproduces its
     trace, a difference from the recording cannot be attributed to the change."""
     programs: tuple[ev.Program, ...] = ()
-    """The programs that the recording names. They are data: only ``options`` can start one."""
+    """The ``--program`` arguments that the recording names. They are never started from here."""
 
     @classmethod
     def of(cls, events: Iterable[ev.Event]) -> ReplayPlan:
@@ -203,14 +206,17 @@ def _recorded_command(text: str) -> Command:
 
 
 def _share_an_instant(one: LoggedCommand, other: LoggedCommand) -> bool:
-    """Compare both clocks: while the cluster is frozen, a ``wait`` advances only the loop's."""
+    """Return whether two commands were submitted at the same simulated time or cluster time.
+
+    The two differ because a ``wait`` in a frozen cluster advances only simulated time.
+    """
     return one.simulated_time == other.simulated_time or one.time == other.time
 
 
 def _cut(
     script: LoggedCommand, given: tuple[LoggedCommand, ...], late: LoggedCommand
 ) -> LoggedCommand:
-    """Truncate a script that contains the line ``late`` to its lines in ``given``."""
+    """Cut a script off after its last line in ``given``, if the line ``late`` follows that one."""
     rows, done = script.text.split("\n"), 0
     for line in given:
         if line.after >= script.after and line.text in rows[done:]:
@@ -223,7 +229,10 @@ def _cut(
 def _without(
     line: LoggedCommand, given: tuple[LoggedCommand, ...], submissions: tuple[LoggedCommand, ...]
 ) -> tuple[LoggedCommand, ...]:
-    """Remove ``line``, one of ``given``, from the submission that contains it."""
+    """Return ``submissions`` without the command ``line``, which may be part of a script.
+
+    ``given`` lists all single commands, and tells equal lines of one script apart.
+    """
     for index, submission in reversed(list(enumerate(submissions))):
         lines = submission.text.split("\n")
         equal = [row for row, text in enumerate(lines) if text == line.text]

@@ -19,12 +19,12 @@ class RecordedTrace:
 
     changes: tuple[TraceEntry, ...]
     end: float
-    """The changes are complete before this time."""
+    """The cluster time before which ``changes`` is complete."""
     release: str
-    """The version of raftviz that recorded them. The earliest recordings state none."""
+    """The version of raftviz that made the recording; empty in the earliest recordings."""
 
     def before(self, time: float) -> RecordedTrace:
-        """Return the part that precedes an instant. A fork may omit commands of that instant."""
+        """Return the trace strictly before ``time``: a fork may omit commands of that instant."""
         end = time - RESOLUTION
         return replace(self, changes=tuple(one for one in self.changes if one.time < end), end=end)
 

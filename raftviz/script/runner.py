@@ -85,7 +85,7 @@ class ScriptRunner:
     ) -> None:
         self.view = ClusterView()
         self.histories = Histories(keeps_long=True)
-        """Counts the operations, and checks at the end what is too long to check live."""
+        """The client operations. Histories too long to check live are checked at the end."""
         self.failure: Failure | None = None
         """The first failure."""
         self.refused: list[Line] = []
@@ -212,7 +212,11 @@ class ScriptRunner:
         return True
 
     async def _play_command(self, line: Line, following: Line | None) -> bool:
-        """Send a command and wait for it, unless a following ``wait until`` ends first."""
+        """Send a command, and return False if it fails.
+
+        If the next line is a ``wait until`` whose time comes first, return True at that time and
+        leave the command in flight.
+        """
         command = asyncio.create_task(self._send(line))
         self._in_flight.add(command)
         command.add_done_callback(self._in_flight.discard)

@@ -72,7 +72,7 @@ class Waiter:
         return expectation
 
     async def finishes_before(self, command: asyncio.Task[Any], following: Until) -> bool:
-        """Wait for a command, but only until the moment that the next line waits for.
+        """Wait for a command, but no longer than the time of ``following``, a ``wait until``.
 
         Return False if the command is still in flight then. It is not cancelled.
         """

@@ -128,7 +128,7 @@ class WalkthroughRun:
         self._playing, self.answer, self.failed = None, answer, not answer.ok
 
     def expects(self, line: Line) -> bool:
-        """Return whether a line only checks the cluster and changes nothing."""
+        """Return whether a line is an ``expect`` command."""
         return isinstance(line.command, Expect)
 
 

@@ -8,7 +8,7 @@ from collections import OrderedDict
 BURST, PER_SECOND = 1000, 100
 """The capacity and the refill rate of each address's token bucket."""
 MAX_ADDRESSES = 4096
-"""The number of buckets. The least recently used one is evicted."""
+"""The most addresses that have a token bucket. The least recently used one is evicted."""
 
 
 class ConnectionLimiter:

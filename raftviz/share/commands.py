@@ -9,14 +9,15 @@ from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
 
 MAX_COMMAND = 200
-"""Bytes of a guest's command."""
+"""The most bytes in a guest's command."""
 PAUSE = 0.5
 """The least real seconds between any two guest commands, so that the class can follow each one."""
 MAX_IN_FLIGHT = 8
 NOT_HANDED_OVER = "the teacher has not handed the cluster over"
 
 ALLOWED = cmd.ServerCommand | cmd.NetworkCommand | cmd.MessageCommand | cmd.ClientCommand
-"""None of these touches the teacher's files, screen or lesson, or keeps the host busy."""
+"""The commands open to guests. None touches the teacher's files, screen or lesson, or keeps the
+host busy."""
 
 
 class GuestCommands:

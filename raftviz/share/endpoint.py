@@ -15,7 +15,7 @@ LOOPBACK = "127.0.0.1"
 LETTERS = "23456789abcdefghjkmnpqrstuvwxyz"
 """The alphabet of a secret. It omits characters that are easily confused when typed."""
 LENGTH = 12
-"""The length of a secret: 59 bits, against a limit of 100 connections per second and address."""
+"""Characters in the link's secret: 59 bits, against 100 guesses per second and address."""
 ELSEWHERE = ("192.0.2.1", 9)
 """An address that is reserved for documentation (RFC 5737), used only to look up a route."""
 

@@ -62,7 +62,7 @@ class Ballot:
         return tuple(map(chosen.count, range(len(self.poll.choices)))) if self.poll else ()
 
     def public_state(self) -> dict[str, object] | None:
-        """Return the question as guests receive it. The counts are revealed with the answer."""
+        """Return the question to send to guests, or None. Vote counts come only with the answer."""
         poll = self.poll
         if poll is None:
             return None

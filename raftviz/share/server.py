@@ -40,9 +40,9 @@ from raftviz.share.guests import Audience, GuestConnection
 from raftviz.share.poll import MAX_GUESTS, Ballot
 
 MAX_CONNECTIONS = 1000
-"""Including connections that have not presented the secret."""
+"""The most open connections, including those that have not presented the secret."""
 MAX_ANSWER = 500
-"""Characters of the answer to a guest's command."""
+"""The most characters in the answer to a guest's command."""
 EXPLORER_PATH = "explorer/"
 """The path of the web explorer, after the secret."""
 NO_LINK = 'id="alone" hidden'
@@ -73,7 +73,7 @@ class ShareServer:
         self._unauthenticated: dict[GuestConnection, None] = {}
         """The connections that have not presented the secret, oldest first."""
         self._authenticated: set[GuestConnection] = set()
-        """The connections that have, including plain HTTP requests."""
+        """The connections that have presented the secret, including plain HTTP requests."""
 
     @classmethod
     async def open(cls, endpoint: ShareEndpoint, files: PageFiles | None = None) -> ShareServer:

@@ -16,7 +16,7 @@ from raft.printable import printable
 from raftviz.share.endpoint import ShareError
 
 VALID = datetime.timedelta(days=2)
-"""The validity before and after now. It is generous because a phone's clock may be wrong."""
+"""A self-signed certificate is valid this long before and after now: phone clocks may be wrong."""
 
 
 def from_file(path: Path) -> ssl.SSLContext:

@@ -109,7 +109,7 @@ class Backend(Protocol):
 
 
 class Founders:
-    """The initial members of a cluster, which each of them is given at every start.
+    """The initial members of a cluster. Each founder receives this list whenever it starts.
 
     The list includes members that have since been removed. Otherwise a server that has lost its
     disk could mistake itself for a majority.

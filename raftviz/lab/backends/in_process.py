@@ -53,11 +53,11 @@ class HostDisk(SimulatedDisk):
         self._delay = 0.0
         self._full = self._tears = False
         self._before: dict[Path, bytes] | None = None
-        """The files that a power cut would leave during a slow sync; None at other times."""
+        """During a slow sync, the files as a power cut would leave them; None at other times."""
         self.user: SimulatedServer | None = None
         """The running server, which a power cut kills."""
         self.loop: ServerLoop | None = None
-        """The event loop of ``user``."""
+        """The event loop of the server that uses this disk."""
 
     def rig(self, delay: float, full: bool, fail_sync: bool, tear: bool) -> None:
         """Set the disk's faults. A delay of 0 and all flags False make it healthy."""
@@ -77,7 +77,7 @@ class HostDisk(SimulatedDisk):
             self.loop.reschedule_background()
 
     def cut_power(self, fates: Sequence[Fate] | None = None) -> None:
-        """Kill the server and lose all unsynced writes, or those that ``fates`` selects."""
+        """Kill the server. ``fates`` says which unsynced writes survive; by default none does."""
         self.crash([Fate.LOST] * self.pieces if fates is None else fates)
         if self._before is not None:
             self.replace_all(self._before)
@@ -119,7 +119,7 @@ class HostDisk(SimulatedDisk):
 
 
 class SimulatedServer(LockstepServer):
-    """A server whose event loop takes its turns inside this process."""
+    """An in-process server, whose event loop runs only when the scheduler gives it a turn."""
 
     def __init__(
         self, server: ServerId, port: int, scheduler: Scheduler, disk: HostDisk, pid: int, seed: int
@@ -137,7 +137,7 @@ class SimulatedServer(LockstepServer):
         await running.run()
 
     def open(self, running: Server) -> None:
-        """Schedule the server to run from the first turn on."""
+        """Create the task that runs the server. It starts in the first lockstep turn."""
         self._running = running
         self._task = self.loop.create_task(self.serve(running))
 
@@ -190,7 +190,7 @@ class SimulatedServer(LockstepServer):
 
 
 def _exit_for(error: BaseException | None) -> ProcessExit:
-    """Return the exit that ``raft.cli.serve`` would produce for this error."""
+    """Return how ``raft serve`` would exit after this error. None means a clean shutdown."""
     if error is None:
         return ProcessExit(0, "exit status 0")
     status = STORAGE_UNUSABLE if isinstance(error, StorageError) else FAILED

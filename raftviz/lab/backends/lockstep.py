@@ -20,7 +20,7 @@ from raftviz.lab.clock.scheduler import Scheduler
 
 
 class LockstepServer(ABC):
-    """The base of both backends' ``Process``; the scheduler gives it its turns."""
+    """A server that works only in the turns that the scheduler gives it, in either backend."""
 
     def __init__(self, server: ServerId, port: int, scheduler: Scheduler) -> None:
         self.server = server
@@ -34,7 +34,7 @@ class LockstepServer(ABC):
         self._scheduler = scheduler
         self._multiplexer = Multiplexer(scheduler.inner_loop, first=2)
         self._outbox: list[WireItem] = []
-        """What the server has sent, until ``settle`` passes it on."""
+        """The server's output that ``settle`` has not yet delivered to the lab's event loop."""
         self._next = 0.0
         self._exit: ProcessExit | None = None
         self._exited: asyncio.Future[ProcessExit] = scheduler.inner_loop.create_future()
@@ -48,14 +48,14 @@ class LockstepServer(ABC):
 
     @property
     def due(self) -> float:
-        """The simulated time of the server's next turn."""
+        """The simulated time of the next turn; infinite if the server is paused or has exited."""
         if self.paused or self._exit is not None:
             return math.inf
         return 0.0 if self._multiplexer.outbox else self._next
 
     @property
     def has_output(self) -> bool:
-        """Whether ``settle`` has output or an exit to pass on."""
+        """Whether the server has output, or an exit, that ``settle`` has yet to deliver."""
         return bool(self._outbox) or (self._exit is not None and not self.is_busy)
 
     def turn(self, now: float) -> None:
@@ -69,7 +69,7 @@ class LockstepServer(ABC):
         """Pass items to the server. Its output must be appended to ``_outbox``."""
 
     def settle(self) -> None:
-        """Pass the server's output, or its exit, on to the inner loop."""
+        """Deliver the output of the server's last turn, or its exit, to the lab's event loop."""
         items, self._outbox = self._outbox, []
         for what in items:
             if isinstance(what, Resting):
@@ -88,8 +88,8 @@ class LockstepServer(ABC):
 
     # --- Called by the lab -------------------------------------------------------------------
 
-    async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
-        """Return the server's end of a new connection. Raises OSError."""
+    async def meet(self, loop: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
+        """Accept a connection from ``caller``, and return the server's end. Raises OSError."""
         return await self._multiplexer.reach(self._port, caller)
 
     async def begin(self) -> None:

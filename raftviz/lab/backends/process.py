@@ -29,7 +29,7 @@ from raftviz.lab.clock.scheduler import Scheduler
 START_SECONDS = 60.0
 """Real seconds that a server may take to start."""
 PROGRAM_SECONDS = 10.0
-"""The same limit for a user's ``--program``, which may not implement lockstep at all."""
+"""Real seconds that a user's ``--program`` may take to start. It may not implement lockstep."""
 HANG_SECONDS = 10.0
 """Real seconds that a turn may take. After that, time advances without the server."""
 MAX_TURNS = 2000
@@ -65,9 +65,9 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         self._now = 0.0
         """The simulated time of the last turn."""
         self._round = self._turns = 0
-        """The scheduler round of the last turn, and the number of turns in that round."""
+        """``Scheduler.rounds`` at the server's last turn, and its number of turns in that round."""
         self._signals = 0
-        """The number of signals in flight. All must arrive before the next turn."""
+        """The number of POSIX signals not yet delivered. The next turn waits for all of them."""
         self._in_turn = self._hangs = self._lost = self._ending = False
         self._transport: asyncio.Transport | None = None
         self._process: ForkedProcess | None = None
@@ -231,7 +231,7 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
 
 
 def _name(items: WireItem) -> str:
-    """Return the name of a frame in the schema."""
+    """Return the name that the Cap'n Proto schema gives to this kind of frame."""
     name = "carried" if isinstance(items, tuple) else type(items).__name__
     return name[0].lower() + name[1:]
 

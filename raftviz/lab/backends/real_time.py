@@ -62,7 +62,7 @@ class RealTimeScheduler(Scheduler):
         super().run(1.0)
 
     def run(self, speed: float) -> None:
-        """Ignore the request: servers in real time could not follow another speed."""
+        """Do nothing: servers that use the wall clock cannot run at another speed."""
 
     async def open(self) -> int:
         """Open a real loopback port that leads into the inner loop, and return its number."""
@@ -140,7 +140,7 @@ class OuterEnd(asyncio.Protocol):
 
 
 class RealTimeServer(ServerProcess):
-    """A server process with its own clock and port. Its only turn is its start."""
+    """A server process that uses the wall clock and a real TCP port instead of lockstep."""
 
     _output = b""
     _endpoint: tuple[str, int] | None = None
@@ -180,8 +180,8 @@ class RealTimeServer(ServerProcess):
         else:
             self._outbox.append(Resting(0.0))
 
-    async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
+    async def meet(self, loop: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
         assert self._endpoint is not None
-        end, loop = OuterEnd(self._scheduler, peer=caller), self._scheduler.outer_loop
-        await self._scheduler.call_outer(loop.create_connection(lambda: end, *self._endpoint))
+        end, outer = OuterEnd(self._scheduler, peer=caller), self._scheduler.outer_loop
+        await self._scheduler.call_outer(outer.create_connection(lambda: end, *self._endpoint))
         return end

@@ -36,7 +36,7 @@ class RunDirectory:
     """
 
     def __init__(self, data: Trusted[Path] | None = None) -> None:
-        """Create the directory, or leave nothing behind. Raises OSError with advice to the user."""
+        """Create the directory. On failure, clean up and raise OSError with advice to the user."""
         remove_stale()
         try:
             if shutil.disk_usage(_home()).free < MIN_FREE_BYTES:
@@ -62,7 +62,7 @@ class RunDirectory:
 
     @property
     def socket(self) -> Path:
-        """Where viewers attach."""
+        """The path of the Unix socket to which viewers connect."""
         return self.path / _SOCKET
 
     def server_directory(self, server: int) -> Path:
@@ -77,7 +77,7 @@ class RunDirectory:
         return self.data if self.data.is_relative_to(self.path) else self.path
 
     def with_new_data(self) -> RunDirectory:
-        """Return the same run with a new, empty ``data`` directory for another cluster."""
+        """Return a copy with a new, empty ``data`` directory, for another cluster of this run."""
         other = copy.copy(self)
         other.data = Path(tempfile.mkdtemp(prefix="again-", dir=self.path))
         return other
@@ -110,9 +110,9 @@ def remove_stale() -> None:
 
 
 def _remove(path: Path) -> None:
-    """Remove a run's directory. The lock goes last, so the next run finds whatever remains.
+    """Remove a run's directory, as far as possible: a killed server may still be writing to it.
 
-    A server that was just killed may still be writing.
+    The lock file is removed last, so that the next run recognises and removes whatever remains.
     """
     lock = path / _LOCK
     with suppress(OSError):
@@ -154,7 +154,7 @@ def _marker(directory: Path) -> bytes:
 
 
 def _is_marked(path: Path) -> bool:
-    """Return whether a lab created this directory under this name."""
+    """Return whether the directory has a lock file that a lab wrote for this very directory."""
     lock, marker = path / _LOCK, _marker(path)
     try:
         return lock.stat().st_size == len(marker) and lock.read_bytes() == marker
@@ -177,7 +177,10 @@ def _is_abandoned(path: Path) -> bool:
 
 
 def _lock(directory: Path) -> int:
-    """Lock the run; the file gets its name only when locked, so it never looks abandoned."""
+    """Create and lock the run's lock file, and return its descriptor.
+
+    The file is renamed into place only once it is locked, so the run never looks abandoned.
+    """
     unfinished = directory / (_LOCK + ".new")
     descriptor = os.open(unfinished, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o600)
     fcntl.flock(descriptor, fcntl.LOCK_EX)

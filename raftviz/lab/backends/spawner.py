@@ -30,7 +30,7 @@ class ProcessBackend:
     ) -> None:
         self.warn: Callable[[str], None] = lambda text: None
         self.zygote = zygote or Zygote.start()
-        """Replaced at the next start if it has been killed."""
+        """The process that forks the servers. If it was killed, the next ``start`` replaces it."""
         self.joining: set[ServerId] = set()
         self._options = options
         self._run = run

@@ -34,10 +34,10 @@ class ClusterTime:
         self._full_speed_requests: set[object] = set()
         """One token for each open ``full_speed`` context."""
         self._just_frozen = False
-        """No command has started since the freeze."""
+        """Cluster time was frozen, and no command has started since."""
         self._commands_in_flight = 0
         self._last_running = self.setting
-        """The clock's setting when it last ran."""
+        """The clock's last setting with a nonzero rate."""
         self._alarms: dict[Alarm, asyncio.Event] = {}
         self._thawed_rate = 1.0
         self._changed = asyncio.Event()
@@ -110,7 +110,7 @@ class ClusterTime:
         return was_fast
 
     def advance(self, virtual: float) -> None:
-        """Move frozen time forward to ``virtual``. An earlier time has no effect."""
+        """Move frozen cluster time forward to ``virtual`` seconds. It never moves backwards."""
         self._set(max(virtual, self.clock.now()), 0.0)
 
     def _set(self, virtual: float, rate: float) -> None:

@@ -35,21 +35,21 @@ class LockstepParticipant(Protocol):
 
     @property
     def is_busy(self) -> bool:
-        """Whether it is in a turn or about to exit. Time does not advance until that is over."""
+        """Whether the server is in a turn or about to exit. Time does not advance meanwhile."""
 
     @property
     def due(self) -> float:
-        """The simulated time of its next turn; infinite if it only waits for input."""
+        """The simulated time of the server's next turn; infinite if it only waits for input."""
 
     @property
     def has_output(self) -> bool:
-        """Whether ``settle`` has anything to deliver."""
+        """Whether the server has output, or an exit, that ``settle`` has yet to deliver."""
 
     def turn(self, now: float) -> None:
-        """Start a turn, in which it processes its input and its due timers."""
+        """Let the server process its input, and the timers that are due at ``now``."""
 
     def settle(self) -> None:
-        """Deliver the output of its last turn, or its exit, to the inner loop."""
+        """Deliver the output of the server's last turn, or its exit, to the inner loop."""
 
 
 class SimulatedTask(Generic[_Result]):
@@ -98,7 +98,7 @@ class Scheduler:
     def __init__(self, inner_loop: DeterministicLoop, *, paced: bool = True) -> None:
         self.inner_loop = inner_loop
         self.participants: list[LockstepParticipant] = []
-        """In the order in which they get their turns."""
+        """The lockstep servers, in the order in which they get their turns."""
         self.is_suspended = False
         """While this is set, no server gets a turn and time does not advance."""
         self._viewer: ViewerLoop | None = None
@@ -110,7 +110,7 @@ class Scheduler:
         self.on_clock_change: Callable[[], None] = lambda: None
         """Called when ``clock`` changes: at a new speed, a reset, or when the lab fell behind."""
         self._horizon = math.inf
-        """Simulated time does not advance beyond this."""
+        """The limit beyond which simulated time does not advance."""
         self.rounds = 0
         """How many times the scheduler has finished all due work."""
         self._outer_calls: list[tuple[asyncio.Task[Any], asyncio.Future[Any]]] = []
@@ -127,7 +127,7 @@ class Scheduler:
 
     @property
     def speed(self) -> float:
-        """The argument of the last call of ``run``."""
+        """The speed of simulated time, as a multiple of real time; 0 while it is stopped."""
         return 0.0 if self._is_stopped else self.clock.speed
 
     def run(self, speed: float) -> None:

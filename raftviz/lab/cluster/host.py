@@ -76,7 +76,7 @@ class Host:
 
     @property
     def disk_setting(self) -> SetDisk:
-        """The control frame that gives the server its disk faults."""
+        """The control frame that tells the server which disk faults to inject."""
         disk = self.disk
         return SetDisk(disk.delay, disk.full, disk.fails_sync, disk.tears)
 

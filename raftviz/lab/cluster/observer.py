@@ -47,7 +47,7 @@ class Observer:
         self.reason = ""
         """Why the connection closed."""
         self.last_received = host_time()
-        """The host time of the last observation."""
+        """When the last observation arrived, in seconds of ``host_time()``."""
         self._is_late = False
 
     async def attach(self, address: str, identity: Identity, *settings: Control) -> None:

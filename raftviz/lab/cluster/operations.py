@@ -45,7 +45,7 @@ OPERATION_SECONDS = 5.0
 
 @dataclass(frozen=True, slots=True)
 class Operation:
-    """A client's request. It goes to ``server`` even if another leads; with None, to the leader."""
+    """A put, get or delete. It is sent to ``server``, or to the leader if that is None."""
 
     kind: OperationKind
     key: bytes
@@ -63,7 +63,7 @@ class Operation:
 
 @dataclass(frozen=True, slots=True)
 class _Invocation:
-    """An operation in flight. ``was_leader``: it was addressed to the leader at the time."""
+    """An operation in flight. ``was_leader`` is True if its server was leader when it began."""
 
     number: int
     operation: Operation
@@ -98,9 +98,9 @@ class Operations:
         raft: Raft | None = None,
         then: Callable[[OperationReturned], None] = lambda returned: None,
     ) -> asyncio.Task[str]:
-        """Start an operation, through ``raft`` if given, and call ``then`` with its outcome.
+        """Start an operation, with the client ``raft`` if given. Call ``then`` with its outcome.
 
-        The task returns a description of the outcome. Raises CommandRefused.
+        The returned task's result describes the outcome to the user. Raises CommandRefused.
         """
         try:
             request = _encode(operation)
@@ -122,7 +122,7 @@ class Operations:
         return server is not None and not self._stream.view.servers[server].alive
 
     async def outcome(self, task: asyncio.Task[str]) -> str:
-        """Wait for an operation's description. Return ``PENDING`` if time is frozen first."""
+        """Return the result of a task from ``begin``, or ``PENDING`` if time is frozen first."""
         return task.result() if await self._time.wait_while_running(task) else PENDING
 
     async def _perform(self, invocation: _Invocation) -> str:

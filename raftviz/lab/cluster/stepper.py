@@ -36,9 +36,10 @@ class Stepper:
         self._stream = stream
 
     async def step(self, due: Due = Due.ANY, at: Collection[ServerId] | None = None) -> str:
-        """Trigger the next thing of kind ``due`` at the servers ``at``, and describe it.
+        """Trigger the next message delivery, timer or end of a disk sync, and describe it.
 
-        Raises CommandRefused if nothing of that kind is due.
+        ``due`` selects the kind, and ``at`` the servers (None for all). Raises CommandRefused if
+        there is nothing to trigger.
         """
         _, trigger = self._next(due, at)
         what = trigger()
@@ -46,14 +47,14 @@ class Stepper:
         return what
 
     def next_moment(self) -> float | None:
-        """Return the cluster's time at which the next thing is due, or None if nothing is."""
+        """Return the cluster time of the next delivery, timer or end of a sync; None if none."""
         try:
             return self._next(Due.ANY, None)[0]
         except CommandRefused:
             return None
 
     def _next(self, due: Due, at: Collection[ServerId] | None) -> tuple[float, Callable[[], str]]:
-        """Return when the next thing is due, and a function that triggers it."""
+        """Return the time of the next delivery, timer or end of a sync, and a trigger for it."""
         found: list[tuple[float, Callable[[], str]]] = []
         if due is not Due.TIMER and (message := self._next_message(at)) is not None:
             found.append((message.due, partial(self._deliver, message)))

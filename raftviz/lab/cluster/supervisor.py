@@ -156,7 +156,7 @@ class Cluster:
             self._stream.emit(ServerExited(server, 0, error.how, False, error.status))
 
     def _members_awake(self) -> list[ServerId]:
-        """Return the servers that should connect to each other, by the known configuration."""
+        """Return the unpaused live servers of the configuration, or all if none is known yet."""
         known = self._stream.view.configuration
         members = {*known.voters, *known.outgoing, *known.learners}
         return [server for server in self._awake() if not members or server in members]
@@ -195,7 +195,7 @@ class Cluster:
         await self._end(running, text)
 
     async def _end(self, running: _Running, otherwise: str) -> None:
-        """Wait for a process to exit. After ``END_SECONDS``, warn and kill it."""
+        """Wait for a process to exit. After ``END_SECONDS``, warn ``otherwise`` and kill it."""
         if not await _within(END_SECONDS, running.gone.wait()):
             self._stream.emit(Warned(otherwise))
             await self._kill(running.process.server)

@@ -1,4 +1,4 @@
-"""Evaluates a condition inside the lab, so that it misses no event and no time passes."""
+"""Evaluates a condition inside the lab after every event, before any more time passes."""
 
 from __future__ import annotations
 

@@ -23,9 +23,9 @@ from raftviz.lab.cluster.context import Context
 from raftviz.model.events import ChaosChanged
 
 MAX_FAULTS = 3
-"""With this many faults in force, the next turn heals one."""
+"""With this many faults in force, chaos heals one instead of adding another."""
 HEALED = 0.4
-"""The probability that a turn heals a fault while fewer than ``MAX_FAULTS`` are in force."""
+"""The probability that chaos heals a fault next, while fewer than ``MAX_FAULTS`` are in force."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,12 +50,12 @@ class Chaos:
         self._faults: list[Fault] = []
 
     def next(self) -> tuple[str, ...]:
-        """Return the commands of the next turn, which cause a fault or heal one."""
+        """Return the next commands to run, which cause a fault or heal one. There may be none."""
         begun, healed = self.turn()
         return (begun.command,) if begun else healed.heals if healed else ()
 
     def turn(self) -> tuple[Fault | None, Fault | None]:
-        """Return ``(new fault, healed fault)`` for the next turn. At most one is not None."""
+        """Choose the next action: return ``(fault to cause, fault to heal)``, at most one set."""
         if self._faults and (len(self._faults) >= MAX_FAULTS or self._rng.random() < HEALED):
             return None, self._faults.pop(self._rng.randrange(len(self._faults)))
         fault = self._draw()
@@ -71,9 +71,10 @@ class Chaos:
         return tuple(command for fault in faults for command in fault.heals)
 
     def _draw(self) -> Fault | None:
-        """Draw a fault. Return None if it needs a second server, or would cost the majority.
+        """Choose a random fault, or return None if the choice does not suit the cluster.
 
-        A cluster without a majority does nothing worth watching.
+        A fault is unsuitable if it needs two servers and there is only one, or if it would leave
+        no majority of servers available.
         """
         kind = self._rng.choice(self._kinds)
         away = {fault.server for fault in self._faults if fault.server is not None}

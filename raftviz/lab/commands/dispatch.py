@@ -36,7 +36,7 @@ from raftviz.lab.commands.time import TimeHandler
 from raftviz.model.events import CommandBegun, CommandGiven, StepTaught
 
 MAX_SHOWN_TEXT = 2000
-"""The maximum number of characters of a command that events repeat."""
+"""The most characters of a command's text that are copied into an event."""
 
 _Handler = Callable[[Any], Awaitable[str | Awaitable[str]]]
 """Returns the text of the answer, or an awaitable of it. Either may raise CommandRefused."""
@@ -109,7 +109,7 @@ class Dispatcher:
         return answer
 
     async def _dispatch(self, command: cmd.Command) -> str:
-        """Call the command's handler under the lock, then await the rest of it without the lock."""
+        """Call the command's handler under the lock. Await any awaitable it returns, unlocked."""
         async with self._handler_lock:
             result = await self._handlers.get(type(command), _refuse)(command)
             try:
@@ -126,7 +126,7 @@ class Dispatcher:
 
 
 async def _refuse(command: cmd.Command) -> str:
-    """Handle a command that does not act on a running cluster."""
+    """Refuse a command that does not act on a running cluster."""
     name = str(command).split()[0]
     if isinstance(command, cmd.BeginCommand):
         raise CommandRefused(f"in a script, {name} has to be the first command")

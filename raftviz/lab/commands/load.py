@@ -149,7 +149,7 @@ class _Meter:
                 self.not_ok += 1
 
     async def run(self) -> None:
-        """Measure periodically, except while time is frozen."""
+        """Emit ``LoadMeasured`` every ``MEASURE_SECONDS``, except while time is frozen."""
         while True:
             await self._time.until(self._since + MEASURE_SECONDS)
             await self._time.until_running()
@@ -165,7 +165,7 @@ class _Meter:
 
 
 def percentile(ordered: Sequence[float], share: int) -> float:
-    """Return the smallest value that ``share`` percent do not exceed; 0 if there is none."""
+    """Return the nearest-rank percentile ``share`` (0 to 100) of sorted values; 0 if empty."""
     return ordered[max(0, math.ceil(len(ordered) * share / 100) - 1)] if ordered else 0.0
 
 

@@ -167,7 +167,10 @@ class MembershipHandler:
         return f"S{server} is a voter now"
 
     async def _not_added(self, server: ServerId, error: RaftError) -> str:
-        """Undo the start of a server, unless it may have become a member."""
+        """Handle a failed ``add``: end the new server's process and raise CommandRefused.
+
+        If the outcome is unknown, the server keeps running, and the returned answer says so.
+        """
         if isinstance(error, OutcomeUnknownError):
             return f"it is not known whether S{server} is a member: {error}"
         await self._end(server)

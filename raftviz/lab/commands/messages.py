@@ -1,4 +1,4 @@
-"""Handles the commands on single messages: deliver, drop, duplicate, hold, release, inspect."""
+"""Handles the commands on single messages: deliver, drop, duplicate, hold, release, bytes."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ from raftviz.model.text.json import message_json
 from raftviz.model.text.links import end_text, share_text
 
 MAX_SHOWN = 3
-"""An answer names at most this many messages."""
+"""The answer to a command lists at most this many messages."""
 MAX_WORDS = 60
 MAX_JSON = 1000
-"""``MAX_WORDS`` and ``MAX_JSON`` limit how much of a long message is shown."""
+"""``bytes`` shows at most ``MAX_WORDS`` 8-byte words and ``MAX_JSON`` characters of JSON."""
 MAX_WITH_COPIES = 2000
 """``duplicate`` is refused above this many messages in flight, since each use can double them."""
 
@@ -68,7 +68,10 @@ class MessageHandler:
     # --- Which messages ----------------------------------------------------------------------
 
     def _find(self, messages: Messages) -> list[Delivery]:
-        """Return the selected messages; on links, soonest first. Raises CommandRefused if none."""
+        """Return the messages in flight that a command selects. Raises CommandRefused if none.
+
+        Messages that are selected by link are ordered by arrival time.
+        """
         if isinstance(messages, Links):
             found = self._on(messages)
             if not found:

@@ -62,7 +62,7 @@ class NetworkHandler:
         return f"healed: {arrows(changed)}" if changed else "there was nothing to heal"
 
     def _named(self, links: Links) -> list[LinkId]:
-        """Return the links to heal; those of a server include those to the client."""
+        """Return the links that ``heal`` selects. Naming a server includes its client links."""
         view, found = self._context.view, between(links, self._context.view)
         if links.b is not Selector.ALL or not links.both_ways:
             return found
@@ -140,7 +140,7 @@ class NetworkHandler:
         return f"{names(one)} cannot reach {names(other)}; {names(middle)} reaches both{untouched}"
 
     def _untouched(self, named: Iterable[ServerId]) -> str:
-        """Return a note on the servers whose links a topology leaves unchanged."""
+        """Return a remark for the answer that lists the servers not ``named``; "" if none."""
         rest = set(self._context.view.servers).difference(named)
         return f"; the links of {names(sorted(rest))} stay as they are" if rest else ""
 
@@ -162,7 +162,7 @@ def _is_role(servers: Servers) -> bool:
 
 
 def arrows(links: list[LinkId]) -> str:
-    """Return ``S1 ↔ S2, S1 → S3``."""
+    """Format links as text, such as ``S1 ↔ S2, S1 → S3``."""
     shown = []
     for src, dst in links:
         if (dst, src) not in links:

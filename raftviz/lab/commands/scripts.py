@@ -34,7 +34,7 @@ class ScriptHandler:
         self._newest: object = None
         """Identifies the script that was submitted last."""
         self._superseded = False
-        """A newer script waits for ``_playing``."""
+        """A newer script is waiting to replace the one that is playing."""
         self._must_thaw = False
         """Time was frozen only to end the superseded script."""
         self._waits: list[asyncio.Timeout] = []

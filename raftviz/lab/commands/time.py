@@ -15,7 +15,7 @@ from raftviz.model.events import Event, Verdict
 from raftviz.model.text.events import Weight, clock_text, describe, rate_text, weight_of
 
 MAX_SHOWN_STEPS = 5
-"""An answer names at most this many steps, the last ones."""
+"""The answer to a command lists at most this many steps, the last ones."""
 TIMEOUTS = 3
 """``step event`` gives up after this many maximum election timeouts without a notable event."""
 
@@ -156,7 +156,10 @@ class TimeHandler:
     # --- run until ---------------------------------------------------------------------------
 
     def _run(self, watch: Watch, within: float) -> str | Awaitable[str]:
-        """Resume time, and return an awaitable that completes when time is frozen again."""
+        """Start ``run until``: resume time until the condition holds, for ``within`` s at most.
+
+        Return an awaitable of the answer, or the answer itself if the condition already holds.
+        """
         if watch.holds:
             self._time.run(0.0)
             return "it holds already; time is frozen"

@@ -25,12 +25,13 @@ from raftviz.lab.replayer import Replayer
 from raftviz.recording.replay_plan import ReplayPlan
 
 DISTANCE = 20
-"""Progress marks between checkpoints: 10,000 events, or 24 seconds of five idle servers."""
+"""The distance between checkpoint clusters, in units of ``MARK_EVENTS`` events: 10,000 events, or
+24 seconds of five idle servers."""
 MAX_WITH_PROCESSES = 2
-"""Checkpoints of a cluster of processes. Each one needs as many processes as the cluster."""
+"""The most checkpoint clusters with the process backend. Each needs a process per server."""
 MAX_IN_PROCESS, STRIDE = 6, 4
-"""In-process checkpoints are cheaper and replay faster, so there are more of them, ``STRIDE``
-distances apart. Together with the start they cover ten minutes of five idle servers."""
+"""The most checkpoint clusters with the in-process backend, and their spacing in units of
+``DISTANCE``. Together with the start they cover ten minutes of five idle servers."""
 MAX_SERVERS = 9
 """Larger clusters get no checkpoints, which would need too many processes."""
 DUTY_CYCLE = 0.1
@@ -41,9 +42,9 @@ DUTY_CYCLE = 0.1
 class _Checkpoint:
     lab: LabInstance
     marks: int = 0
-    """How many of the current run's progress marks it has reached."""
+    """How far the checkpoint has replayed, in units of ``MARK_EVENTS`` events."""
     sequence: int = 0
-    """Its last sequence number then. A later event means that one of its servers was killed."""
+    """The checkpoint's last sequence number. A later event means that a server was killed."""
 
     def is_usable_for(self, plan: ReplayPlan) -> bool:
         lab = self.lab
@@ -69,7 +70,7 @@ class Checkpoints:
         """Set while every checkpoint is at its intended distance."""
 
     def follow(self, current: LabInstance) -> None:
-        """Follow this lab from now on. Checkpoints that are a prefix of its run are kept."""
+        """Trail the lab ``current`` from now on. Checkpoints that match its run so far are kept."""
         self._current = current
         current.laboratory.on_advance = self._wake
         self._wake()
@@ -80,7 +81,7 @@ class Checkpoints:
         self._has_work.set()
 
     async def take(self, plan: ReplayPlan) -> LabInstance | None:
-        """Remove and return the most advanced checkpoint that is a prefix of ``plan``, if any."""
+        """Remove and return the most advanced checkpoint from which ``plan`` can go on, if any."""
         async with self._working:
             for checkpoint in self._all:
                 if checkpoint.is_usable_for(plan):
@@ -106,7 +107,7 @@ class Checkpoints:
                 self._has_work.set()
 
     async def _timed_step(self) -> float | None:
-        """Return the real seconds that one step took, or None if there was nothing to do."""
+        """Run ``_step``. Return the real seconds it took, or None if there was nothing to do."""
         async with self._working:
             start = time.monotonic()
             return time.monotonic() - start if await self._step() else None
@@ -145,7 +146,7 @@ class Checkpoints:
             self._all.append(_Checkpoint(lab, sequence=lab.handle.stream.sequence))
 
     async def _advance(self, checkpoint: _Checkpoint, plan: ReplayPlan, run: Replayer) -> None:
-        """Advance a checkpoint to its next progress mark, and check that it matches ``run``."""
+        """Replay ``MARK_EVENTS`` more events in a checkpoint. Abandon ``run`` if the two differ."""
         lab = checkpoint.lab
         marks = lab.replayer.progress_marks
         await lab.advance(plan, run.progress_marks[checkpoint.marks])
@@ -157,7 +158,7 @@ class Checkpoints:
 
 
 def _distances(options: LabOptions) -> list[int]:
-    """Return how many progress marks each checkpoint stays behind the current lab."""
+    """Return each checkpoint's distance behind the current lab, in units of ``MARK_EVENTS``."""
     count, stride = (MAX_IN_PROCESS, STRIDE) if options.in_process else (MAX_WITH_PROCESSES, 1)
     return [(1 + index * stride) * DISTANCE for index in range(count)]
 

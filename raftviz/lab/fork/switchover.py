@@ -200,10 +200,11 @@ class Switchover:
     async def _verify_baseline(
         self, plan: ReplayPlan, on_progress: Callable[[float], object]
     ) -> Callable[[float], object]:
-        """Replay the recorded run that a what-if changes, in a lab that is then discarded.
+        """Check that the recorded run replays exactly, before a what-if changes it.
 
-        Return the callback for the remaining progress. Raises ServerStartError, and LabError if the
-        replay diverges from the recording.
+        The check runs in a temporary lab, and counts as the first half of the fork's progress.
+        Return the progress callback for the rest of the fork. Raises ServerStartError, and LabError
+        if the replay diverges from the recording.
         """
         if (baseline := plan.baseline) is None:
             return on_progress

@@ -35,8 +35,8 @@ async def run_batch(
     """Start a lab, run ``main`` in its simulated time, and return the result of ``main``.
 
     Simulated time advances only while ``main`` waits. Server processes are forked from ``zygote``,
-    or from a new one. The plan ``past`` is replayed first, and ``progress`` gets the fraction done;
-    the caller verifies the plan's baseline. Raises LabError.
+    or from a new one. The plan ``past`` is replayed first, and ``progress`` gets the fraction done.
+    ``past.baseline`` is ignored: the caller must verify it. Raises LabError.
     """
     origin = None if past is None else ForkRequest(replace(past, baseline=None), [], 0)
     with _environments(options, zygote) as new_environment, closing(ViewerLoop()) as viewer_loop:
@@ -68,7 +68,7 @@ async def verify(
 def _environments(
     options: LabOptions, zygote: Zygote | None
 ) -> Iterator[Callable[[LabOptions], LabEnvironment]]:
-    """Yield a factory of unpaced environments for the backend that ``options`` select."""
+    """Yield a function that creates a full-speed ``LabEnvironment`` with the options' backend."""
     if options.in_process:
         yield partial(LabEnvironment.in_process, paced=False)
         return

@@ -46,10 +46,10 @@ class _Inbox:
 
 
 class EmbeddedLab:
-    """A ``Lab`` in this process. By default it has in-process servers and is paced for a screen.
+    """A ``Lab`` in this process. By default its servers are too, and it is paced by real time.
 
-    With a ``viewer_loop``, the viewer runs on that loop in simulated time. Such a batch lab saves
-    the cost of checkpoints, and records only if the options name a file.
+    With a ``viewer_loop``, the viewer runs on that loop in simulated time. The lab then keeps no
+    checkpoint clusters, and records only if the options name a file.
     """
 
     name = ""

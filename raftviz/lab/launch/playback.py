@@ -40,7 +40,7 @@ async def _start(request: ForkRequest, on_progress: Callable[[float], object]) -
 
 
 class RecordedLab:
-    """A ``Lab`` whose present is the end of a recording. After a fork it wraps the live lab."""
+    """A read-only ``Lab`` that shows a recording. After a fork it delegates to the live lab."""
 
     def __init__(
         self, chapters: list[Chapter], last: tuple[Event, ...], *, in_process: bool = True
@@ -116,7 +116,7 @@ class RecordedLab:
             self._fork_task.cancel()  # only once: a second time would interrupt the cleanup
 
     async def _fork(self, fork: Fork) -> Answer:
-        """Start the live lab, which keeps the whole recording as its history."""
+        """Start a live lab at the moment of ``fork``, with the whole recording as its history."""
         assert self._end is not None
         try:
             request = ForkRequest(self._plan_for(fork), self._chapters, self._end.sequence)

@@ -49,7 +49,7 @@ class Tasks(Protocol):
 
 
 class Viewers:
-    """All viewers of a lab. Calls ``abandoned`` when the last owner has disconnected."""
+    """All viewers of a lab. Calls ``abandoned`` when the last viewer that owns it disconnects."""
 
     execute: Callable[[str], Coroutine[Any, Any, Answer]]
     _slow_down: Callable[[], None]
@@ -114,7 +114,7 @@ class Viewers:
         self._attached.add(viewer)
 
     def remove(self, viewer: _Viewer) -> None:
-        """Remove a viewer, and call ``abandoned`` if it was the last owner."""
+        """Remove a viewer, and call ``abandoned`` if no remaining viewer owns the lab."""
         self._attached.discard(viewer)
         if viewer.owner and not any(other.owner for other in self._attached):
             self._abandoned()

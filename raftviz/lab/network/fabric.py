@@ -45,7 +45,7 @@ SPARE_CONNECTIONS = 64
 """Connections allowed beyond two per link. A link has a second one while a server restarts."""
 
 PACE = frozenset(("delay", "jitter", "distribution", "bandwidth"))
-"""The rules that affect when messages arrive."""
+"""The fields of ``LinkRules`` that affect when messages arrive."""
 
 
 class Fabric:
@@ -182,14 +182,18 @@ class Fabric:
         return self._apply(link, self.links[link].heal(kind), paced=True)
 
     def set_normal(self, rules: LinkRules) -> None:
-        """Set the normal rules of all links between servers, and apply their delay now."""
+        """Set the fault-free rules of all links between servers, and apply their delay now."""
         self._normal = rules
         for link in self.server_links:
             self.links[link].normal = rules
             self.rule(link, delay=rules.delay, jitter=rules.jitter, distribution=rules.distribution)
 
     def _apply(self, link: LinkId, changed: bool, *, paced: bool) -> bool:
-        """Emit and apply changed rules. ``paced`` means that the link may be faster now."""
+        """If a link's rules have ``changed``, emit them and apply them to its messages in flight.
+
+        ``paced`` means that a rule in ``PACE`` may have changed, so that messages may arrive
+        sooner. Return ``changed``.
+        """
         if changed:
             rules = self.links[link]
             self._emit(link_changed(*link, rules.rules))

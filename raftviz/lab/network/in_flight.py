@@ -22,7 +22,7 @@ from raftviz.model.events import (
 
 @dataclass(slots=True, order=True)  # immutable by convention: frozen=True is slower
 class Delivery:
-    """A message from one end of a link to the other, due at ``due`` (virtual seconds).
+    """A message in flight on a link. It arrives at ``due``, in seconds of cluster time.
 
     Messages due at the same moment are ordered by source and destination, not by when the fabric
     happened to read them, so stepping is deterministic. ``message`` is None for client requests
@@ -38,7 +38,7 @@ class Delivery:
     raw: bytes = field(compare=False)
     connection: ProxyConnection = field(compare=False)
     held: bool = field(default=False, compare=False)
-    """The message waits until its link changes or, if held ``by_hand``, until it is released."""
+    """Delivery is suspended: by a rule of the link or, if ``by_hand``, until ``release``."""
     by_hand: bool = field(default=False, compare=False)
 
     @property
@@ -52,7 +52,7 @@ class InFlight:
 
     def __init__(self, clock: VirtualClock, emit: Callable[[Payload], None]) -> None:
         self.flights: dict[int, Delivery] = {}
-        """By number, in the order in which they were sent."""
+        """The messages in flight by their id, in the order in which they were sent."""
         self._clock = clock
         self._emit = emit
         self._queue: list[Delivery] = []

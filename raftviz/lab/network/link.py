@@ -14,7 +14,7 @@ REORDER_SECONDS = 0.1
 
 
 class Link:
-    """The rules of one direction, for all messages and for kinds that have their own.
+    """The rules of a one-way link: for all messages, and for kinds of message with their own.
 
     Each link has its own random generator, so its draws depend only on the seed and on the
     messages sent over this link.
@@ -22,7 +22,7 @@ class Link:
 
     def __init__(self, normal: LinkRules, seed: str) -> None:
         self.normal = normal
-        """The rules when nothing is wrong."""
+        """The link's fault-free rules, which ``heal`` restores."""
         self.rules = normal
         self.by_kind: dict[str, LinkRules] = {}
         self._rng = random.Random(seed)  # noqa: S311 - not for secrets
@@ -100,6 +100,6 @@ class Link:
         return max(0.0, rules.delay + drawn)
 
     def hasten(self, latest: float) -> None:
-        """Cap the remembered arrival times at ``latest``, after messages were rescheduled."""
+        """Stop earlier messages from delaying a new one beyond the cluster time ``latest``."""
         self._last_due = {kind: min(due, latest) for kind, due in self._last_due.items()}
         self._free_at = min(self._free_at, latest)

@@ -215,7 +215,7 @@ class ProxyConnection(asyncio.Protocol):
         self._network.carry(self, message, raw)
 
     def carries_more(self, raw: bytes, *, back: bool = False) -> None:
-        """Count one more frame in flight."""
+        """Add a frame to the connection's count of data in flight. ``back`` marks a reply."""
         self._in_flight += 1
         if not back:
             self._bytes_in_flight += len(raw)
@@ -274,7 +274,7 @@ class ProxyConnection(asyncio.Protocol):
         return takes_it
 
     def forget(self, raw: bytes, *, back: bool = False) -> None:
-        """Count one frame fewer in flight."""
+        """Remove a delivered or dropped frame from the connection's count of data in flight."""
         self._in_flight -= 1
         if not back:
             self._bytes_in_flight -= len(raw)
