@@ -64,7 +64,10 @@ class Step:
     settings: str = ""
     """The settings of the step's cluster, in the syntax of the ``begin`` command."""
     leader: ServerId | None = None
-    """The leader before the scene starts. None accepts any; 0 starts at time 0, without one."""
+    """The server that must lead before the step's commands run.
+
+    None accepts any leader. With 0, the commands start at time 0, before any election.
+    """
     scene: tuple[str, ...] = ()
     """The commands that prepare the cluster."""
     question: Question | None = None
@@ -79,7 +82,10 @@ class Step:
     lost: tuple[Advice, ...] = ()
     """The conditions under which the goal is no longer reachable, each with the reason."""
     rule: str = ""
-    """The rule that the step demonstrates, as ``break`` names it. Breaking it changes the end."""
+    """The rule that the step demonstrates, as ``break`` names it; empty if there is none.
+
+    With this rule broken, the step must fail or violate a safety property.
+    """
     notes: str = ""
     """Notes for the teacher, shown only in attached terminals."""
     line: int = field(default=0, compare=False)

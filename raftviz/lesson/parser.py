@@ -45,7 +45,7 @@ _FENCE_LINE = re.compile(r"```|\s+```[^`]*$")
 _CONTAINERS = re.compile(r"(?:\s*+(?:>|[-+*]\s|[0-9]++[.)]\s))*+")
 RULE = "---"
 _RULES = (RULE, "\u2014", "\u2014-", "\u2013-")
-"""The rule as typed, and as autocorrection leaves it."""
+"""The Markdown separator ``---``, and the forms into which autocorrection turns it."""
 ANY_LEADER = -1
 SHARED = re.compile(r"\s*scene\s+(.*)", re.IGNORECASE | re.DOTALL)
 """A reference to a shared scene, which can appear in a list of commands."""
@@ -114,7 +114,7 @@ def _refuse_control_characters(source: Source) -> None:
 
 
 def _marker(line: str) -> str:
-    """Return a line in the form in which it is compared with ``+++`` or a fence."""
+    """Normalize a line, without case or whitespace, for comparison with ``+++`` or a code fence."""
     return "".join(normalize(line).lower().split())
 
 

@@ -20,7 +20,10 @@ from raftviz.model.events import CommandGiven
 from raftviz.model.view import ClusterView
 
 BROKEN_RULE_TIMEOUT = 2.0
-"""Simulated seconds after which a step with its rule broken has failed. Intact, it needs less."""
+"""The time limit, in simulated seconds, for a step that is played with its rule broken.
+
+With the rule intact, a step needs less.
+"""
 
 
 class _Rehearsal:

@@ -54,9 +54,10 @@ class LessonRun:
     ) -> None:
         """Prepare the lesson without sending any command.
 
-        ``patience`` is the time limit, in simulated seconds, for settling and for a solution.
-        ``without`` names a rule to break in every step. ``usual`` holds the lab's initial settings;
-        pass it if the view already shows a later cluster.
+        ``patience`` is the time limit, in simulated seconds, for a new cluster to elect a leader
+        and equalize its logs, and for a solution to reach its goal. ``without`` names a rule to
+        break in every step. ``usual`` holds the lab's initial settings; pass it if the view already
+        shows a later cluster.
         """
         self._patience = patience
         self._without = without

@@ -9,7 +9,7 @@ from typing import Any
 from raftviz.model.text.typography import normalize
 
 MAX_KEY_PARTS = 100
-"""The time and memory that ``tomllib`` needs for ``a.a.a`` grow with the square of its parts."""
+"""The most parts in a dotted key such as ``a.b.c``. ``tomllib``'s cost is quadratic in them."""
 
 _LONG_KEY = re.compile(
     rf"""(?:\.[ \t]*+(?:[\w-]++|"(?:[^"\\]|\\.)*+"|'[^']*+')[ \t]*+){{{MAX_KEY_PARTS}}}"""

@@ -84,7 +84,7 @@ class ClockChanged:
     virtual: float
     """The cluster's time at the change, in seconds."""
     monotonic: float
-    """The host's monotonic time at the change, in seconds."""
+    """The lab's monotonic time (see ``Event``) at the change, in seconds."""
     rate: Unbounded
     """Simulated seconds per real second: 0 is frozen, infinity is as fast as possible."""
 
@@ -97,7 +97,7 @@ class CommandBegun:
     """
 
     number: int
-    """Counts from 1 in each cluster."""
+    """The command's number, counted from 1 in each cluster."""
     text: str
 
 
@@ -109,7 +109,7 @@ class CommandGiven:
     ok: bool
     answer: str
     number: int = 0
-    """The number of its ``CommandBegun``; 0 for a command that chaos issued."""
+    """The number of the matching ``CommandBegun``; 0 for a command that chaos issued."""
 
 
 @value
@@ -196,9 +196,9 @@ class MachineKnown:
     term: Term
     data: bytes
     current: bool = False
-    """``index`` is the server's lastApplied.
+    """Whether ``index`` is the server's lastApplied.
 
-    The viewer also receives the entries, but need not spend time applying them.
+    If so, the viewer also receives the entries, but need not spend time applying them.
     """
 
 
@@ -407,8 +407,8 @@ class Event:
     """A payload, ``what``, with its position and time in the stream.
 
     ``sequence`` counts from 1 without gaps. ``source`` is the server that reported the event, or 0
-    for the lab. ``virtual_time`` is on the cluster's clock and ``monotonic_time`` on the host's,
-    both in seconds.
+    for the lab. ``virtual_time`` is on the cluster's clock, which stops while time is frozen.
+    ``monotonic_time`` is on the lab's own clock, which keeps running. Both are in seconds.
     """
 
     sequence: int

@@ -60,7 +60,7 @@ PrefixLookup = Callable[[Index, Term], CompactedPrefix | None]
 """Finds the log prefix that ends at an index and term; returns None if no server has it."""
 
 MAX_REAPPLIED = 200
-"""A late viewer applies at most this many entries; beyond that it receives the state machine."""
+"""The most entries that a viewer applies on attaching; for more, it receives the state machine."""
 
 MAX_SNAPSHOT = MAX_OBSERVATION // 2
 """The largest state machine, in bytes, that fits in an event. Late viewers lack a larger one."""
@@ -274,7 +274,11 @@ class ServerView:
             yield LAB, ev.ServerPaused(self.id)
 
     def _state_machine_events(self) -> Iterator[ev.MachineKnown]:
-        """Yield the state machine before the known entries, and the current one if far ahead."""
+        """Yield copies of the state machine for a viewer that attaches late.
+
+        The first is the state before ``known_from``. The state at lastApplied follows if it is more
+        than ``MAX_REAPPLIED`` entries ahead.
+        """
         base, prefix = Index(self.known_from - 1), self.compacted
         if base and prefix.machine is not None:
             yield ev.MachineKnown(self.id, base, prefix.term_before, prefix.machine.snapshot())

@@ -65,7 +65,7 @@ _TRACED = frozenset(
         ServerState,
     }
 )
-"""Most events are of other kinds, and a set rejects those faster than ``_format`` does."""
+"""The event types that a trace can contain. Testing this set is faster than calling ``_format``."""
 
 
 def _format(what: Payload) -> str:
@@ -112,7 +112,7 @@ class Divergence(NamedTuple):
 
 
 def _describe(change: TraceEntry | None, time: float) -> str:
-    """Describe one side of a divergence, with its own time if that is later."""
+    """Describe one trace's differing change, and give its time if that is later than ``time``."""
     if change is None:
         return "nothing"
     later = f" at {change.time:.6f} s" if change.time - time > RESOLUTION else ""

@@ -16,7 +16,10 @@ MAX_MAGNITUDE = 1e15
 """The bound on times and other real numbers. Sums and products of them stay finite."""
 _SMALLEST = 1 / MAX_MAGNITUDE
 MAX_CLUSTER_SIZE = 128
-"""Servers at one time, above what a lab allows. A view has a link for every pair."""
+"""The most servers that a stream may have at one time, which is more than a lab allows.
+
+The limit bounds memory, because a view has a link for every pair of servers.
+"""
 _REAL_FIELDS = {
     kind: [field.name for field in fields(kind) if field.type in ("float", float)]
     for kind in get_args(ev.Payload)

@@ -30,19 +30,19 @@ LANDED_KEPT = 100
 
 @dataclass(frozen=True, slots=True)
 class ClockView:
-    """The cluster's clock: the three numbers of ``ClockChanged``, in seconds."""
+    """The cluster's clock, as the latest ``ClockChanged`` set it; see there for the fields."""
 
     virtual: float = 0.0
     monotonic: float = 0.0
     rate: float = 0.0
 
     def now(self, monotonic: float) -> float:
-        """Return the cluster's time at the given monotonic time of the host."""
+        """Return the cluster's time at the given time on the lab's monotonic clock."""
         return self.virtual + (monotonic - self.monotonic if self.rate else 0.0)
 
     @property
     def speed(self) -> float:
-        """The speed of the host's clock relative to real time; 1 while the cluster is frozen."""
+        """The speed of the lab's monotonic clock relative to real time; 1 while frozen."""
         return min(self.rate, FULL_SPEED) or 1.0
 
 
@@ -152,7 +152,7 @@ class ClusterView:
     time: float = 0.0
     """The simulated time of the latest event."""
     monotonic: float = 0.0
-    """The host's monotonic time at the latest event."""
+    """The ``monotonic_time`` of the latest event."""
     recent: deque[Landed] = field(
         default_factory=lambda: deque(maxlen=LANDED_KEPT), compare=False, repr=False
     )

@@ -94,7 +94,7 @@ class Actions:
         self._open_lesson = open_lesson
         self.lab: Lab | None = None
         self._fork = 0, 0
-        """The event that the last fork started from (0 for a time), and the one it finished at."""
+        """The sequence numbers at which the last fork began (0 if given a time) and finished."""
         self._keys = {key.name: key for key in (*LESSON_KEYS, *KEYS)}
 
     # --- Commands ----------------------------------------------------------------------------
@@ -102,7 +102,7 @@ class Actions:
     def run_typed(self, line: Trusted[str], *more: Trusted[str]) -> None:
         """Run commands that the user typed, in order. Raises CommandError.
 
-        This is the only way to a command that opens a port or writes to a path.
+        Commands that open a port or write to a path can be run only through this method.
         """
         text = line.value
         match language.parse(text):

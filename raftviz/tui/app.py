@@ -114,7 +114,7 @@ SIZE = (150, 44)
 
 
 async def draw(past: Past, at: float) -> str:
-    """Return an SVG screenshot of the cluster after ``past``, at simulated time ``at``."""
+    """Replay the recorded events in ``past``; return an SVG screenshot at simulated time ``at``."""
     from raftviz.tui.explorer import Explorer
     from raftviz.tui.output.screenshot import svg_of
     from raftviz.tui.state.moment import Moment

@@ -52,7 +52,7 @@ if TYPE_CHECKING:
     from raftviz.tui.teaching.lesson import LessonPanel
 
 BATCH_SIZE, BATCHES_PER_TICK = 200, 25
-"""Events that are folded without yielding to keys, and the most such batches in one tick."""
+"""The most events applied before yielding to input, and the most such batches in one tick."""
 CHOICES = "abcde"
 """The keys that answer a lesson's question. No other shortcut may use them, in either case."""
 LINE_KEYS = ("command", "put", "get", "find")
@@ -96,7 +96,7 @@ class Explorer(ObservedApp):
 
     ``lab`` is awaited after the panels are mounted. ``first`` is a command to run at startup.
     ``simulation`` is the simulation version that the seed was chosen for. ``now`` replaces the
-    host's monotonic clock. ``pace`` schedules the frames; without it, only ``frame`` draws.
+    lab's monotonic clock. ``pace`` schedules the frames; without it, only ``frame`` draws.
     ``before_exit`` is called when the user quits. ``driver`` replaces Textual's default driver.
     """
 

@@ -130,10 +130,11 @@ class Panels:
         self._draw(self._panels)
 
     def animate(self, *, new_events: bool, moved: bool) -> None:
-        """Draw an animation frame. ``new_events`` arrived, and time ``moved``, since the last one.
+        """Draw the panels that are due in one animation frame.
 
-        Text cannot be read at thirty frames a second, so the text panels take turns. The cluster,
-        the diagram and the lesson are drawn whenever they are due.
+        ``new_events`` is whether events arrived since the last frame, and ``moved`` whether time
+        advanced. Text cannot be read at thirty frames a second, so the text panels are redrawn in
+        rotation. The cluster, the diagram and the lesson are never deferred.
         """
         due = [panel for panel in self._panels if new_events or (moved and panel.MOVES)]
         followed = (self.cluster, self.diagram, self.lesson)

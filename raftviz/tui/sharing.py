@@ -54,7 +54,7 @@ class Sharing:
         self._files: PageFiles | None = None
         self._unsent: list[Event] = []
         self._chapters: deque[_Chapter] = deque(maxlen=2)
-        """What a guest's own explorer receives first, so that it can show the recent past."""
+        """The recent events, which a guest's explorer receives on joining to show the past."""
         self.server: ShareServer | None = None
         self.lab: Lab | None = None
 

@@ -121,7 +121,10 @@ def _lesson(options: LabOptions, name: str, rate: float | None = None) -> tuple[
 def _with_options(
     query: dict[str, str], lesson: str | None, scenario: str | None
 ) -> tuple[LabOptions, Lesson | Walkthrough | None]:
-    """Parse options as a script's first line is parsed. The parser is slow to import."""
+    """Return the lab's options from a link's parameters, and the lesson or walkthrough, if any.
+
+    The parameters are parsed as command-line flags. Raises AddressError.
+    """
     import click
 
     from raftviz.api.flags import EffectError, SettingsError, read_settings, resolve_options

@@ -1,6 +1,7 @@
-"""Makes imports faster in a page: on a first visit nothing takes longer.
+"""Speeds up imports in the web page, where they are the slowest part of a first visit.
 
-``dataclasses`` writes source for each class and compiles it. The page brings the compiled code.
+``dataclasses`` generates source code for each class and compiles it. The page ships that code
+already compiled.
 """
 
 from __future__ import annotations
@@ -18,14 +19,14 @@ CODE = "dataclasses.bin"
 
 
 class DataclassCode(dict[str, CodeType]):
-    """The code for each source that ``dataclasses`` writes; what is missing is compiled."""
+    """Maps the source that ``dataclasses`` generates to its code object, compiling on a miss."""
 
     def __missing__(self, source: str) -> CodeType:
         self[source] = code = compile(source, "<dataclass>", "exec", dont_inherit=True)
         return code
 
     def install(self) -> None:
-        """Let ``dataclasses`` take its code from here."""
+        """Patch ``dataclasses`` to execute code from this cache instead of compiling its source."""
 
         def run(source: str, scope: dict[str, Any], names: dict[str, Any]) -> None:
             exec(self[source], scope, names)  # noqa: S102
@@ -34,7 +35,7 @@ class DataclassCode(dict[str, CodeType]):
 
 
 def hasten() -> None:
-    """Make the imports that follow faster."""
+    """Speed up later imports: install the precompiled dataclass code, and cache ``zipimport``."""
     code = (files(__package__) / CODE).read_bytes()
     DataclassCode(marshal.loads(code)).install()  # noqa: S302 - the page brings it
     # Python reads a module in an archive twice: to find it, and to run it.

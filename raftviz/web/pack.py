@@ -21,7 +21,7 @@ from raftviz.web.more import ARCHIVE, NAMES
 TIMEOUT = 600.0
 """Seconds after which a trial session counts as stuck. It takes a few on an idle host."""
 BUSY_TURNS = 50
-"""Turns after which the next key is typed although the explorer is not idle."""
+"""Event loop slices after which a trial session types its next key, even if it is not idle."""
 WALKTHROUGH = "?play=split-vote&seed=7"
 TRIED = ("", "?lesson=elections", WALKTHROUGH)
 KEYS = (":", "help\r", "\x1b", "?", "\x1b", "k", "L", "\x1b")
@@ -68,9 +68,9 @@ def _module(file: str) -> str:
 
 
 def _try(address: str) -> str:
-    """Type all keys, so that the explorer imports what it needs; return its first screenshot.
+    """Open the page at ``address`` and type ``KEYS``, so that the explorer imports what it needs.
 
-    Raises TimeoutError.
+    Return a screenshot from before the first key, as SVG. Raises TimeoutError.
     """
     from raftviz.web.start import Page  # imported late, so that ``install`` sees its dataclasses
 

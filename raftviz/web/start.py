@@ -79,7 +79,7 @@ class Page:
         self.loop.call_soon_threadsafe(self.screen.resize, columns, rows)
 
     def heard(self, events: Iterable[int]) -> bool:
-        """Handle events from the teacher. Return False to reconnect for the full state."""
+        """Buffer the teacher's encoded events. False means overflow: the caller must reconnect."""
         assert self._watched is not None
         keeps_up = self._watched.receive(bytes(events))
         self.loop.call_soon_threadsafe(self._watched.arrived.set)
@@ -91,7 +91,7 @@ class Page:
         self._watched.disconnect()
 
     async def _run(self, address: str) -> None:
-        """Run the explorer until the user quits. If the link is invalid, it shows the error."""
+        """Run the explorer until the user quits. An invalid link is reported on the screen."""
         request, shown = None, asyncio.Event()
         try:
             if self._watched is None:
@@ -115,7 +115,7 @@ class Page:
         await explorer.run_async()
 
     async def _start(self, request: PageRequest, shown: asyncio.Event) -> Lab:
-        """Start the lab after the first frame, because it takes as long to load as the screen."""
+        """Start the lab once the first frame is ``shown``, so that loading it delays no drawing."""
         await shown.wait()
         await asyncio.sleep(SLICE)  # the browser gets the frame when this turn ends
         if request.recording:

@@ -36,7 +36,7 @@ class WatchedLab:
     def __init__(self) -> None:
         self._waiting: deque[Event] = deque()
         self.arrived = asyncio.Event()
-        """The caller of ``receive`` must set this from within the event loop."""
+        """Wakes ``next_events``. The caller of ``receive`` must set it, within the event loop."""
         self._view = ClusterView()
         self._recorder = Recorder()
         self._at, self._since = 0.0, time.monotonic()

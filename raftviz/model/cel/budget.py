@@ -5,7 +5,7 @@ from __future__ import annotations
 MAX_STEPS = 10_000_000
 """A step is one token of a macro's body for one element, or one character built or searched."""
 ELEMENT = 8
-"""The steps for building or comparing one element of a list or map."""
+"""The cost, in budget steps, of building or comparing one element of a list or map."""
 
 
 class BudgetError(RuntimeError):
@@ -25,7 +25,10 @@ class Budget:
             raise BudgetError(f"this takes more than {MAX_STEPS:,} steps to evaluate")
 
     def built(self, value: object) -> object:
-        """Pay for a new value, counting a shared part each time that it occurs, and return it."""
+        """Charge the budget for the size of a new value, and return the value.
+
+        A nested value that occurs several times is charged each time.
+        """
         parts = [value]
         while parts:
             part = parts.pop()

@@ -134,7 +134,7 @@ def called(name: str, function: Function | None, arguments: Sequence[Evaluation]
 
 
 def tolerant(test: Evaluation) -> Evaluation:
-    """Wrap a test so that it is false where it needs something that is missing."""
+    """Wrap a test so that it returns False instead of raising an error in ``MISSING``."""
 
     def evaluate(scope: Activation) -> Any:
         try:
@@ -148,7 +148,10 @@ def tolerant(test: Evaluation) -> Evaluation:
 def macro(
     kind: str, owner: Evaluation, name: str, body: Sequence[Evaluation], cost: int
 ) -> Evaluation:
-    """Compile ``owner.kind(name, body)``, at ``cost`` steps for each element or key."""
+    """Compile a macro such as ``owner.all(name, body)``; ``kind`` is the macro's name.
+
+    Each element or key of ``owner`` costs ``cost`` steps of the evaluation's budget.
+    """
     test, result = body[0], body[-1]
     if kind == "map" and len(body) == 1:
         test = constant(True)

@@ -26,7 +26,7 @@ class NotANumberError(RuntimeError):
 
 
 MISSING = (LookupError, ArithmeticError, NotANumberError)
-"""The errors that depend on the values, not on their types: a key that is not there yet."""
+"""The errors caused by values rather than by types, such as a key that does not exist yet."""
 
 
 class UInt(int):
@@ -92,7 +92,7 @@ _NUMBERS = frozenset((int, UInt, float))
 _STRINGS = frozenset((str, bytes))
 _ORDERED = _STRINGS | {bool, Duration, Timestamp}
 _COMPARED_AT_ONCE = 256
-"""The characters that one step compares."""
+"""The number of characters that can be compared for one step of the evaluation's budget."""
 
 
 def _equal(budget: Budget, one: Any, other: Any) -> bool:

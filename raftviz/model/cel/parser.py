@@ -14,9 +14,9 @@ from raftviz.model.cel.operations import FUNCTIONS, METHODS, UInt, integer
 
 MAX_LENGTH = 1000
 MAX_DEPTH = 96
-"""Brackets inside brackets; the right operand of an operator counts as one."""
+"""The maximum nesting depth of brackets. An operator's right operand counts as one level."""
 MAX_MACROS = 3
-"""Macros inside macros: each multiplies the work."""
+"""The maximum nesting depth of macros such as ``all``. Each level multiplies the work."""
 
 _T = TypeVar("_T")
 _BLANK = re.compile(r"(?:\s|//[^\n]*)*", re.ASCII)
@@ -276,7 +276,7 @@ class Parser:
 
 
 def _unescaped(part: re.Match[str], *, is_bytes: bool) -> bytes:
-    """Return one escape, or the text between two, in UTF-8."""
+    """Return the bytes for one escape sequence, or one run of plain text, of a quoted literal."""
     if part["unicode"]:
         return chr(int(part["unicode"][1:], 16)).encode()
     if part["hex"] or part["octal"]:

@@ -17,9 +17,9 @@ from raftviz.model.cel.budget import ELEMENT, Budget
 
 MAX_LENGTH = 1000
 MAX_GROUPS = 20
-"""Groups inside groups."""
+"""The maximum nesting depth of groups in a pattern."""
 MAX_SIZE = 10_000
-"""Characters, positions and alternatives in a pattern, with its repetitions written out."""
+"""The most characters, anchors and alternatives in a pattern with its repetitions expanded."""
 
 _GROUP = re.compile(r"\((?:\?P?<\w+>|\?([imsU]*)(?:-([imsU]+))?([:)]))?")
 _REPETITION = re.compile(r"(?:([*+?])|\{([0-9]+)(,([0-9]*))?\})\??")
@@ -46,10 +46,10 @@ _POSIX_CLASSES = {
 }
 _POSITION = re.compile(r"[$^]|\\[AzbB]")
 _POSITIONS = {"$": r"\Z", r"\z": r"\Z", r"\B": r"(?!\b)"}
-"""Those that ``re`` spells differently."""
+"""The RE2 anchors that Python's ``re`` spells differently, each with its ``re`` spelling."""
 
 _Test = Callable[[str, int], object]
-"""Tests a text at an index."""
+"""A function of (text, index) whose result is true if the text matches at that index."""
 
 
 @dataclass(eq=False, slots=True)
@@ -164,7 +164,7 @@ class _Parser:
         return build
 
     def _single(self, flags: str) -> _Builder:
-        """Read what matches one position or one character."""
+        """Parse one anchor, character class or literal character."""
         test: _Test
         if position := self._read(_POSITION):
             is_line_end = position[0] == "$" and "m" in flags
@@ -200,7 +200,7 @@ class _Parser:
 
 
 def _changed(flags: str, group: re.Match[str]) -> str:
-    """Return the flags after a group such as ``(?i-s)``. Greediness (U) affects no verdict."""
+    """Return the flags after a group such as ``(?i-s)``. The ungreedy flag U is ignored."""
     return "".join(flag for flag in "ims" if flag in flags + (group[1] or "")).translate(
         dict.fromkeys(map(ord, group[2] or ""))
     )

@@ -31,15 +31,18 @@ from raftviz.model.text.events import clock_text
 
 LINEARIZABILITY = ClientProperty.LINEARIZABILITY.value
 MAX_KEPT = 100_000
-"""Keys plus unacknowledged or unchecked operations. Beyond this, the run is undecided."""
+"""The limit on keys plus unacknowledged or unchecked operations. At the limit, checking stops."""
 LIVE_STEPS = 100_000
 """The search budget for one response. Beyond it, the key is undecided until its next write."""
 BATCH_STEPS = 2_000_000
-"""The same budget for a run without a screen."""
+"""The search budget for one response in a run without a screen; see ``LIVE_STEPS``."""
 CONTENDED = 2000
-"""After a response of more steps, a key's responses wait for the reads that overlap them."""
+"""A key is contended once checking one of its responses takes more search steps than this.
+
+The checker then defers the key's responses until the reads that overlap them have ended.
+"""
 MAX_BACKLOG = 5000
-"""A key's invocations and responses that can wait in this way."""
+"""The most invocations and responses whose check can be deferred for one contended key."""
 PROOF_LENGTH = 6
 """How many of a key's latest operations are kept, to be quoted with a violation."""
 NOTHING = b""
@@ -53,17 +56,18 @@ class ClientOperation:
     key: bytes
     is_write: bool
     value: bytes
-    """What a write stores, or what a read returned."""
+    """The value that a write stores, or that a read returned."""
     invoked: int
-    """Its position among all invocations and responses."""
+    """The position of the operation's invocation among all invocations and responses."""
     called: float
+    """The simulated time of the invocation, in seconds."""
     answered: float | None = None
-    """Both in seconds of simulated time."""
+    """The simulated time of the response, in seconds; None without a response."""
     outcome: Outcome | None = None
 
     @property
     def result(self) -> bytes | None:
-        """What a read returned; None if it did not."""
+        """The value that a read returned; None if the read is pending or did not succeed."""
         return self.value if self.outcome is Outcome.OK else None
 
     @property
@@ -87,26 +91,29 @@ class _Key:
         self.backlog: list[tuple[ClientOperation, int]] = []
         """The unchecked invocations and responses, with their positions."""
         self.checked = 0
-        """The position of the latest checked one."""
+        """The position of the latest invocation or response that was checked."""
         self.recent: list[ClientOperation] = []
         """The latest writes and answered reads."""
         self._alone: ClientOperation | None = None
-        """The pending operation, if no other one has overlapped it."""
+        """The pending operation, if no other operation on this key has overlapped it."""
         self._is_contended = False
 
     @property
     def size(self) -> int:
-        """What this key counts towards ``MAX_KEPT``."""
+        """The number of items that this key counts towards the memory limit ``MAX_KEPT``."""
         return 1 + self.checker.open_operations + len(self.backlog)
 
     @property
     def should_wait(self) -> bool:
-        """Whether the backlog waits for the result of a read."""
+        """Whether to defer checking: the key is contended and a read's result is still unknown."""
         is_blind = self._is_contended and not self.checker.foresees_all_reads
         return is_blind and len(self.backlog) <= MAX_BACKLOG
 
     def foresee(self, read: ClientOperation) -> None:
-        """Announce a read's result, once it has ended and the checker knows its invocation."""
+        """Pass a finished read's result to the register checker before its response is checked.
+
+        Do nothing if the read is still pending, or if its invocation has not been checked yet.
+        """
         if read.outcome is not None and read.invoked <= self.checked:
             self.checker.foresee(read.invoked, read.result)
 
@@ -162,7 +169,7 @@ class Histories:
     """The puts, gets and deletes of one lab."""
 
     def __init__(self, *, keeps_long: bool = False) -> None:
-        """With ``keeps_long``, keep searching for ``BATCH_STEPS`` instead of ``LIVE_STEPS``."""
+        """Set the search budget: ``BATCH_STEPS`` if ``keeps_long``, else ``LIVE_STEPS``."""
         self._budget = BATCH_STEPS if keeps_long else LIVE_STEPS
         self.begun = self.answered = 0
         self.undecided = 0
@@ -172,7 +179,7 @@ class Histories:
         self._reset()
 
     def _reset(self) -> None:
-        """Start a new cluster, which has no keys."""
+        """Forget all keys and operations, because a new cluster has started."""
         self._keys: dict[bytes, _Key] = {}
         self._pending: dict[int, ClientOperation] = {}
         self._now = 0
@@ -180,9 +187,9 @@ class Histories:
         self._violation: str | None = None
         self._is_reported = False
         self._has_appended = False
-        """Until then, any entry in a server's log comes from an earlier lab."""
+        """Whether a server has appended an entry. Entries seen before that predate this lab."""
         self._has_stopped = False
-        """Checking has ended: at a violation, at ``MAX_KEPT``, or for data of an earlier lab."""
+        """Whether checking has ended: at a violation, at ``MAX_KEPT``, or on preexisting data."""
 
     def apply(self, event: Event) -> None:
         """Check the next event."""
@@ -203,7 +210,7 @@ class Histories:
                     self._respond(operation, returned, event.virtual_time)
 
     def violation(self) -> str | None:
-        """Check all that still waits; return this cluster's first violation as text, or None."""
+        """Check all deferred responses; return the cluster's first violation as text, or None."""
         for name, key in self._keys.items():
             if key.backlog:
                 # On a copy, since the run may continue: no pending read gets a result.
@@ -216,7 +223,7 @@ class Histories:
         return self._violation
 
     def judge_next(self) -> str | None:
-        """Return the violation unless an earlier call has returned it."""
+        """Return the violation as text, once. Return None if there is none or it was returned."""
         was_reported, self._is_reported = self._is_reported, self._violation is not None
         return None if was_reported else self._violation
 

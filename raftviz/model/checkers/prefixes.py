@@ -138,7 +138,10 @@ class KnownLog:
         return self.prefixes[-1]
 
     def up_to(self, index: int) -> Prefix:
-        """Return the prefix that ends at ``index`` or at the tip; 0 if ``index`` is compacted."""
+        """Return the prefix that ends at ``index``, or the whole log if that is shorter.
+
+        Return 0, the empty prefix, if ``index`` is before ``start``.
+        """
         return self.prefixes[min(index, self.last) - self.start] if index >= self.start else 0
 
     def has(self, index: int) -> bool:

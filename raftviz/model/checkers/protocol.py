@@ -49,21 +49,24 @@ class _Record:
     """The checker's record of the messages that one server has sent and received."""
 
     votes: dict[int, _Observed] = field(default_factory=dict)
-    """The candidate that it voted for, by term."""
+    """The candidate that the server voted for, by term."""
     copies: dict[int, _Observed] = field(default_factory=dict)
-    """The highest index that it acknowledged, by term, except while recovering from disk loss."""
+    """The highest index that the server acknowledged, by term.
+
+    Acknowledgements that it sent while recovering from a disk loss do not count.
+    """
     vote: _Observed | None = None
-    """The term of its latest vote, which must be on its disk."""
+    """The term of the server's latest vote, which must be on its disk."""
     stored: _Observed | None = None
-    """The index of its last acknowledged entry, which must be on its disk."""
+    """The index of the last entry that the server acknowledged, which must be on its disk."""
     entered: _Observed | None = None
-    """The latest term that its current process entered."""
+    """The latest term that the server's current process entered."""
     damaged_in_term: int = 0
-    """Its disk was damaged in this term, so it cannot know its votes up to then."""
+    """The cluster's term at the last damage to the disk. Votes up to that term may be forgotten."""
     vote_requests: dict[ServerId, msg.RequestVote] = field(default_factory=dict)
-    """The latest RequestVote that it received from each candidate."""
+    """The latest RequestVote that the server received from each candidate."""
     last_leader: _Observed | None = None
-    """The leader that it last heard from."""
+    """The leader that the server last heard from."""
 
 
 class ProtocolChecker:
@@ -306,7 +309,11 @@ class ProtocolChecker:
         reply: msg.AppendEntriesReply | msg.InstallSnapshotReply,
         index: int,
     ) -> bool:
-        """Record an acknowledgement up to ``index``. Return whether it is the term's highest."""
+        """Record that ``server`` acknowledged the entries up to ``index``.
+
+        Return whether that is its highest index so far in the term. A reply that is sent during
+        recovery from a disk loss is ignored, and returns False.
+        """
         copies = self._records[server.id].copies
         if reply.recovery or (reply.term in copies and copies[reply.term].number >= index):
             return False

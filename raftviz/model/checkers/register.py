@@ -25,20 +25,20 @@ from raft.testing.linearizability import Undecided
 
 _K = TypeVar("_K")
 Debt = tuple[bytes, int]
-"""A value, and the time by which an unacknowledged write of it was invoked."""
+"""A (value, time) claim: an unacknowledged write of the value, invoked by then, took effect."""
 
 
 class _State(NamedTuple):
     """The end of a linearization. Times are rounded down to invocations, so that states merge."""
 
     value: bytes | None
-    """None after the checker gave up: any value."""
+    """The register's value. None stands for any value, after the search budget was exceeded."""
     written: int
     """When the latest write took effect."""
     overwritten: dict[bytes | None, int]
-    """Until when the register held each earlier value that a pending read may return."""
+    """For each earlier value that a pending read may return, the last time the register held it."""
     debts: tuple[Debt, ...]
-    """In ascending order."""
+    """The unacknowledged writes that this state assumes to have taken effect, sorted."""
 
     def explains(self, result: bytes, invoked: int) -> bool:
         """Return whether the register has held ``result`` at some time since ``invoked``."""
@@ -48,7 +48,10 @@ class _State(NamedTuple):
         )
 
     def dominates(self, other: _State) -> bool:
-        """Return whether this state allows all that ``other``, of the same value, allows."""
+        """Return whether this state allows every future history that ``other`` allows.
+
+        Both states must have the same value.
+        """
         debts = iter(other.debts)
         return (
             self.written >= other.written
@@ -66,17 +69,17 @@ class RegisterChecker:
 
     def __init__(self, initial: bytes, budget: int) -> None:
         self.steps = 0
-        """What the latest response cost."""
+        """The number of search steps that checking the latest response took."""
         self._budget = budget
         self._states = [_State(initial, 0, {}, ())]
         self._reads: list[int] = []
-        """The pending reads."""
+        """The invocation times of the pending reads."""
         self._readers: dict[bytes | None, list[int]] = {}
-        """The same by the result that ``foresee`` announced; None: not announced."""
+        """The pending reads, by the result that ``foresee`` announced; under None if it has not."""
         self._writes: dict[bytes, list[int]] = {}
         """The unacknowledged writes by value: pending, or with an unknown outcome."""
         self._open: list[int] = []
-        """All of these reads and writes."""
+        """The invocation times of all pending reads and unacknowledged writes."""
         self._lost: set[int] = set()
         """The writes with an unknown outcome."""
 
@@ -107,9 +110,9 @@ class RegisterChecker:
         self._open.append(now)
 
     def foresee(self, invoked: int, result: bytes | None) -> None:
-        """Announce a pending read's result, or None if it fails. This must precede its response.
+        """Announce the result of a pending read before its response; None means that it fails.
 
-        The earlier it comes, the fewer states differ only in what that read might return.
+        An early announcement removes states that differ only in what this read might return.
         """
         _remove_from(self._readers, None, invoked)
         if result is not None:
@@ -215,7 +218,11 @@ class RegisterChecker:
     # --- Keeping the states few ----------------------------------------------------------------
 
     def _advance(self, following: Iterable[_State], value: bytes | None, now: int) -> None:
-        """Keep the best of ``following``, in which the debts or writes of ``value`` changed."""
+        """Replace the states with those in ``following`` that are feasible and not dominated.
+
+        ``value`` is the value whose debts (see ``Debt``) or unacknowledged writes have changed.
+        Raises Undecided if the search budget is exceeded.
+        """
         self.steps = 0
         by_value: dict[bytes | None, list[_State]] = {}
         for candidate in map(self._rounded, following):
@@ -237,7 +244,11 @@ class RegisterChecker:
             self._settle(value)
 
     def _payable(self, debts: tuple[Debt, ...], value: bytes | None) -> tuple[Debt, ...] | None:
-        """Return the debts with rounded times, or None if those of ``value`` lack writes."""
+        """Match each ``Debt`` of ``value`` with an unacknowledged write of its own.
+
+        Return all debts, with the times of these rounded down to a write's invocation. Return None
+        if there are too few writes.
+        """
         rounded, needed = [], 0
         for owed, time in debts:
             if owed != value:
@@ -251,7 +262,7 @@ class RegisterChecker:
         return tuple(rounded)
 
     def _settle(self, value: bytes) -> None:
-        """Forget each lost write of ``value`` that has taken effect in every state."""
+        """Forget each write of ``value`` with unknown outcome that took effect in every state."""
         while self._states and (debt := self._certain_debt(value)) is not None:
             lost = _latest(self._writes[value], debt[1])
             self._close_write(lost, value)
@@ -262,7 +273,10 @@ class RegisterChecker:
             ]
 
     def _certain_debt(self, value: bytes) -> Debt | None:
-        """Return a debt of ``value`` that all states have and only lost writes can pay."""
+        """Return a ``Debt`` of ``value`` that is common to all states, or None.
+
+        A debt qualifies only if every write that could satisfy it has an unknown outcome.
+        """
         for debt in self._states[0].debts:
             if debt[0] == value and all(debt in state.debts for state in self._states):
                 writes = self._writes[value]

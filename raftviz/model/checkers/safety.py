@@ -21,7 +21,7 @@ from raftviz.model.view import ClusterView
 
 @value
 class Violation:
-    """A violated safety property, with its time, the servers involved, and the index (or 0)."""
+    """A violation of a safety property. ``index`` is the log index involved, or 0 if none is."""
 
     property: SafetyProperty
     time: float

@@ -153,7 +153,7 @@ class Condition:
                 raise ConditionError(match.start(1) + 1, _unknown(match[1], right))
 
     def _fields_of(self, owner: str) -> Sequence[str] | None:
-        """Return the fields of the value at the end of ``owner``, or None if any name is valid."""
+        """Return the fields that may follow ``owner``, the text before a dot; None allows any."""
         match = _OWNER.search(owner)
         name = match[2] if match else ""
         if name in ("kv", "start"):

@@ -66,7 +66,7 @@ class Transmission:
 
 @dataclass(slots=True)
 class _Instant:
-    """A server's current instant: the messages that ``arrived``, and its next event's cause."""
+    """The messages that ``arrived`` at a server at time ``at``, and its next event's cause."""
 
     at: float = -1.0
     arrived: list[Transmission] = field(default_factory=list)
@@ -117,7 +117,7 @@ _ROUTINE = (
     core.RuleApplied,
     core.TimerArmed,
 )
-"""Events that ``effects`` omits."""
+"""The routine event types that ``Causes.effects`` leaves out."""
 _STEPS = (
     core.RoleChanged,
     core.TermChanged,
@@ -211,7 +211,10 @@ class Causes:
                 yield node
 
     def effects(self, event: int) -> Iterator[CausalEvent]:
-        """Yield an event's effects, up to and including the next messages that it caused."""
+        """Yield the events that an event caused, directly or indirectly, except routine ones.
+
+        A chain of causes ends at the next message sent, which is included.
+        """
         index = bisect_left(self.events, event, key=lambda node: node.event)
         is_message = index < len(self.events) and isinstance(
             self.events[index].what, ev.MessageSent

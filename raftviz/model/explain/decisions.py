@@ -31,7 +31,11 @@ class Decision:
     text: str
 
     def explains(self, at: float, reason: core.RuleApplied) -> bool:
-        """Return whether ``reason`` merely follows from the wrong result of this broken rule."""
+        """Return whether ``reason``, applied at time ``at``, only passes on this decision's error.
+
+        That is so if this decision's rule is broken and gave a wrong result, and the rule in
+        ``reason`` uses that result at the same instant.
+        """
         mine = self.reason
         is_wrong = mine.broken and mine.result != mine.right
         follows = reason.rule in _DEPENDENTS.get(mine.rule, ())

@@ -13,7 +13,7 @@ MAX_WAITING = 6
 """The length of the queue of sentences. On overflow the least important is dropped and counted."""
 SPOKEN = str.maketrans({"→": "to", "↔": "and", "»": "command", "×": "times ", "§": "section "})
 _WEIGHTS: dict[type, int] = {CommandGiven: Weight.TURN, Verdict: Weight.TURN + 1}
-"""Events that matter more to a listener, since the screen shows them in places of their own."""
+"""Raised priorities for commands and verdicts, which have their own places on the screen."""
 
 
 @value

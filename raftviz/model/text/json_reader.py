@@ -1,4 +1,4 @@
-"""Events from the lines that ``raftviz.model.text.json`` writes."""
+"""Parses events from the JSON lines that ``raftviz.model.text.json`` writes."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ _Reader = Callable[[Any], Any]
 
 
 def event_of(line: str | bytes) -> Event:
-    """Return the event in a line. Raises ValueError, which names the field that is wrong.
+    """Parse an event from a line of JSON. Raises ValueError, which names the invalid field.
 
-    The fields that a comparable line leaves out are 0. Unknown fields are ignored.
+    The fields that ``event_json(comparable=True)`` omits default to 0. Unknown fields are ignored.
     """
     try:
         return Event(*_fields(_ENVELOPE, _object(_parse(line))))
@@ -47,7 +47,10 @@ def _parse(line: str | bytes) -> Any:
 
 
 def _fields(readers: list[tuple[str, _Reader, Any]], plain: dict[str, Any]) -> list[Any]:
-    """Return the value of each (name, reader, default)."""
+    """Read one value from the JSON object ``plain`` for each (name, reader, default).
+
+    Raises ValueError for an invalid field, or for a missing one that has no default.
+    """
     values = []
     for name, read, default in readers:
         if name not in plain and default is MISSING:

@@ -81,7 +81,10 @@ def _unquoted(text: str) -> str:
 
 
 def _straightened(string: str) -> str:
-    """Put a string between straight marks that it does not contain; keep it if it has both."""
+    """Requote a string literal with whichever ASCII quotation mark it does not contain.
+
+    Return the literal unchanged if it contains both ``'`` and ``"``.
+    """
     content = string[1:-1]
     unescaped = _ESCAPE.sub("", content)
     marks = "'\"" if string[0] in "'\u2018\u2019\u201a" else "\"'"

@@ -120,7 +120,10 @@ class CommandLine(Input):
         self.cursor_position = len(self.value)
 
     def complete(self) -> None:
-        """Complete to the common prefix or the first match; without one, to the nearest command."""
+        """Complete the input to the common prefix of its completions, or else to the first one.
+
+        If there are no completions, replace an invalid command with the nearest valid one.
+        """
         found = self._completions(self.value)
         if found:
             self.value = _common(found) if _common(found) != self.value else found[0]

@@ -14,7 +14,7 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 STEPPING = ("event", "messages")
-"""Keys that matter only while time is frozen, and rank higher then."""
+"""The keys that single-step the cluster. The footer prefers them while time is frozen."""
 
 
 class KeysLine(Panel):
@@ -48,7 +48,7 @@ class KeysLine(Panel):
         return _present(width, gap, self.lesson, state.watching, state.frozen, self._labels())
 
     def _labels(self) -> tuple[tuple[str, str], ...]:
-        """Return (name, label) for each toggle key that currently has its other label."""
+        """Return (key name, label) overrides: "resume" for a paused server, "thaw" if frozen."""
         state, server = self.state, self.state.selected_server
         resume = server is not None and server.paused
         thaw = state.view.clock.rate == 0 and bool(state.view.servers)
@@ -70,7 +70,7 @@ def _present(
     frozen: bool,
     labels: tuple[tuple[str, str], ...],
 ) -> list[Key]:
-    """Return the keys to show in the present. Cached, since they rarely change between frames."""
+    """Return the footer's keys for the live cluster. Cached, since they rarely change."""
     now = dict(labels)
     keys = [
         replace(key, label=now.get(key.name, key.label))

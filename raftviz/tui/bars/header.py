@@ -145,7 +145,11 @@ class Header(Panel):
         return [(text, self.state.palette.fill_bad)]
 
     def _verdict(self, width: int) -> list[Span]:
-        """Name one violated invariant beyond Figure 3: linearizability, or else the first."""
+        """Return a badge for a verdict on a property outside Figure 3, or an empty list.
+
+        A violation of linearizability comes first, then the first other violation (hidden during a
+        lesson), then undecided linearizability.
+        """
         verdicts, palette = self.state.view.verdicts, self.state.palette
         names = [
             name for name, (_, one) in verdicts.items() if one.violated and name not in FIGURE_3

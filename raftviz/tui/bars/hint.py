@@ -90,6 +90,6 @@ class Hint(Panel):
         ]
 
     def _wrapped(self, text: str, width: int, most: int | None = None) -> list[list[Span]]:
-        """Return ``text`` in rows; an ellipsis stands for those beyond ``most``."""
+        """Wrap ``text`` into at most ``most`` rows (None: no limit), truncated by an ellipsis."""
         rows = textwrap.wrap(text, max(width - 4, 10), max_lines=most, placeholder=" …")
         return [[(f"  {row}", self.state.palette.fill_panel)] for row in rows]

@@ -89,7 +89,10 @@ def _cells(text: str) -> tuple[str, ...]:
 
 
 def _inside(cells: tuple[str, ...], x: int, width: int) -> tuple[int, tuple[str, ...]]:
-    """Clip cells that start at ``x`` to a row, keeping whole characters. Also return the new x."""
+    """Clip cells that start at column ``x`` to a row of ``width``; return the new x and the cells.
+
+    A wide character that straddles an edge is dropped.
+    """
     first, last = max(-x, 0), max(width - x, 0)
     first += cells[first : first + 1] == ("",)
     last -= cells[last : last + 1] == ("",)

@@ -75,14 +75,14 @@ class RingLayout:
         return self.rows * DOTS_Y / 2
 
     def box(self, slot: int) -> Box:
-        """Return the bounding box of the server in a slot."""
+        """Return the bounding box of the server whose index on the ring is ``slot``."""
         centre = self.centres[slot]
         left = round(centre.x / DOTS_X - self.columns / 2)
         top = round(centre.y / DOTS_Y - self.rows / 2)
         return left, top, self.columns, self.rows
 
     def at(self, column: int, row: int) -> int | None:
-        """Return the slot of the server whose box contains a cell, or None."""
+        """Return the ring index of the server whose bounding box contains a cell, or None."""
         for slot in range(len(self.centres)):
             left, top, width, height = self.box(slot)
             if left <= column < left + width and top <= row < top + height:

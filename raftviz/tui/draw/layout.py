@@ -23,7 +23,7 @@ WIDE, HIGH = 120, 34
 LESSON_BESIDE_WIDTH = 72
 """The minimum width for a lesson beside the cluster. Below it, the lesson is a tab."""
 TIMELINE_HEIGHT, PAST_TIMELINE_HEIGHT = 40, 20
-"""The minimum heights at which the timeline gets its own row: always, and in the past."""
+"""The terminal rows needed to give the timeline its own row: in the present, and in the past."""
 SIDE_BY_SIDE_WIDTH = 100
 """The minimum width at which class mode shows cluster and logs side by side."""
 MIN_CLUSTER_ROWS = 8

@@ -22,7 +22,7 @@ WINDOW = 1.0
 NEARLY = 0.8
 """The measured rate is shown when it is below this fraction of the requested rate."""
 SWEEPS = 9000
-"""Young collections between two full ones: about five minutes of animation."""
+"""Garbage collections of young generations per full one: about five minutes of animation."""
 
 
 def sweep() -> None:

@@ -43,11 +43,11 @@ class Mirror:
         self._parts: tuple[Part, ...] = ()
         self._known: dict[Style, Style] = {}
         self._by_look: dict[Look, Style] = {}
-        """The canonical style of each look. A canvas compares styles by identity."""
+        """One shared ``Style`` for each ``Look``, because a canvas compares styles by identity."""
         self._numbers: dict[Style, int] = {}
-        """Each style's index in the guests' table of looks."""
+        """Each style's index in the table of styles that the guests receive."""
         self._sent = 0
-        """How many looks the guests have received."""
+        """How many entries of the table of styles the guests have received."""
 
     def fits(self, width: int, height: int, ground: Style) -> bool:
         """Return whether the screen still has this mirror's size and background."""
@@ -110,7 +110,7 @@ class Mirror:
         return self._frame(0, runs, size=size, ground=ground, parts=self._parts)
 
     def _encode(self, runs: Iterable[Span]) -> list[Any]:
-        """Return a flat list with the x, y, look and text of each span."""
+        """Return a flat list with the x, y, style index and text of each span."""
         cells: list[Any] = []
         for x, y, text, style in runs:
             cells += x, y, self._numbers.setdefault(style, len(self._numbers)), _cells(text)

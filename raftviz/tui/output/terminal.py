@@ -64,7 +64,11 @@ class Terminal(LinuxDriver):
         self._loop.call_soon_threadsafe(self._suspend)
 
     def _sigcont_application(self, *arguments: object) -> None:
-        """Do nothing: ``_suspend`` takes the terminal back, and SIGSTOP never gave it up."""
+        """Ignore SIGCONT.
+
+        After Ctrl-Z, ``_suspend`` resumes drawing itself. After SIGSTOP, the terminal is still in
+        application mode.
+        """
 
     def _suspend(self) -> None:
         """Restore the terminal, stop the job as Ctrl-Z does, and draw again after ``fg``.

@@ -12,7 +12,7 @@ from raftviz.tui.state.messages import SLOW, MessageLooks
 
 @value
 class Frame:
-    """A view and its layout. ``now`` is the host's time, and ``virtual`` the simulated time."""
+    """A view and its layout. ``now`` is the lab's monotonic time; ``virtual`` the cluster's."""
 
     view: ClusterView
     traffic: MessageLooks

@@ -91,7 +91,10 @@ def _middle(centres: Sequence[Point]) -> tuple[int, int]:
 def outlines(
     ring: RingLayout, slots: tuple[tuple[int, ...], ...], width: int, height: int
 ) -> tuple[tuple[int, int], ...]:
-    """Return the dots of the lines around groups, on a canvas of so many cells."""
+    """Return the dots of the groups' outlines on a canvas of ``width`` × ``height`` cells.
+
+    ``slots`` holds, for each group of connected servers, their indexes on the ring.
+    """
     shapes = [_Shape([ring.centres[slot] for slot in group], ring.columns) for group in slots]
     size = 1 << (max(width * DOTS_X, height * DOTS_Y) - 1).bit_length()
     return tuple(_border(shapes, 0, 0, size))

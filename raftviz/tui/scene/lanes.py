@@ -76,7 +76,7 @@ class Lanes:
     moments: list[float]
     first: int
     pitch: int
-    """Rows from one moment to the next."""
+    """The number of rows from one instant in ``moments`` to the next."""
     bottom: int
     """The row below the last one."""
     now: float
@@ -108,7 +108,7 @@ class Lanes:
     ) -> None:
         """Draw the time column and each server's lane, styled by its role and term at each row.
 
-        A server has its state from ``known`` until one of ``steps`` changes it.
+        A lane shows the server's state in ``known`` until an event in ``steps`` changes that state.
         """
         lanes = {server: _LaneState(known[server]) for server in self.servers}
         coming = iter(steps)
@@ -274,7 +274,7 @@ def mark_of(step: CausalEvent) -> str:
 
 
 def _fitting(text: str, width: int) -> str:
-    """Return a mark, or the part of it that fits: ``✓ commits 3``, ``✓ 3`` or ``✓``."""
+    """Return the longest form of a label that fits: ``✓ commits 3``, ``✓ 3``, ``✓`` or nothing."""
     sign, *_, last = text.split(" ")
     forms = text, f"{sign} {last}", sign
     return next((form for form in forms if width_of(form) <= width), "")

@@ -1,4 +1,4 @@
-"""Draws messages: a coloured face, a trail behind it, and a cross where one was dropped."""
+"""Draws messages: a coloured badge (the "face"), a trail, and a cross where one was dropped."""
 
 from __future__ import annotations
 
@@ -23,9 +23,17 @@ FADES = 32
 MAX_LABELS = 14
 SMALL = 5
 WIDE_FACE, NARROW_FACE, TINY = 18, 8, 3
-"""The widest face, in cells: for circles over ``SMALL`` rows high, other circles, and cards."""
+"""The maximum width of a message's badge, in cells.
+
+Which applies depends on how servers are drawn: as circles of more than ``SMALL`` rows, as smaller
+circles, or as two-line cards.
+"""
 PUSH, PUSHES = 0.06, (0, 1, 2, 3, 4, 5, -1, -2, -3)
-"""Offsets at which a face is tried, in units of ``PUSH`` of the path, away from the nearer end."""
+"""The shifts that are tried, in order, to keep a message's badge from overlapping another.
+
+Each is a multiple of ``PUSH``, a fraction of the path. A positive shift leads away from the nearer
+end of the path.
+"""
 _QUIET = (LookKind.BEAT, LookKind.BEAT_ANSWER)
 _NO = (LookKind.REFUSE, LookKind.MISMATCH)
 
@@ -46,7 +54,7 @@ class Sprite:
     end: Point
     share: float
     lead: float = 0.0
-    """How far the face is shifted along the path to avoid an overlap, as a fraction of it."""
+    """The fraction of the path by which the badge is shifted to avoid an overlap."""
 
     @property
     def point(self) -> Point:
@@ -55,21 +63,21 @@ class Sprite:
 
     @property
     def face_share(self) -> float:
-        """The fraction of the path at which the face is drawn."""
+        """The fraction of the path at which the message's badge is drawn."""
         return self.share + self.lead
 
     @property
     def cells(self) -> list[Cell]:
-        """The cells of its face."""
+        """The cells that the message's badge covers."""
         x, y, width = self.box
         return [(x + cell, y) for cell in range(width)]
 
     @property
     def box(self) -> tuple[int, int, int]:
-        """The (column, row, width) of its face.
+        """The (column, row, width) of the message's badge.
 
-        The face's anchor moves from its trailing edge to its leading edge along the path, so that
-        it never covers the server at either end.
+        The badge's anchor moves from its trailing edge to its leading edge along the path, so that
+        the badge never covers the server at either end.
         """
         x, y = self.start.towards(self.end, self.face_share).cell
         width = width_of(self.face)
@@ -90,7 +98,7 @@ def sprites(frame: Frame) -> list[Sprite]:
 
 
 def ended_sprites(frame: Frame) -> list[tuple[Ended, Sprite]]:
-    """Return the ended messages that are still visible, each at its final position.
+    """Return the delivered or dropped messages that are still visible, at their final positions.
 
     Delivered heartbeats all look the same, so only the last one per direction is kept.
     """
@@ -109,9 +117,9 @@ def ended_sprites(frame: Frame) -> list[tuple[Ended, Sprite]]:
 
 
 def _separate(frame: Frame, found: list[Sprite]) -> list[Sprite]:
-    """Shift faces along their paths so that none overlaps another face or a server.
+    """Shift messages' badges along their paths so that none overlaps another badge or a server.
 
-    A face that finds no free position is reduced to its one-cell glyph.
+    A badge for which there is no free position is reduced to its one-cell glyph.
     """
     taken: set[Cell] = set()
     placed = []
@@ -131,7 +139,7 @@ def _taken(frame: Frame, taken: set[Cell], cell: Cell) -> bool:
 
 
 def message_at(frame: Frame, column: int, row: int) -> Flight | None:
-    """Return the message whose face is drawn at a cell, None when there is none."""
+    """Return the message whose badge is drawn at a cell, or None."""
     for sprite in reversed(sprites(frame)):
         x, y, width = sprite.box
         if y == row and x <= column < x + width:
@@ -156,7 +164,10 @@ def draw_trails(
 def draw_faces(
     canvas: Canvas, frame: Frame, moving: list[Sprite], over: list[tuple[Ended, Sprite]]
 ) -> None:
-    """Draw the messages' faces, and their labels if time runs slowly enough to read them."""
+    """Draw the messages' badges, and their labels if time runs slowly enough to read them.
+
+    ``moving`` are the messages in flight, and ``over`` those just delivered or dropped.
+    """
     taken = {cell for sprite in moving for cell in sprite.cells}
     for ended, sprite in over:
         if ended.dropped is not None:
@@ -183,7 +194,7 @@ def _known(frame: Frame, message: Message) -> bool:
 
 
 def _face(look: Look, frame: Frame) -> str:
-    """Return a message's face: one glyph for a heartbeat, otherwise padded text."""
+    """Return the text of a message's badge: one glyph for a heartbeat, otherwise padded text."""
     if look.kind in _QUIET:
         return look.face
     width = WIDE_FACE if frame.ring.rows > SMALL else NARROW_FACE if frame.ring.is_round else TINY
@@ -250,7 +261,7 @@ def _draw_face(canvas: Canvas, frame: Frame, sprite: Sprite) -> None:
 
 
 def _draw_label(canvas: Canvas, frame: Frame, sprite: Sprite) -> None:
-    """Draw a message's label on whichever side of its face is free."""
+    """Draw a message's label on whichever side of its badge is free."""
     if not sprite.look.label:
         return
     x, y, face = sprite.box

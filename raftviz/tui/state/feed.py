@@ -46,14 +46,16 @@ from raftviz.model.view import ClockView, ClusterView
 
 MAX_LINES = 2000
 TOGETHER = 0.005
-"""Equal messages sent within this many simulated seconds form one round."""
+"""Equal messages from one server within this many simulated seconds share one feed line."""
 READING, GLANCE = 2.5, 1.0
-"""Real seconds that a caption stays before a line of no greater weight replaces it. ``GLANCE``
-applies if that line is a turning point."""
+"""Real seconds that a caption stays before a line of at most its importance replaces it.
+
+``GLANCE`` applies if the new line has the weight ``Weight.TURN``, and ``READING`` otherwise.
+"""
 LONG_AGO = 0.3
-"""After this many simulated seconds, a lighter line takes precedence over a heavier one."""
+"""Simulated seconds after which a newer line wins the caption over a more important one."""
 LOOK_BACK = 12
-"""A message can join a round that is at most this many lines before it."""
+"""The number of recent lines searched for a broadcast into which a message can be merged."""
 
 
 class Tone(enum.Enum):
@@ -84,7 +86,7 @@ class Round:
         return f"S{self.message.src} → {' '.join(f'S{server}' for server in self.receivers)}  "
 
     def joins(self, other: Round) -> bool:
-        """Return whether this single message belongs to the round ``other``."""
+        """Return whether this single message equals those in ``other``, but has a new receiver."""
         mine, first = self.message, other.message
         return (
             type(mine) is type(first)
@@ -137,7 +139,7 @@ class History:
     _count: int = 0
     _commands: int = 0
     _start_sequence: int = 0
-    """The sequence number of the cluster's start, which the events of a snapshot share."""
+    """The sequence number of ``LabStarted``, shared by all events that restate earlier state."""
     _last_lines: dict[tuple[type, ServerId, ServerId], str] = field(default_factory=dict)
     """The last line for each event type (sent or dropped), sender and receiver."""
 
@@ -178,11 +180,12 @@ class History:
         return before == line.text
 
     def flush(self, *, frozen: bool = False) -> FeedLine | None:
-        """Append the batch in order of simulated time, and return the best line for the caption.
+        """Append the batch in order of simulated time; return a line for the caption, or None.
 
-        Servers report over separate connections, so their events can arrive out of order. Events
-        of equal time keep the stream's order, in which causes come first. The line returned is the
-        heaviest recent one; while time is ``frozen``, the heaviest since the last command.
+        Servers report over separate connections, so their events can arrive out of order. Events of
+        equal time keep the stream's order, in which causes come first. The line returned is the
+        most important recent one; while time is ``frozen``, the most important since the last
+        command.
         """
         heaviest = None
         for line in sorted(self._batch, key=lambda line: line.at):
@@ -218,7 +221,7 @@ class History:
 class Caption:
     """The headline above the cluster: the most important recent line.
 
-    A line stays long enough to be read, unless a heavier one arrives or time is frozen.
+    A line stays long enough to be read, unless a more important one arrives or time is frozen.
     """
 
     line: FeedLine | None = None
@@ -226,7 +229,7 @@ class Caption:
     _next: FeedLine | None = None
 
     def update(self, line: FeedLine | None, now: float, clock: ClockView) -> None:
-        """Offer a new line, and replace the caption if that is due. ``now`` is the host's time."""
+        """Offer a new line at the lab's monotonic time ``now``; replace the caption if due."""
         if line is not None and line.weight >= _weight(self._next):
             self._next = line
         if self._next is None:
@@ -260,7 +263,7 @@ def _round(what: Payload, view: ClusterView) -> Round | None:
 
 
 def _add(lines: deque[FeedLine], line: FeedLine) -> None:
-    """Append a line, or merge it into the line of its round."""
+    """Append a line, or merge it into a recent line for the same message to other receivers."""
     if line.round is not None:
         for back in range(1, min(LOOK_BACK, len(lines)) + 1):
             if (longer := lines[-back].with_receiver_of(line)) is not None:

@@ -211,4 +211,4 @@ LESSON_KEYS: tuple[Key, ...] = (
     Key("again", ("s",), "s", "again", "restart this step", 0),
     Key("answer", (), "a b …", "answer", "answer a question; or click on the answer", HELP_ONLY),
 )
-"""The footer omits the keys that the lesson panel shows itself."""
+"""The keys of a lesson. The footer omits those that the lesson panel shows itself."""

@@ -42,8 +42,10 @@ from raftviz.model.key_value import command_text
 from raftviz.model.view import ClusterView, Flight, RequestFlight
 
 BLINK, GLANCE, LOOK = 0.15, 0.35, 0.8
-"""Real seconds that an ended message stays visible: a heartbeat, a message in slow motion, and any
-other message."""
+"""Real seconds that a message stays visible after it is delivered or dropped.
+
+The three values are for a heartbeat, a message in slow motion, and any other message.
+"""
 SLOW = 0.2
 """The highest rate of time at which the user can follow single messages."""
 MAX_ENDED = 400
@@ -66,7 +68,7 @@ class LookKind(enum.Enum):
 
 @value
 class Look:
-    """How a message is drawn. ``face`` is the text on it, and ``label`` the text beside it."""
+    """How a message is drawn. ``face`` is the text on its badge, and ``label`` that beside it."""
 
     kind: LookKind
     face: str
@@ -75,7 +77,7 @@ class Look:
 
 
 def look_of(message: Message, view: ClusterView) -> Look:
-    """Return a message's look, given the view at the time it is sent."""
+    """Return how to draw a message; ``view`` is the cluster at the time it is sent."""
     match message:
         case RequestVote():
             return Look(LookKind.ASK, "?", "vote for me", message.term)
@@ -142,31 +144,31 @@ def _append_answer(message: AppendEntriesReply, view: ClusterView) -> Look:
 
 @value
 class Ended:
-    """A message that was delivered or ``dropped`` at time ``at`` on the host's clock."""
+    """A message that was delivered or ``dropped`` at the lab's monotonic time ``at``."""
 
     flight: Flight
     look: Look
     at: float
     dropped: DropReason | None
     share: float
-    """The fraction of its path that it had travelled."""
+    """The fraction of its path that the message had travelled."""
     afterglow: float
-    """How long it stays visible, in seconds of the host's clock."""
+    """How long the message stays visible, in seconds of the lab's monotonic clock."""
 
     def age(self, now: float) -> float:
-        """Return the fraction of the afterglow that has passed. It may exceed 1."""
+        """Return the fraction of the display time ``afterglow`` that has passed; may exceed 1."""
         return (now - self.at) / self.afterglow
 
 
 @dataclass(slots=True)
 class MessageLooks:
-    """The looks of messages in flight, and the ended messages that are still visible."""
+    """How to draw the messages in flight, and those just delivered or dropped."""
 
     looks: dict[int, Look] = field(default_factory=dict)
     ended: list[Ended] = field(default_factory=list)
 
     def apply(self, event: Event, view: ClusterView, now: float) -> None:
-        """Apply an event. Call this before ``view`` applies it. ``now`` is the host's time."""
+        """Apply an event at the lab's monotonic time ``now``, before ``view`` applies it."""
         match event.what:
             case MessageSent(message_id, message):
                 self.looks[message_id] = look_of(message, view)
@@ -185,12 +187,12 @@ class MessageLooks:
             self.ended.append(Ended(flight, look, now, reason, share, glow))
 
     def prune(self, now: float) -> None:
-        """Discard the ended messages that are no longer visible."""
+        """Discard the delivered or dropped messages that are no longer visible."""
         self.ended = [one for one in self.ended if one.age(now) < 1][-MAX_ENDED:]
 
 
 def afterglow(look: Look, rate: float) -> float:
-    """Return how many real seconds an ended message stays visible."""
+    """Return how many real seconds a message stays visible after it is delivered or dropped."""
     if look.kind in (LookKind.BEAT, LookKind.BEAT_ANSWER):
         return BLINK
     return GLANCE if 0 < rate <= SLOW else LOOK

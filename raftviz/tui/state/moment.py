@@ -54,14 +54,17 @@ class Moment:
     caption: Caption = field(default_factory=Caption)
     last_leader: ServerId | None = None
     committed: Committed = field(default_factory=Committed)
-    """Kept apart from the servers: a restart resets commitIndex, but a committed entry stays
-    committed (Leader Completeness)."""
+    """The entries known to be committed.
+
+    They are tracked apart from the servers, because a restart resets commitIndex but a committed
+    entry stays committed (Leader Completeness).
+    """
 
     @classmethod
     def after(cls, events: Sequence[Event]) -> Moment:
-        """Return the moment just after ``events``, which must start with a snapshot or a start.
+        """Return the moment just after ``events``, which must begin with a cluster's full state.
 
-        Only a message that ended with the last event is still drawn.
+        Of the messages already delivered or dropped, only that of the last event is still drawn.
         """
         moment = cls()
         moment.fold(events[:-1])
@@ -73,7 +76,8 @@ class Moment:
     def fold(self, events: Iterable[Event], now: float | None = None) -> str:
         """Apply events, and return the last warning among them.
 
-        ``now`` is the host's time at which they are shown. If None, each event's own time is used.
+        ``now`` is the lab's monotonic time at which the events are shown. If it is None, each
+        event's own ``monotonic_time`` is used.
         """
         warning = ""
         for event in events:

@@ -45,14 +45,14 @@ class PendingCut:
 
 @dataclass(slots=True)
 class ScreenState:
-    """The state of the screen. ``now`` is the current frame's time on the host's clock."""
+    """The state of the screen. ``now`` is the lab's monotonic time in the current frame."""
 
     live: Moment = field(default_factory=Moment)
     """The present."""
     initial_settings: LabStarted | None = None
     """The settings of the lab's first cluster, before any ``begin`` or lesson replaced it."""
     recorded_bytes: int = 0
-    """The size of the lab's recording, as of the last recall."""
+    """The size of the lab's recording when the screen last fetched past events from it."""
     past: Moment | None = None
     """The past moment that is shown instead of the present."""
     palette: Palette = field(default_factory=lambda: Palette.of(DARK))
@@ -207,7 +207,7 @@ class ScreenState:
 
     @property
     def shown_time(self) -> float:
-        """The host's time at the moment that is shown."""
+        """The lab's monotonic time at the moment that is shown."""
         return self.now if self.past is None else self.past.view.monotonic
 
     @property

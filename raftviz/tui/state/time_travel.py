@@ -31,15 +31,16 @@ _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 
 
 class _Chapter:
-    """A recalled chapter: a snapshot of the cluster's state as events, then the events after it.
+    """A chapter fetched from the recording: the cluster's full state as events, then later events.
 
-    All events of the snapshot share one sequence number. A large state takes thousands of them.
+    The events of that initial state (the "snapshot") all share one sequence number. A large state
+    takes thousands of them.
     """
 
     def __init__(self, events: tuple[Event, ...]) -> None:
         self.events = events
         self._snapshot: list[Event] = []
-        """The cached snapshot at the start of the last run-up, which nearby seeks reuse."""
+        """The cluster's state, as events, from which the last seek started; cached for reuse."""
 
     @cached_property
     def stops(self) -> list[int]:
@@ -108,7 +109,7 @@ class TimeTravel:
 
     @property
     def end(self) -> int:
-        """The last event of the cluster that is shown, or 0 if that is the current cluster."""
+        """The sequence number of the shown cluster's last event; 0 for the current cluster."""
         later = (one for one in (*self._lab_marks, *self.marks) if one.event > self.position)
         return min((one.event - 1 for one in later if one.kind is MarkKind.BEGINNING), default=0)
 

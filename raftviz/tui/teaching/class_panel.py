@@ -27,7 +27,7 @@ OPEN = Slide.CHOICES, Slide.VOTES
 
 
 class ClassPanel(LessonPanel):
-    """Moves between slides with the keys for steps, the only ones that a presenter remote has.
+    """Shows a lesson as slides, driven by next and back: the only keys of a presenter remote.
 
     An answer is recorded as the class's guess, and checked on the verdict slide.
     """
@@ -37,7 +37,7 @@ class ClassPanel(LessonPanel):
     _guess: int | None = None
 
     def on_resize(self, event: Resize) -> None:
-        """Set the choices apart where there is room for that."""
+        """Put a blank row between the question's choices if the panel is tall enough."""
         super().on_resize(event)
         self._answered.gap = self._prompt.quiz.gap = int(event.size.height >= ROOMY)
 

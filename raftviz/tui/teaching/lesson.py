@@ -36,7 +36,7 @@ class LessonPanel(Vertical):
 
     BORDER_TITLE = "lesson"
     MOVES = True
-    """A scene can become ready without an event."""
+    """Redraw as time passes, because a step's setup can finish without an event."""
     opens_at = 0
     """The step to open at, counted from 1. With 0, the saved progress decides."""
 
@@ -152,7 +152,11 @@ class LessonPanel(Vertical):
             self._fail(error)
 
     def next(self) -> None:
-        """Advance by one: scroll, skip the question, change step, finish, or change lesson."""
+        """Handle the "next" key.
+
+        Do the first that applies: scroll the text, skip the open question or task, go to the next
+        step, finish the lesson, or open the following lesson.
+        """
         run = self._run
         if self.has_more_text:
             self._text.scroll_relative(y=self._text.size.height - 1, animate=False, immediate=True)

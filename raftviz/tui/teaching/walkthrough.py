@@ -30,7 +30,7 @@ class WalkthroughPanel(Panel):
 
     BORDER_TITLE = "walkthrough"
     MOVES = True
-    """A line can finish without an event."""
+    """Redraw as time passes, because a script line can finish without an event."""
 
     poll = None
     """A walkthrough has no questions."""
@@ -52,7 +52,7 @@ class WalkthroughPanel(Panel):
 
     @property
     def position(self) -> tuple[str, int]:
-        """An empty lesson name, and the number of lines played."""
+        """The counterpart of ``LessonPanel.position``: no lesson name, and the lines played."""
         return "", self.opens_at if self._run is None else self._run.position
 
     def view_changed(self) -> None:

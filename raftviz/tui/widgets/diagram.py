@@ -33,7 +33,7 @@ HIGH = 24
 NEAR = 100
 """The number of messages considered on each side of the selected event."""
 MAX_DETAILS, RESERVED_EFFECTS = 14, 3
-"""The most lines of details, and how many of them effects may take away from causes."""
+"""The most lines that describe the selected event, and those reserved for events it caused."""
 TEXT = 12
 """The column at which the details' text starts."""
 
@@ -89,7 +89,7 @@ class Diagram(Panel):
             self.select(last)
 
     def clicked(self, at: Offset) -> None:
-        """Select what is drawn there, or next to it."""
+        """Select the event drawn at or next to the cell; if there is none, clear the selection."""
         near = (Offset(at.x + dx, at.y + dy) for dy in (0, -1, 1) for dx in (0, -1, 1, -2, 2))
         self.select(next((self._event_at[cell] for cell in near if cell in self._event_at), 0))
 

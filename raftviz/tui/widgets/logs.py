@@ -48,7 +48,7 @@ class Columns(NamedTuple):
     width: int
     """The width of a column, including the blank after it."""
     numbers: int
-    """The width reserved for numbers after the last column."""
+    """The cells reserved after the last column for commitIndex, matchIndex and nextIndex."""
 
     @property
     def places(self) -> list[tuple[int, int]]:
@@ -90,7 +90,7 @@ class LogsPanel(Panel):
     # --- Drawing -----------------------------------------------------------------------------
 
     def _rows_each(self, height: int) -> int:
-        """Return how many rows a server has: two where there is room for its marks."""
+        """Return the rows per server: 2 if a row of index markers fits below each log, else 1."""
         return 2 if height >= 2 * len(self.state.view.servers) + 1 else 1
 
     def draw(self, canvas: Canvas) -> None:
@@ -117,7 +117,7 @@ class LogsPanel(Panel):
     def _columns(self, width: int, height: int) -> Columns:
         """Choose the visible entries and their width.
 
-        If each server has only one row, its marks are shown as numbers and need space too.
+        If each server has only one row, its commitIndex, matchIndex and nextIndex need space too.
         """
         differing = self._longest + 1 - first_conflict(list(self.state.view.servers.values()))
         behind = (NUMBERS, FEW_NUMBERS)[width < SPACIOUS :]
@@ -179,7 +179,7 @@ class LogsPanel(Panel):
             canvas.text(x + width - 1, y, OPEN, palette.open_term(entry.term))
 
     def _draw_marks(self, canvas: Canvas, y: int, server: ServerView, columns: Columns) -> None:
-        """Draw the marks below the entries that they refer to."""
+        """Mark commitIndex, lastApplied, matchIndex and nextIndex below a server's log."""
         for index, x in columns.places:
             marks = self._marks_at(server, index)
             x += 1
@@ -252,10 +252,10 @@ def _command(entry: Entry) -> str:
 
 
 def _fit(rooms: Sequence[int], longest: int, differing: int) -> tuple[int, int]:
-    """Choose an available width from ``rooms``, and a column width for it.
+    """Return (a width from ``rooms``, a column width) for the log entries, both in cells.
 
-    The preferences are: all entries with commands, the conflicting entries with commands, and the
-    conflicting entries as terms only.
+    In order of preference, the result fits all ``longest`` entries with their commands, the
+    ``differing`` entries with their commands, or the ``differing`` entries as terms only.
     """
     for wanted, narrowest in (
         (longest, NARROWEST),

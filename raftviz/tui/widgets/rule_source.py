@@ -24,10 +24,10 @@ class RuleText:
     about: str
 
     def with_values(self, values: Iterable[RuleValue]) -> str | None:
-        """Return a one-line body with the input values substituted for their names.
+        """Return the rule's one-line source with the input values substituted for their names.
 
-        Return an empty string if nothing was substituted. Return None if the body has several
-        lines, there are no values, or a value contains a blank.
+        Return an empty string if nothing was substituted. Return None if the source has several
+        lines, there are no values, or a value contains a space.
         """
         known = {value.name: value.value for value in values}
         if len(self.lines) != 1 or not known or any(" " in value for value in known.values()):

@@ -38,7 +38,7 @@ class Timeline(Panel):
         self._travel = travel
 
     def _range(self) -> tuple[int, int]:
-        """Return the first and the last event of the row."""
+        """Return the sequence numbers of the first and the last event that the timeline spans."""
         marks = self._travel.marks
         return marks[0].event if marks else 0, max(self.state.live.view.sequence, 1)
 
