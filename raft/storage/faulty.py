@@ -29,7 +29,10 @@ from raft.storage.disk import RealDisk, write_all
 
 @dataclass(frozen=True, slots=True)
 class _Write:
-    """A write of ``length`` bytes at ``offset``. ``before`` is shorter if the file grew."""
+    """The undo record of a write of ``length`` bytes at ``offset``.
+
+    ``before`` holds the overwritten bytes. It is shorter than ``length`` if the file grew.
+    """
 
     offset: int
     length: int
@@ -43,7 +46,7 @@ class _Write:
 
 @dataclass(slots=True)
 class _File:
-    """A file with writes that are not durable. ``handle`` is a duplicate that this module owns."""
+    """A file with unsynced writes. ``handle`` is a duplicated descriptor that this module owns."""
 
     handle: int
     durable_size: int
@@ -67,7 +70,7 @@ class _DirectoryChange:
     directory: Path
     undo: Callable[[], None]
     replaced: int = -1
-    """A handle of the file that the change unlinked, or -1."""
+    """An open descriptor of the file that the change unlinked, or -1 if it unlinked none."""
 
 
 def needs_room(before: bytes, length: int) -> bool:

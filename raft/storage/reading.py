@@ -48,7 +48,7 @@ LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, SET_ASIDE = "log-", "snapshot-", "vote", "da
 _OLD_LOG = "raft.wal"
 
 MAX_SMALL_FILE_BYTES = 1024 * 1024
-"""The limit for ``vote``, ``disks`` and ``founders``. Log and snapshot must fit into memory."""
+"""The size limit of the files ``vote``, ``disks`` and ``founders``; other files have none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -162,7 +162,7 @@ def _age(state: HardState) -> tuple[int, bool, bool]:
 
 
 class DamageFound(Exception):  # noqa: N818 (not the reader's error)
-    """Aborts reading at the first ``damage``."""
+    """Raised to stop reading a data directory at the first ``damage``."""
 
     def __init__(self, damage: Damage) -> None:
         super().__init__(str(damage))
@@ -262,8 +262,9 @@ def _read_segments(reading: Reading, segments: list[Segment], reader: type[Reade
 def _check_end(reading: Reading, last: Segment) -> None:
     """Check that nothing is missing at the end of the log. Raises DamagedError.
 
-    Segments are preallocated, so a short file is truncated. Also, the log had the term and vote of
-    the vote file's older slot before the newer slot was written, so it must not be behind that.
+    Segments are preallocated, so a short file has been truncated. The log must also be at least as
+    new as the vote file's older slot, whose term and vote reached the log before the newer slot was
+    written.
     """
     if len(last.data) < last.header.size:
         raise DamagedError(

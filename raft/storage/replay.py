@@ -17,7 +17,7 @@ from raft.storage.formats.log_file import Batch, DamagedError, SnapshotMark
 
 @dataclass(slots=True)
 class Piece:
-    """Entries ``first`` to ``last`` of the log, in a batch whose first entry is ``origin``."""
+    """The log entries ``first`` to ``last``, stored in a batch that starts at index ``origin``."""
 
     first: int
     last: int
@@ -31,14 +31,14 @@ class Replay:
     """The state of a log after the batches that were applied so far."""
 
     def __init__(self, last_index: int = 0) -> None:
-        """Begin after ``last_index``; the entries up to there are not known."""
+        """Start a replay after entry ``last_index``. The entries up to that index are unknown."""
         self.hard_state: HardState | None = None
         self.snapshot: SnapshotMark | None = None
         self.last_index = last_index
         self.unknown = last_index
         """The entries up to this index were in segments that no longer exist."""
         self.lowest = last_index + 1
-        """The lowest index that a batch of the latest segment touched."""
+        """The lowest log index that any batch of the current segment wrote or truncated."""
         self._segment = 0
         self._data = b""
         self._pieces: list[Piece] = []
@@ -49,7 +49,7 @@ class Replay:
         return Index(self.snapshot.index + 1 if self.snapshot else 1)
 
     def begin_segment(self, sequence: int, data: bytes) -> None:
-        """Switch to the segment that contains the following batches."""
+        """Start on segment number ``sequence``, with content ``data``; its batches come next."""
         self._segment, self._data = sequence, data
         self.lowest = self.last_index + 1
 
@@ -94,7 +94,7 @@ class Replay:
     # --- The result ------------------------------------------------------------------------------
 
     def pieces(self) -> Iterator[tuple[int, Piece]]:
-        """Yield the pieces after the snapshot, each with the index of its first valid entry."""
+        """Yield (first live index, run of entries) for each run that extends past the snapshot."""
         first_index = self.first_index
         for piece in self._pieces:
             if piece.last >= first_index:

@@ -116,10 +116,10 @@ class Wal:
         self._last_index = Index(0)
         self._header = Header(cluster, server, sequence=0, salt=0)
         self._replaced: list[int] = []
-        """Segments that a snapshot covers and that await removal, oldest first."""
+        """The numbers of the obsolete segments that await removal, oldest first."""
         self._segments: list[int] = []
         self._starts: list[tuple[int, int]] = []
-        """Each segment that has entries, with the index of its first one."""
+        """The number of each segment that has entries, paired with the index of its first entry."""
         self._seed = self._chain = self._end = self._room = 0
         self._slot = Slot(cluster, server, 0, HardState(), 0)
         self._lock = self._file = self._vote = self._known = -1
@@ -176,7 +176,11 @@ class Wal:
             )
 
     def _begin_to_recover(self, reading: Reading, certain: HardState | None) -> HardState:
-        """Return the hard state with which recovery begins. Raises StorageDamaged if it cannot."""
+        """Return the hard state with which the server starts to recover its damaged log.
+
+        ``certain`` is the stored hard state, or None if it may be lost. Raises StorageDamaged if
+        the other servers cannot elect a leader without this one.
+        """
         damage = reading.damage or next(iter(reading.remarks()))
         if not self._others_form_majority(reading):
             raise StorageDamaged(
@@ -244,7 +248,7 @@ class Wal:
         self._remove_obsolete()
 
     def _set_evidence_aside(self, newest: Header) -> None:
-        """Rename the damaged files, and those that depend on them."""
+        """After damage, rename older segments and unused snapshots, to keep for inspection."""
         if not newest.after_damage:
             return
         names = self._disk.names(self.path)
@@ -264,7 +268,10 @@ class Wal:
         return [f"{SNAPSHOT_NAME}{number}" for number in others]
 
     def _remove_obsolete(self) -> None:
-        """Remove obsolete files. This comes last: until now, a crash could have made them live."""
+        """Remove the segments and snapshots that the log no longer uses.
+
+        Call this last during ``load``: after a crash at an earlier step, they may still be needed.
+        """
         names = self._disk.names(self.path)
         rest = [n for n in numbers(names, LOG_NAME) if n not in self._segments]
         obsolete = [f"{LOG_NAME}{number}" for number in rest] + self._other_snapshots(names)
@@ -413,7 +420,7 @@ class Wal:
     def _record_save(
         self, hard_state: HardState | None, first_index: int, count: int, mark: SnapshotMark | None
     ) -> None:
-        """Update the in-memory description of the log after a save."""
+        """Update the cached hard state, last index and segment start indexes after a save."""
         if hard_state is not None:
             if self._hard_state.recovering and not hard_state.recovering:
                 _log.info("%s: the log is recovered; this server votes again", self.path)
@@ -433,7 +440,7 @@ class Wal:
             self._starts.append((segment, first_index))
 
     def _compact(self, mark: SnapshotMark) -> None:
-        """Remove the previous snapshot, and queue the segments that ``mark`` covers for removal."""
+        """Remove older snapshots, and queue for removal the segments that the new one covers."""
         self._mark = mark
         self._remove_own(self._other_snapshots(self._disk.names(self.path)))
         holding = [segment for segment, first in self._starts if first <= mark.index + 1]
@@ -443,7 +450,7 @@ class Wal:
         self._starts = [start for start in self._starts if start[0] >= needed]
 
     def _remove_some_replaced(self) -> None:
-        """Remove the oldest obsolete segments. The rest are harmless, as they are after a crash."""
+        """Remove the oldest obsolete segments, up to REMOVED_BYTES. The others can safely wait."""
         count = max(REMOVED_BYTES // self._segment_bytes, 1)
         self._remove(f"{LOG_NAME}{segment}" for segment in self._replaced[:count])
         del self._replaced[:count]

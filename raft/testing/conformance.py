@@ -70,7 +70,7 @@ _MEMBERS = Configuration(
 def _snapshot(
     index: int, term: int, data: bytes = b"state", members: Configuration | None = None
 ) -> Snapshot:
-    """Return a snapshot. ``members``, if given, is the configuration entry at ``index``."""
+    """Build a test snapshot. ``members``, if given, is its configuration, set at ``index``."""
     if members is None:
         return Snapshot(Index(index), Term(term), Configuration((ServerId(1),)), data)
     return Snapshot(Index(index), Term(term), members, data, Index(index))
@@ -173,7 +173,7 @@ class LogStoreConformance:
         self._expect_stored(rule, _vote(2, 1), [_entry(1), _entry(1, b"y")])
 
     def test_entries_replace_all_that_was_there(self) -> None:
-        """All stored entries from ``first_index`` on are replaced, even by fewer entries."""
+        """A save replaces all stored entries from ``first_index`` on, even with fewer entries."""
         old = _entry(2, b"old")
         store = self._begin(_entry(1), old, old, old)
         store.save(None, Index(2), [_entry(3, b"new")])
@@ -366,7 +366,10 @@ class StateMachineConformance:
     def _play(
         self, machine: StateMachine, first: int = 0, then: Callable[[], object] | None = None
     ) -> list[bytes]:
-        """Apply the history from command ``first`` on. Return its results, then the queries'."""
+        """Apply the test's commands from position ``first`` on, calling ``then`` after each.
+
+        Return the results of the commands, followed by the results of all ``queries``.
+        """
         answers = []
         for position, command in enumerate(self._history[first:], first):
             answers.append(machine.apply(2 * position + 1, command))
@@ -454,7 +457,7 @@ class StateMachineConformance:
         self._expect_restored(self.create(), snapshot, 1, rule)
 
     def _after(self, count: int) -> StateMachine:
-        """Return a machine to which the first ``count`` commands of the history were applied."""
+        """Return a new state machine that has applied the test's first ``count`` commands."""
         machine = self.create()
         for position, command in enumerate(self._history[:count]):
             machine.apply(2 * position + 1, command)
@@ -463,9 +466,10 @@ class StateMachineConformance:
     def _expect_restored(
         self, machine: StateMachine, snapshot: bytes, count: int, rule: str
     ) -> None:
-        """Check that ``machine`` continues correctly from a snapshot after ``count`` commands.
+        """Restore ``snapshot``, taken after ``count`` commands, and check that ``machine`` resumes.
 
-        It is also queried right after the restore, because later commands could mask an error.
+        The machine is also queried right after the restore, because later commands could mask an
+        error. ``rule`` is the requirement that a failure names.
         """
         machine.restore(snapshot)
         seen, wanted = (

@@ -33,7 +33,7 @@ SECTOR = 512
 
 
 class PowerCut(Exception):  # noqa: N818 - not an error of the store
-    """The power is off because :attr:`SimulatedDisk.calls_left` ran out. Every call fails."""
+    """A simulated power failure: :attr:`SimulatedDisk.calls_left` reached 0, so all calls fail."""
 
 
 class Fate(enum.Enum):
@@ -46,11 +46,11 @@ class Fate(enum.Enum):
     KEPT = enum.auto()
     LOST = enum.auto()
     CUT = enum.auto()
-    """A prefix of random length is written."""
+    """Only a prefix of the data, of random length, reaches the disk."""
     GARBLED = enum.auto()
-    """Random bytes are written."""
+    """Random bytes reach the disk in place of the data."""
     ZEROED = enum.auto()
-    """Zeros are written."""
+    """Zeros reach the disk in place of the data."""
 
 
 @dataclass(eq=False, slots=True)
@@ -233,25 +233,28 @@ class SimulatedDisk:
                 self._pending.append(piece)
 
     def salt(self) -> int:
-        """Return 64 bits derived from the seed."""
+        """Return 64 pseudorandom bits, determined by the disk's seed."""
         return self._random.getrandbits(64)
 
     # --- Fault injection and inspection ------------------------------------------------------
 
     def kill(self) -> None:
-        """End the process that used the disk. Its writes stay in the cache, synced or not."""
+        """Simulate a process crash. Its writes stay in the page cache, synced or not."""
         self._open.clear()
         self._locks.clear()
         self.calls_left = None
 
     def crash(self, fates: Sequence[Fate] | None = None) -> None:
-        """Cut the power. ``fates`` has one fate per unsynced piece; by default they are random."""
+        """Simulate a power cut, which keeps, loses or corrupts each unsynced change.
+
+        ``fates`` has one ``Fate`` for each of the ``pieces`` changes. By default they are random.
+        """
         self.replace_all(self.survivors(self._draw_fates() if fates is None else fates))
         self.read_only = False
 
     @property
     def pieces(self) -> int:
-        """The number of unsynced pieces (see ``Fate``)."""
+        """The number of unsynced sector writes and directory changes; each gets a ``Fate``."""
         return len(self._pending)
 
     def survivors(self, fates: Sequence[Fate]) -> dict[Path, bytes]:
@@ -394,7 +397,7 @@ class SimulatedDisk:
                 return random.choices(fates, k=pieces)
 
     def _after(self, fate: Fate, data: bytes) -> bytes:
-        """Return what a power cut leaves of the data of a sector."""
+        """Return the bytes that reach the disk when a power cut interrupts a write of ``data``."""
         match fate:
             case Fate.KEPT:
                 return data

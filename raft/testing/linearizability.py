@@ -65,7 +65,10 @@ def check_history(operations: Iterable[RegisterOperation]) -> None:
 
 
 def check_witness(history: Sequence[RegisterOperation]) -> None:
-    """Check that the log order explains the results. Raises NotLinearizable."""
+    """Check that the order of the operations in the Raft log is a valid linearization.
+
+    Raises NotLinearizable.
+    """
     answered = [operation for operation in history if operation.returned < math.inf]
     ordered = sorted(answered, key=lambda o: (o.position, not o.is_write, o.invoked))
     # Real-time order: no operation may have returned before an earlier one was invoked.
@@ -129,7 +132,7 @@ def check_register(history: Sequence[RegisterOperation], steps: int = STEPS) -> 
 
 
 class _Calls:
-    """The operations that are not yet linearized, sorted by invocation time."""
+    """The state of the linearization search: the operations not yet placed, by invocation time."""
 
     def __init__(self, history: Sequence[RegisterOperation]) -> None:
         self._operations = sorted(history, key=lambda o: o.invoked)
@@ -148,15 +151,18 @@ class _Calls:
 
     @property
     def first(self) -> int:
-        """The earliest remaining operation, or -1."""
+        """The position of the earliest invoked operation that is not yet linearized, or -1."""
         return self._next[self._begin]
 
     def following(self, op: int) -> int:
-        """Return the next remaining operation, or -1."""
+        """Return the operation invoked next after ``op`` that is not yet linearized, or -1."""
         return self._next[op]
 
     def may_be_next(self, op: int) -> bool:
-        """Return whether no remaining operation returned before this one was invoked."""
+        """Return whether real-time order allows ``op`` to be linearized next.
+
+        It does unless another remaining operation returned before ``op`` was invoked.
+        """
         return self._operations[op].invoked <= self._earliest_answer()
 
     def _earliest_answer(self) -> float:
@@ -168,7 +174,7 @@ class _Calls:
         return math.inf
 
     def effect(self, op: int, value: bytes) -> bytes | None:
-        """Return the register's value after this operation, or None if it cannot come next."""
+        """Return the register's value after ``op``; None if ``op`` read anything but ``value``."""
         operation = self._operations[op]
         if operation.is_write:
             return operation.value
@@ -184,7 +190,7 @@ class _Calls:
         self.answers_left -= self._operations[op].returned < math.inf
 
     def put_back(self, op: int) -> None:
-        """Undo the last ``take``."""
+        """Undo the last ``take``, removing ``op`` from the end of the linearization."""
         before, after = self._previous[op], self._next[op]
         self._next[before] = op
         if after >= 0:

@@ -48,7 +48,7 @@ from raft.deprecated.network import AlsoTheSetOfCuts
 from raft.testing.safety import Disk, NoProgress, Safety, Strict
 
 SETTLE_LIMIT = 10_000
-"""Messages that one :meth:`Network.each` delivers before it gives up."""
+"""The most messages that one :meth:`Network.each` call delivers before it raises NoProgress."""
 
 
 class ImpossibleRequest(Exception):  # noqa: N818 - a released name
@@ -65,7 +65,7 @@ class Packet:
 
 @dataclass(frozen=True, slots=True)
 class Happening:
-    """One item of the trace: a server's event, sent message, or read that became answerable."""
+    """One item of a network's trace: a core event, a sent message, or a read that is ready."""
 
     server: ServerId
     what: CoreEvent | Message | ReadState
@@ -208,9 +208,10 @@ class Network:
         self._process(server)
 
     def save(self, server: int, reported: Random | None = None) -> None:
-        """Complete all pending saves of a server in ``slow``.
+        """Complete all pending disk writes of a server whose disk is slow (see ``slow``).
 
-        With ``reported``, write them all first, then notify the core in an order drawn from it.
+        With ``reported``, perform all writes first, then report their completion to the core in an
+        order that this generator shuffles.
         """
         core = self.core(server)
         unsaved = self._work[core.config.server].unsaved
@@ -228,7 +229,7 @@ class Network:
             self._collect(core)
 
     def report_last(self, server: int) -> None:
-        """Write all pending saves of a server in ``slow``, but notify the core of only the last.
+        """Perform all pending writes of a slow disk, but report only the last one to the core.
 
         :meth:`save` delivers the remaining notifications.
         """
@@ -322,14 +323,14 @@ class Network:
         self._process(core.config.server)
 
     def read(self, server: int) -> int | None:
-        """Start a ReadIndex read. Return its context, or None if the server knows no leader."""
+        """Start a ReadIndex read. Return its ID, or None if the server knows no leader."""
         context = self._begin_read()
         accepted = self.core(server).read_index(context)
         self._process(ServerId(server))
         return context if accepted else None
 
     def lease_read(self, server: int) -> int | None:
-        """Start a lease read. Return its context, or None if the server holds no lease."""
+        """Start a lease read. Return its ID, or None if the server holds no lease."""
         context = self._begin_read()
         index = self.core(server).lease_read(self.now)
         if index is None:
@@ -439,7 +440,7 @@ class Network:
         raise NoProgress(f"message storm: the network is not quiet after {SETTLE_LIMIT} messages")
 
     def settle(self, wanted: Callable[[Message], bool] = lambda _: True) -> None:
-        """Run :meth:`each` to completion."""
+        """Deliver ``wanted`` messages, including those that they trigger, until none is left."""
         for _ in self.each(wanted):
             pass
 
@@ -486,7 +487,7 @@ class Network:
         self._answer_reads(core)
 
     def _finish(self, core: Core, ready: Ready) -> None:
-        """Perform the steps that follow the save of a Ready, in the required order."""
+        """Send the messages that waited for a Ready's save, then apply entries and answer reads."""
         server = core.config.server
         self._send(core, ready.messages_after_persist)
         if ready.restore:

@@ -126,10 +126,11 @@ class Disk:
         self.hard_state, self.snapshot, self.log = HardState(), None, Log()
 
     def holds(self, index: Index, entry: Entry) -> bool:
-        """Return whether ``entry`` is stored at ``index``, or covered by the snapshot.
+        """Return whether this disk counts as a replica of ``entry`` at ``index``.
 
-        Lost entries still count until the server has recovered, because it does not vote until
-        then. Entries stored in the meantime do not count if it has also lost its votes.
+        An entry that the snapshot covers counts. So does an entry lost to damage, until the server
+        has recovered, because the server does not vote until then. If the whole disk was wiped,
+        entries stored since do not count until the server has recovered.
         """
         return any(
             index <= log.prev_index or (index <= log.last_index and log.entry(index) == entry)
@@ -137,7 +138,7 @@ class Disk:
         )
 
     def has_held(self, index: Index, term: Term) -> bool:
-        """Return whether an entry of ``term`` is stored at ``index``, or was before a loss."""
+        """Return whether the log has an entry of ``term`` at ``index``, or did before damage."""
         return any(
             index <= log.prev_index or log.term_at(index) == term for log in (self.log, *self._lost)
         )
@@ -255,9 +256,9 @@ class Safety:
             self._event(core, event, disks)
 
     def said(self, core: Core, message: Message, disk: Disk) -> None:
-        """Check an outgoing message.
+        """Check a message that a server sends, and record any vote in it.
 
-        A vote counts from the moment that it is sent. One lost in a crash before that is void.
+        A vote counts only once it is sent: one that a crash discards before that is ignored.
         """
         match message:
             case RequestVote(src=server, term=term):
@@ -319,7 +320,7 @@ class Safety:
         self._read_floor[context] = Index(len(self._committed.entries))
 
     def read_answered(self, server: ServerId, read: ReadState, last_applied: Index) -> None:
-        """Check the index from which a read is answered (§8)."""
+        """Check that a read sees every entry that was committed before the read began (§8)."""
         self.reads_answered += 1
         floor = self._read_floor[read.context]
         if read.index < floor:
@@ -492,7 +493,7 @@ class Strict(Safety):
             )
 
     def said(self, core: Core, message: Message, disk: Disk) -> None:
-        """Check a message's sender and term, and that the state it reports is durable."""
+        """Check an outgoing message's sender and term, and that the state it reports is durable."""
         latest = core.term + isinstance(message, RequestPreVote)
         if message.term > latest or message.src != core.config.server:
             raise SafetyViolation(f"S{core.config.server} of term {core.term} sends {message}")

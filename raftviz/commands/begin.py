@@ -70,7 +70,7 @@ class Fork:
 
     @property
     def change(self) -> str:
-        """The change in the syntax of the command, or an empty string if there is none."""
+        """How the fork alters the past, such as ``without kill leader``; empty if it does not."""
         if self.without:
             return f"without {self.without}"
         if self.added is not None:

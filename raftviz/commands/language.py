@@ -1,4 +1,4 @@
-"""The command language shared by keys, the mouse, the ``:`` line, lessons and scripts.
+"""The command language shared by keys, the mouse, the ``:`` prompt, lessons and scripts.
 
 Each family of commands has its own module. This module joins them in ``TABLE``, from which it
 derives parsing, completion and help.
@@ -169,7 +169,7 @@ TABLE: tuple[CommandSpec[Command], ...] = (
 """All commands, family by family."""
 
 SYNTAX_WIDTH = 34
-"""In the list of commands, a longer syntax gets a line of its own."""
+"""The width of the syntax column in the help. A longer syntax gets a line of its own."""
 DEFAULT_SERVERS = tuple(map(ServerId, range(1, 6)))
 
 # --- Parsing ---------------------------------------------------------------------------------
@@ -380,7 +380,7 @@ def _help_on_scope(scope: Scope) -> str:
 
 
 def markdown() -> str:
-    """Return the whole table as Markdown."""
+    """Return the reference of all commands as Markdown."""
     parts = []
     for scope in Scope:
         rows = [

@@ -54,7 +54,7 @@ class Load:
 
 @value
 class LoadOff:
-    """``load off``."""
+    """``load off``: stop the client workload."""
 
     def __str__(self) -> str:
         return "load off"
@@ -73,7 +73,7 @@ _LOAD_MORE = "put, get or delete with a percentage (put 90%), keys, sessions or 
 
 
 def _read_load(text: str) -> Load | None:
-    """Return the load of ``200/s`` or of ``8`` (clients), None for other text."""
+    """Parse a rate (``200/s``) or a number of clients (``8``). Return None if invalid."""
     if (rate := read_quantity(text, PER_SECOND)) is not None:
         return Load(rate=float(rate)) if _MIN_LOAD <= float(rate) <= MAX_LOAD else None
     clients = read_count(text, MAX_CLIENTS)

@@ -31,7 +31,7 @@ class Add:
 
 @value
 class OnMember:
-    """A command that consists of its name and one server (several for ``promote``)."""
+    """Base class of commands whose argument is one server (several for ``promote``)."""
 
     server: Servers
 

@@ -23,7 +23,7 @@ Messages = Numbered | Links
 
 @value
 class OnMessages:
-    """A command that consists of its name and messages."""
+    """Base class of commands whose only argument selects messages."""
 
     messages: Messages
 

@@ -9,13 +9,13 @@ from raftviz.commands.syntax.reader import Reader, format_duration
 from raftviz.commands.syntax.spec import CommandSpec, Scope, Takes
 
 WAIT_SECONDS = 30.0
-"""How long ``wait CONDITION`` waits if it has no ``within``."""
+"""The default timeout of ``wait CONDITION`` in simulated seconds, which ``within`` overrides."""
 _LIKE_DURATION = re.compile(r"[0-9.][0-9.,'\u2019_\s]*+[^\W\d]*+\s*+(#|$)")
 
 
 @value
 class Wait:
-    """``wait 2s``, in simulated time."""
+    """``wait 2s``: pause the script for that much simulated time."""
 
     seconds: float
 
@@ -25,7 +25,7 @@ class Wait:
 
 @value
 class Until:
-    """``wait until 1.5s``, in simulated time.
+    """``wait until 1.5s``: pause the script until the simulated clock reaches that time.
 
     The script continues at that time, even if the preceding command is still running.
     """

@@ -8,7 +8,7 @@ from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_serve
 
 @value
 class Kill(OnServers):
-    """``kill 2`` · ``kill leader``: SIGKILL."""
+    """``kill 2`` · ``kill leader``: crash a server, as with SIGKILL."""
 
 
 @value
@@ -18,12 +18,12 @@ class Restart(OnServers):
 
 @value
 class Pause(OnServers):
-    """``pause leader``: SIGSTOP."""
+    """``pause leader``: suspend a server, as with SIGSTOP."""
 
 
 @value
 class Resume(OnServers):
-    """``resume 2``: SIGCONT."""
+    """``resume 2``: continue a paused server, as with SIGCONT."""
 
 
 @value
@@ -33,7 +33,7 @@ class Timeout(OnServers):
 
 @value
 class Stop(OnServers):
-    """``stop leader``: SIGTERM. A leader first transfers its leadership."""
+    """``stop leader``: shut a server down (SIGTERM). A leader first transfers its leadership."""
 
 
 ServerCommand = Kill | Stop | Restart | Pause | Resume | Timeout

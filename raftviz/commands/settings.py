@@ -43,7 +43,7 @@ class ValueSyntax:
     parse: Callable[[str], object]
     """Parses the argument of a flag. Returns None if it is invalid."""
     read: Callable[[Reader], object]
-    """Reads the value from a command."""
+    """Consumes the setting's value from the text of a command such as ``begin``."""
     format: Callable[[Any], str] = str
 
 
@@ -52,13 +52,13 @@ class Setting:
     """One setting of a lab."""
 
     name: str
-    """The field of ``LabOptions``."""
+    """The name of the ``LabOptions`` field that holds the setting."""
     flag: str
-    """The command-line flag without its dashes, which is also the parameter in a link."""
+    """The command-line flag without its dashes; also the parameter's name in a web page's URL."""
     keyword: str | None
-    """The word in ``begin``, or None if ``begin`` cannot change the setting."""
+    """The setting's keyword in the ``begin`` command, or None if ``begin`` cannot change it."""
     syntax: ValueSyntax | None
-    """None for a switch, which takes no value."""
+    """How the value is parsed and formatted. None for an on/off switch, which takes no value."""
     help: str
     default_help: str = ""
     """The default as ``--help`` shows it, if that is not simply the default of ``LabOptions``."""
@@ -73,7 +73,10 @@ class Setting:
         return (value,) if self.repeatable else value
 
     def arguments(self, value: Any) -> list[str]:
-        """Return the argument of each flag that sets ``value``. A switch's argument is empty."""
+        """Format ``value`` as command-line arguments, one for each use of the setting's flag.
+
+        A switch gives one empty string if it is on, and nothing if it is off.
+        """
         if self.syntax is None:
             return [""] if value else []
         return [self.syntax.format(one) for one in (value if self.repeatable else [value])]

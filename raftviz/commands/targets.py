@@ -84,7 +84,7 @@ def servers_named(command: Command) -> Iterator[ServerId]:
 
 
 def names(servers: Iterable[ServerId]) -> str:
-    """Return ``S1, S2 and S3``."""
+    """Format servers as an English list, such as ``S1, S2 and S3``."""
     *others, last = map(end_text, servers)
     return f"{', '.join(others)} and {last}" if others else last
 

@@ -17,7 +17,7 @@ from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Takes,
 
 MAX_STEPS = 1000
 RUN_SECONDS = 30.0
-"""The time limit of ``run until`` if it has no ``within``."""
+"""The default timeout of ``run until`` in simulated seconds, which ``within`` overrides."""
 _DIGIT = re.compile("[0-9]")
 
 
@@ -58,7 +58,7 @@ class Thaw(OneWord):
 
 
 class Due(enum.Enum):
-    """Where a step ends: at the next message or timer, message only, timer only, or event.
+    """What the ``step`` command advances to: the next message, timer, either of them, or event.
 
     An event here is a notable one, such as a vote or a commit (``raftviz.model.text.events``), and
     may be many messages away.

@@ -1,4 +1,4 @@
-"""The commands that the viewer executes itself, such as select, find, lesson, help and quit."""
+"""Commands that the user interface executes without the lab: select, find, lesson, help, quit."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class Select(OnServers):
 
 @value
 class Help:
-    """``help`` · ``help cut``."""
+    """``help`` · ``help cut``: list the commands, or explain one topic."""
 
     topic: str
 
@@ -31,10 +31,10 @@ class Quit(OneWord):
 
 @value
 class Learn:
-    """``lesson`` · ``lesson elections`` · ``lesson off``."""
+    """``lesson`` · ``lesson elections`` · ``lesson off``: choose, start or leave a lesson."""
 
     name: str
-    """If empty, the user chooses from the list of lessons."""
+    """The lesson to start. If empty, the user chooses from the list of lessons."""
 
     def __str__(self) -> str:
         return f"lesson {self.name}".strip()
@@ -66,14 +66,17 @@ class Compare(OneWord):
 
 @value
 class Share:
-    """``share`` · ``share 192.168.1.20`` · ``share 192.168.1.20 page site`` · ``share off``."""
+    """``share`` · ``share 192.168.1.20`` · ``share 192.168.1.20 page site`` · ``share off``.
+
+    Starts or stops serving the screen to web browsers.
+    """
 
     address: str
-    """If empty, the address already in use, or else the loopback address."""
+    """The address to listen on. If empty, the one already in use, or else the loopback address."""
     page: bytes = b""
-    """The folder written by ``raftviz page``, with which guests explore on their own; or empty."""
+    """A folder built by ``raftviz page``, served so that guests explore on their own; or empty."""
     tls: bytes | None = None
-    """A PEM file with a certificate and key. Empty generates one; None disables TLS."""
+    """The path of a PEM certificate and key. Empty generates a certificate; None disables TLS."""
 
     def __str__(self) -> str:
         page = f"page {quote(self.page)}" if self.page else ""

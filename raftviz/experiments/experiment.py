@@ -38,7 +38,10 @@ Points = list[tuple[float, float]]
 
 @dataclass(frozen=True, slots=True)
 class Series:
-    """The trials that share the same commands: one line of the chart, or one point if it has x."""
+    """The trials that run the same commands.
+
+    A series is one curve of the chart or, if the experiment varies ``x``, one point on a curve.
+    """
 
     line: str
     x: float | None
@@ -47,25 +50,25 @@ class Series:
     scene: tuple[str, ...]
     action: str
     until: str
-    """The condition that ends a trial. If empty, the trial ends with the action."""
+    """The CEL condition that ends a trial. If empty, the trial ends right after ``action``."""
     counts: str
-    """The condition to count at the end of a trial. If empty, the duration is measured."""
+    """A CEL condition tested at the end of each trial. If empty, trials measure time instead."""
     pause: float
-    """The action follows the scene after a random pause of up to this many seconds."""
+    """The longest random wait, in seconds, between the setup commands and ``action``."""
     limit: float
     """Seconds after which a trial times out."""
     expected: float | None = None
-    """The value of the line's formula at ``x``."""
+    """The result that the experiment's formula predicts at ``x``, or None without a formula."""
 
     @property
     def name(self) -> str:
-        """The name of the line, followed by ``x`` if there is one."""
+        """The name of the series' curve in the chart, followed by ``x`` if there is one."""
         return self.line if self.x is None else f"{self.line}, {number_text(self.x)}"
 
     def script(self, trial: int) -> tuple[str, str, str]:
-        """Return a trial's script through its action, its ``wait`` command and its ``expect``.
+        """Return a trial's commands: its setup and action, its ``wait`` and its ``expect``.
 
-        The trial's number is the seed.
+        The last two are empty if the series has no such condition. ``trial`` is used as the seed.
         """
         pause = random.Random(f"{self.name} {trial}").uniform(0, self.pause)  # noqa: S311
         wait = [f"wait {format_duration(round(pause, 9))}"] if self.pause else []
@@ -88,7 +91,7 @@ class Experiment:
     trials: int
     series: tuple[Series, ...]
     against: str = ""
-    """The label of ``{x}``. If empty, the chart shows the cumulative distribution of the times."""
+    """The label of the x axis. If empty, the chart is the cumulative distribution of the times."""
     reference: dict[str, Points] = field(default_factory=dict)
     """Published or calculated curves to compare with, by line name."""
     assumed: str = ""
@@ -100,7 +103,7 @@ class Experiment:
         return bool(self.series[0].counts)
 
     def only_line(self, number: int) -> Experiment:
-        """Return the experiment reduced to one line, counted from 1. Raises LessonError."""
+        """Return the experiment with only its curve ``number`` (from 1). Raises LessonError."""
         lines = list(dict.fromkeys(series.line for series in self.series))
         if number > len(lines):
             raise LessonError(self.name, 1, f"there is no line {number}", f"it has {len(lines)}")
@@ -187,7 +190,7 @@ def number_text(number: float) -> str:
 
 @dataclass(frozen=True, slots=True)
 class _Row:
-    """A value in the file that is a command, or the argument of one."""
+    """A value in an experiment's TOML file that holds a command, or the argument of one."""
 
     table: Table
     key: str
@@ -216,7 +219,7 @@ def _check(rows: Sequence[_Row], x: float | None, servers: int) -> None:
 
 
 class _Common:
-    """The commands that all lines of an experiment share."""
+    """The commands that all curves of an experiment share."""
 
     def __init__(self, table: Table) -> None:
         self.settings = _Row(table, "settings", table.text("settings") or "", "begin ")
@@ -227,7 +230,7 @@ class _Common:
 
 
 class _Line:
-    """One ``[[lines]]`` table of the file."""
+    """One ``[[lines]]`` table of an experiment's TOML file, defining one curve of the chart."""
 
     def __init__(self, common: _Common, table: Table) -> None:
         self.name = printable(table.needed_text("name"))
@@ -299,7 +302,7 @@ def _curve(formula: Callable[[float], float], xs: Sequence[float]) -> Points:
 
 
 def _curves(table: Table, folder: Path) -> dict[str, Points]:
-    """Read the curves in the file that ``reference`` names, if that key is present."""
+    """Load the published curves from the CSV file that the key ``reference`` names, if any."""
     file = table.text("reference")
     try:
         return {} if file is None else read_curves(folder / file)

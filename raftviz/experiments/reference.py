@@ -14,7 +14,7 @@ MIN_MS, MAX_MS = 1e-9, 1e15
 
 
 def read_curves(file: Path) -> dict[str, list[tuple[float, float]]]:
-    """Return each line's points as milliseconds and percent. Raises OSError and CsvError."""
+    """Read named curves of (milliseconds, percent) points from CSV. Raises OSError and CsvError."""
     if file.exists() and not file.is_file():  # reading a pipe or a terminal could block forever
         raise OSError("not a regular file")
     sheet = Sheet.read(file, MAX_BYTES, COLUMNS, comment="#")

@@ -21,7 +21,7 @@ from raftviz.script.text_file import MIB
 
 COLUMNS = ("line", "x", "trial", "value", "commands")
 MAX_BYTES = 64 * MIB
-"""Enough for a million trials."""
+"""The size limit of a results file: enough for a million trials."""
 MAX_VALUE = 1e15
 
 _COMMANDS = re.compile(r"'?(?:sim([0-9]{1,9})-)?([0-9a-f]{8})")
@@ -43,11 +43,11 @@ class ResultsFile:
         for series in job.experiment.series:
             self._lines.setdefault(_plain_name(series.line), []).append(series)
         self._matched: dict[tuple[str, str], Series] = {}
-        """The series of the last row with these cells for line and x."""
+        """A cache of the series that last matched each pair of ``line`` and ``x`` cells."""
         self._stored = 0
         self.known: dict[Key, float] = {}
         self.versions: set[int] = set()
-        """The simulation versions of the known trials."""
+        """The simulation versions that produced the trials loaded from the file."""
 
         if file.is_file():
             self._sheet = Sheet.read(file, MAX_BYTES, COLUMNS)
@@ -123,7 +123,7 @@ class ResultsFile:
         return f"{zlib.crc32(commands.encode()):08x}"
 
     def add(self, results: Results) -> None:
-        """Append the trials among all results so far that the file lacks. Raises OSError."""
+        """Append the trials in ``results`` that the file does not have yet. Raises OSError."""
         new, self._stored = results.trials[self._stored :], len(results.trials)
         if rows := [self._row(one) for one in new if (one.series, one.number) not in self.known]:
             self._append(rows)
@@ -145,7 +145,7 @@ class ResultsFile:
 
 
 def _plain_name(name: str) -> str:
-    """Return a line's name without the apostrophe of ``quote_formula`` and without padding."""
+    """Strip white space, and the apostrophe that ``quote_formula`` adds, from a curve's name."""
     return name.lstrip("'").strip()
 
 

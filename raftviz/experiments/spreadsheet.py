@@ -16,9 +16,9 @@ from raftviz.script.text_file import EncodingError, TextError, text_of
 
 MAX_LINES = 1_500_000
 MAX_ROW = 65_536
-"""Characters of the longest row."""
+"""The maximum length of a row, in characters."""
 HEADER_WITHIN = 50
-"""Rows that are searched for the header: a title or comments may precede it."""
+"""How many leading rows are searched for the header, which a title or comments may precede."""
 DELIMITERS = ",;\t|"
 
 _WIDE_ENCODINGS = ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be")
@@ -58,7 +58,7 @@ class Sheet:
         self._comment = comment
         self._header = self._columns
         self.header_line = 0
-        """The line of the header; 0 if there is none, and the columns are in the given order."""
+        """The header's line number, or 0 if there is none and the given column order applies."""
         self._delimiter = self._find_header() or self._guess_delimiter()
         self._marks = self._decimal_marks()
 
@@ -74,7 +74,7 @@ class Sheet:
         return not self._text or self._text.isspace()
 
     def _find_header(self) -> str | None:
-        """Locate the header, and return its delimiter."""
+        """Find and record the header row. Return its delimiter, or None if there is no header."""
         for delimiter in DELIMITERS:
             with suppress(CsvError):
                 for line, cells in islice(self._parse(delimiter), HEADER_WITHIN):
@@ -120,7 +120,7 @@ class Sheet:
                 yield line, row
 
     def _decimal_marks(self) -> str:
-        """Return the decimal mark, or both candidates if no number in the file decides."""
+        """Return the file's decimal mark, ``.`` or ``,``, or both if the file is ambiguous."""
         with suppress(CsvError):
             for _, row in islice(self.rows(), 1000):
                 for cell in row[1:]:  # the first column is a name
@@ -141,7 +141,7 @@ class Sheet:
         return values.popitem()[1]
 
     def format_number(self, digits: str) -> str:
-        """Return a number that has a decimal point with the file's decimal mark."""
+        """Replace the decimal point in ``digits`` with the decimal mark that the file uses."""
         return digits.replace(".", self._marks[-1])
 
     def encode(self, rows: Iterable[Sequence[str]]) -> bytes:
@@ -154,7 +154,7 @@ class Sheet:
         return text.getvalue().encode(self._encoding, errors="replace")
 
     def missing_newline(self) -> bytes:
-        """Return what must precede the first new row, so that it starts a line."""
+        """Return the newline to write before appending rows, or nothing if the file ends in one."""
         is_complete = not self._text or self._text.endswith(("\n", "\r"))
         return b"" if is_complete else self._newline.encode(self._encoding)
 
@@ -165,7 +165,7 @@ def quote_formula(text: str) -> str:
 
 
 def _decode(raw: bytes, limit: int) -> tuple[str, str]:
-    """Return the text of a file, and the codec that appends to it."""
+    """Decode a file. Return its text, and the encoding to use for appended rows."""
     encoding = next((name for name in _WIDE_ENCODINGS if raw.startswith("\ufeff".encode(name))), "")
     if not encoding:
         encoding = "utf-8" if raw.startswith(codecs.BOM_UTF8) or _is_utf8(raw) else "cp1252"
@@ -187,7 +187,7 @@ def _is_utf8(raw: bytes) -> bool:
 
 
 def _number(cell: str, mark: str) -> float | None:
-    """Return the value of a cell whose decimal mark is ``mark``, or None if it has none."""
+    """Parse a cell as a number with the decimal mark ``mark``. Return None if it is not one."""
     if _NUMBERS[mark].fullmatch(cell):
         with suppress(ValueError):
             return float(re.sub(rf"[^\w{mark}+-]", "", cell).replace(mark, "."))

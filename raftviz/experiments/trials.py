@@ -14,7 +14,7 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
 
 Key = tuple[str, int]
-"""The name of a series, and a trial's number in it."""
+"""Identifies a trial: the name of its series, and its number within that series."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,7 +29,7 @@ class Trial:
 
 @dataclass(frozen=True, slots=True)
 class TrialJob:
-    """The job for ``campaign``. Consecutive seeds cycle through the experiment's series."""
+    """Runs one trial per seed of a ``campaign``. Consecutive seeds cycle through the series."""
 
     experiment: Experiment
     known: Mapping[Key, float] = field(default_factory=dict)
@@ -37,7 +37,7 @@ class TrialJob:
     in_process: bool = True
 
     def run(self, seed: int) -> Trial:
-        """Run one trial. Raises LabError if a command of its scene fails."""
+        """Run the trial that ``seed`` selects. Raises LabError if a setup command fails."""
         all_series = self.experiment.series
         series, number = all_series[seed % len(all_series)], seed // len(all_series) + 1
         if (value := self.known.get((series.name, number))) is not None:

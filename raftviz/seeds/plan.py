@@ -22,9 +22,9 @@ from raftviz.lab.commands.chaos import Chaos, Fault
 SECONDS = 3.0
 """Seconds of cluster time during which faults start."""
 LONGEST_PAUSE_MS = 300
-"""The longest interval between two steps of a plan."""
+"""The longest interval between two consecutive faults or membership changes, in milliseconds."""
 MEMBERS_SHARE = 0.1
-"""The fraction of steps that change the membership or the leader."""
+"""The fraction of a plan's injected actions that are membership changes or leader transfers."""
 MAX_NEW_SERVERS = 2
 PATIENCE = "10s"
 """How long the cluster may take to recover after all faults are healed."""
@@ -45,7 +45,7 @@ class PlannedFault:
     fault: Fault
     begin: int
     end: int | None = None
-    """When it is healed; None means at ``Plan.end``."""
+    """When the fault is healed, in milliseconds. None means at ``Plan.end``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +58,7 @@ class Plan:
     end: int
     """When the remaining faults are healed, in milliseconds. Every fault starts before then."""
     broken: str | None = None
-    """A rule that all servers break."""
+    """The name of a Raft rule that all servers break on purpose, or None."""
     recovers: bool = True
     """Whether the run ends by checking that the cluster recovers."""
 
@@ -102,7 +102,7 @@ class Plan:
         return sorted(steps, key=lambda step: step[0])
 
     def first_line(self) -> str:
-        """Return the scenario's ``#!`` line."""
+        """Return the scenario file's ``#!`` line, which holds the settings of the run."""
         return shebang_line(replace(self.options, in_process=False))
 
     def scenario(self, shows: str, without: frozenset[int] = frozenset()) -> str:

@@ -26,7 +26,7 @@ class SeedResult:
     undecided: int
     """The number of keys whose history the linearizability checker could not decide."""
     refused: frozenset[int]
-    """The numbers of the lines whose commands were refused, and so had no effect."""
+    """The line numbers of the scenario's commands that the lab refused, and that had no effect."""
     faults: Counter[str]
     """The number of injected faults of each kind."""
 
@@ -117,7 +117,7 @@ class SeedJob:
     """The job that a worker process runs for each seed."""
 
     broken: str | None = None
-    """A rule that all servers break."""
+    """The name of a Raft rule that all servers break on purpose, or None."""
 
     def summary(self) -> SeedTotals:
         """Return empty totals."""

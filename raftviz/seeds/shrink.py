@@ -15,7 +15,7 @@ from raftviz.seeds.plan import Plan
 from raftviz.seeds.run import SeedResult, run
 
 MAX_RUNS, MAX_EVENTS = 150, 500_000
-"""The budget for all attempts together. When it is spent, the best plan so far is returned."""
+"""The total budget of runs and events for shrinking, after which the best plan is returned."""
 MIN_STEP_MS = 50
 """The smallest amount by which a plan is shortened."""
 
@@ -71,7 +71,7 @@ class _Shrinker:
         )
 
     def _reduce_load(self) -> None:
-        """Reduce the client load as far as the failure persists."""
+        """Reduce the sessions, keys and clients of the workload as long as the run still fails."""
         load = self._best.plan.load
         for smaller in (replace(load, sessions=0), replace(load, keys=1)):
             self._fails_under(smaller)

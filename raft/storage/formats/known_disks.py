@@ -59,7 +59,7 @@ class KnownDisks:
             self._remember(_encode(server, number), False)
 
     def has_lost(self, number: int) -> bool:
-        """Return whether this server has lost its disk ``number`` and has not yet recovered."""
+        """Return whether ID ``number`` is that of a lost disk whose data is not yet recovered."""
         return bool(self.mine and number) and number != self.mine and not self.complete
 
     def complete_it(self) -> None:

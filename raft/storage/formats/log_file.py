@@ -71,7 +71,7 @@ from raft.storage.formats.checksums import flip, flipped_bit
 
 MAGIC = b"raft-log"
 VERSION = 4
-"""See ``raft.storage.formats.versions`` for when to increment it."""
+"""The segment format's version. ``raft.storage.formats.versions`` says when to increment it."""
 
 _FILE_HEAD = struct.Struct("<8sIIQQQQQQQII")
 _CHECKSUM = struct.Struct("<II")
@@ -86,7 +86,7 @@ _HARD_STATE = struct.Struct("<QQQ")
 _SNAPSHOT = struct.Struct("<QII")
 _HAS_HARD_STATE, _HAS_SNAPSHOT = 1, 2
 _ROW = 8 + 4 + 1
-"""The bytes of an entry, excluding its data."""
+"""The encoded size of an entry without its data, in bytes: term, size and kind."""
 _ONE_ROW = struct.Struct("<QIB")
 _KINDS = {kind.value: kind for kind in EntryKind}
 
@@ -126,7 +126,7 @@ class Header:
 
 @value
 class SnapshotMark:
-    """A snapshot up to ``index``; ``check`` is the checksum of its file's header."""
+    """The log's reference to the snapshot at ``index``. ``check`` is its header's checksum."""
 
     index: Index
     check: int
@@ -141,7 +141,7 @@ class Batch(NamedTuple):
     first_index: Index
     entry_count: int
     rows: int
-    """The file offset of the entries."""
+    """The file offset at which the batch's encoded entries begin."""
     size: int
     """The size of the entries in bytes."""
     chain: int
@@ -180,7 +180,7 @@ def seed_of(header: bytes) -> int:
 
 @value
 class Body:
-    """An encoded batch of ``count`` entries without its head, independent of its position."""
+    """The encoded body of a batch of ``count`` entries: the part that is the same at any offset."""
 
     flags: int
     count: int
@@ -322,7 +322,7 @@ class Reader:
             )
 
     def _batch(self, offset: int, chain: int) -> Batch | None:
-        """Return the batch at ``offset`` if it is intact. A valid head's length is trusted."""
+        """Return the batch at ``offset``, or None if it is incomplete or fails a checksum."""
         head = self._view[offset : offset + BATCH_HEAD]
         fields = self._fields(head, offset)
         if fields is None:
@@ -364,7 +364,7 @@ class Reader:
         return self._chain(head, end, chain) == stored
 
     def _chain(self, head: memoryview | bytes, end: int, chain: int) -> int:
-        """Return the chain checksum after the batch that has this head and ends at ``end``."""
+        """Extend the running CRC ``chain`` over the batch with this head that ends at ``end``."""
         body: int = _POSITION.unpack_from(head)[0] + BATCH_HEAD
         return zlib.crc32(self._view[body:end], zlib.crc32(head[: _HEAD.size], chain))
 
@@ -400,7 +400,7 @@ class Reader:
         return False
 
     def _flipped_in_head(self, head: bytes, offset: int, chain: int) -> int | None:
-        """Return the file position of the one head bit whose flip repairs the batch, or None."""
+        """Return the bit offset in the file of a single flipped bit in a batch's head, or None."""
         for bit in range(len(head) * 8):
             repaired = flip(head, bit)
             fields = self._fields(repaired, offset)
@@ -411,7 +411,7 @@ class Reader:
         return None
 
     def _flipped_in_body(self, head: bytes, fields: tuple[int, ...], chain: int) -> int | None:
-        """Return the file position of the one body bit whose flip repairs the batch, or None."""
+        """Return the bit offset in the file of a single flipped bit in a batch's body, or None."""
         offset, _, length, _, _, wanted_sum, stored, _ = fields
         body, end = offset + BATCH_HEAD, _end(offset, length)
         if end > len(self._data):

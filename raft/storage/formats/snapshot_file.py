@@ -28,7 +28,7 @@ from raft.storage.formats.versions import VersionError
 
 MAGIC = b"raft-snp"
 VERSION = 2
-"""See ``raft.storage.formats.versions`` for when to increment it."""
+"""The snapshot format's version. ``raft.storage.formats.versions`` says when to increment it."""
 CHUNK = 64 * 1024
 
 _FIXED = struct.Struct("<8sIIQQQQII")

@@ -30,7 +30,7 @@ from raft.storage.formats.versions import VersionError
 
 MAGIC = b"raft-vot"
 VERSION = 1
-"""See ``raft.storage.formats.versions`` for when to increment it."""
+"""The vote file's format version. ``raft.storage.formats.versions`` says when to increment it."""
 SLOT = 4096
 """The size of each of the two slots, in bytes."""
 
@@ -42,7 +42,7 @@ MAX_CLUSTER = SLOT - _FIXED.size - _CHECKSUM.size - 8
 
 @value
 class Slot:
-    """The content of one slot."""
+    """One of the vote file's two records of the term and vote. Writes alternate between them."""
 
     cluster: str
     server: ServerId
@@ -94,8 +94,8 @@ def encode_file(first: Slot) -> bytes:
 class VoteFile:
     """A decoded vote file: the ``newest`` intact slot, and the offsets of the ``bad`` ones.
 
-    ``older`` is the other slot, if both are intact. The log had its values before ``newest`` was
-    written.
+    ``older`` is the other slot, if both are intact. The term and vote in ``older`` had reached the
+    log before ``newest`` was written.
     """
 
     newest: Slot | None

@@ -1,4 +1,4 @@
-"""Which rules can be broken on purpose, to show what each is for and to test the tests?"""
+"""Which rules can be broken on purpose, to show why they exist and that tests detect it?"""
 
 from raft.core.compat import keep_old_names
 

@@ -21,7 +21,7 @@ class FsyncSkipped(Wal):
     """Does not fsync the log, so a power cut loses acknowledged entries."""
 
     def _sync(self) -> None:
-        """Trust the cache."""
+        """Skip the fsync, leaving the data in the page cache."""
 
 
 class FsyncErrorIgnored(Wal):
@@ -94,7 +94,7 @@ class VoteKeptOnce(Wal):
     """Keeps its term and vote only in the log, so after log damage it can vote twice in a term."""
 
     def _write_vote(self, hard_state: HardState) -> None:
-        """Trust the log."""
+        """Skip the write to the vote file, so that only the log holds the term and vote."""
 
 
 STORE_MUTANTS: dict[str, type[Wal]] = {

@@ -2,4 +2,4 @@
 
 MOST_SERVERS = 7
 SHORT, LONG = 4.0, 60.0
-"""Simulated seconds of faults per seed, in the usual tests and in the slow ones."""
+"""How long faults are injected per seed, in simulated seconds: in the usual and the slow tests."""

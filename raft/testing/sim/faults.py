@@ -34,7 +34,7 @@ class Fault:
     """A failure or an operator action that starts at ``at`` and lasts ``lasts`` seconds."""
 
     number: int
-    """Identifies the fault among those of its seed."""
+    """The fault's ID, unique within its seed's schedule."""
     at: float
     kind: str
     lasts: float
@@ -56,14 +56,14 @@ Parts = tuple[tuple[ServerId, ...], float, float]
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """A kind of fault: a template for its description, and a function that draws its parameters."""
+    """A kind of fault: a format string that describes it, and a generator of random parameters."""
 
     template: str
     draw: Callable[[Random, Scenario], Parts]
     weight: int = 1
-    """Its relative frequency."""
+    """How often this kind of fault is chosen, relative to other kinds."""
     extra: bool = False
-    """Whether it is drawn in a separate pass, so that it does not change a seed's other faults."""
+    """Whether faults of this kind are generated separately, leaving a seed's others unchanged."""
 
     @property
     def description(self) -> str:
@@ -231,7 +231,7 @@ def _is_calm(at: float, scenario: Scenario) -> bool:
 def _drawn(
     streams: RandomStreams, scenario: Scenario, kinds: Sequence[str], numbers: Iterable[int]
 ) -> list[Fault]:
-    """Return faults of these kinds, one for each number."""
+    """Generate one fault for each ID in ``numbers``, of a kind chosen at random from ``kinds``."""
     if not kinds:
         return []
     weights = [KINDS[kind].weight for kind in kinds]

@@ -47,7 +47,7 @@ class NemesisWorld(Protocol):
     nodes: dict[ServerId, Node]
 
     def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Call ``action`` after ``delay``."""
+        """Call ``action`` after ``delay`` simulated seconds."""
 
     def leader(self) -> Node | None:
         """Return the running leader with the highest term, or None."""
@@ -159,7 +159,7 @@ class Nemesis:
         self._later(delay, lambda: self.start(node) if node.incarnation == incarnation else None)
 
     def start(self, node: Node) -> None:
-        """Start a stopped server. One whose disk is damaged beyond recovery never runs again."""
+        """Start a stopped server. If its disk is beyond recovery, it stays down for good."""
         if node.core is not None or node.gone:
             return
         try:
@@ -174,7 +174,8 @@ class Nemesis:
     def start_soon(self, node: Node) -> None:
         """Restart a server that a disk error stopped, as a process supervisor would.
 
-        The fault's own restart is not enough: the disk may fail only after the fault has ended.
+        The restart at the end of a disk fault is not enough, because the server may hit the
+        injected error only later.
         """
         self._start_after(self._world.scenario.election_timeout, node)
 
@@ -455,14 +456,19 @@ class Nemesis:
             self.start(node)
 
     def _can_damage(self, node: Node) -> bool:
-        """Return whether the cluster can repair damage to this disk, and the disk is not new."""
+        """Return whether the nemesis may corrupt this server's disk.
+
+        The other servers must be able to repair it, and it must not be a replacement disk that is
+        still being refilled.
+        """
         is_new = node.disk.harm is Harm.LOST or self._world.invariants.facts[node.server].forgotten
         return not node.gone and not is_new and self._can_lose(node.server)
 
     def _can_lose(self, server: ServerId) -> bool:
-        """Return whether every configuration that may apply has a majority without ``server``.
+        """Return whether the cluster can recover if ``server`` loses its data.
 
-        The committed configuration must also have its address, since it may forget its peers'.
+        Every configuration that may take effect needs a majority without the server. The committed
+        one must also hold the server's address, because the server may forget those of its peers.
         """
         invariants, node = self._world.invariants, self._world.nodes[server]
         return node.address == invariants.configurations[-1][1].address(server) and all(
@@ -490,7 +496,7 @@ class Nemesis:
             self._count(fault)
 
     def _members_down(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        """Kill servers, then propose a membership change that may need them."""
+        """Kill servers, then propose an unforced membership change while they are still down."""
         self._count(fault)
         for node in nodes:
             if node.core is not None:
@@ -507,7 +513,7 @@ class Nemesis:
         return bool(changes) and self.change(leader, changes, force=force)
 
     def _stop_removed(self) -> None:
-        """Stop the processes of removed servers, except for the last few."""
+        """Permanently stop removed servers, except for the ``SPARES`` most recently removed."""
         _, committed = self._world.invariants.configurations[-1]
         for server in committed.removed[:-SPARES]:
             node = self._world.nodes[server]
@@ -516,7 +522,10 @@ class Nemesis:
             node.gone = True
 
     def change(self, leader: Node, changes: list[Change], *, force: bool = True) -> bool:
-        """Propose a change, unless it would lose the majority. Return whether it was accepted."""
+        """Propose a membership change, unless the result would lack a working majority.
+
+        Return whether the leader accepted the change.
+        """
         core = leader.core
         assert core is not None
         before = core.configuration
@@ -538,7 +547,7 @@ class Nemesis:
         return not isinstance(answer, Declined)
 
     def _check_alive(self, leader: Node, before: Configuration, after: Configuration) -> None:
-        """Check that the servers which an unforced change needs have responded recently (32)."""
+        """Check that an unforced change needs only servers that replied recently (invariant 32)."""
         since = leader.now - 2 * self._world.scenario.election_timeout
         alive = {server for server, at in leader.answered_at.items() if at >= since}
         promoted = set(before.learners) & set(after.voters)
@@ -628,10 +637,10 @@ class Nemesis:
             self._later(fault.lasts * 0.9, partial(node.compact, 0))
 
     def _backlog(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        """Make a server receive a new leader's entries and snapshot in a single turn.
+        """Isolate and pause a server, so that it gets a new leader's entries and snapshot at once.
 
-        It may be a former leader whose entries these replace. Killing it right afterwards checks
-        what it stored.
+        The server may be a former leader whose own entries they replace. It is killed right after
+        it resumes, so that its restart checks what it stored.
         """
         (node,) = nodes
         if not node.running:

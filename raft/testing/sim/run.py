@@ -26,15 +26,15 @@ class Plan:
     scenario: Scenario
     faults: tuple[Fault, ...]
     until: float | None = None
-    """When the faults end, if not after ``scenario.seconds``."""
+    """The simulated time at which all faults are healed. None means ``scenario.seconds``."""
     operations: int | None = None
-    """The maximum number of client operations."""
+    """The maximum number of client operations, or None for no limit."""
     kinds: tuple[str, ...] | None = None
-    """The kinds that the faults were drawn from, if restricted."""
+    """The kinds of faults that the user selected, or None if the seed chose them."""
 
     @property
     def end(self) -> float:
-        """When the faults end."""
+        """The simulated time, in seconds, at which all faults are healed."""
         return self.scenario.seconds if self.until is None else self.until
 
 
@@ -63,7 +63,7 @@ class Outcome:
     faults: Counter[str] = field(default_factory=Counter)
     """How often each kind of fault took effect."""
     states: Counter[str] = field(default_factory=Counter)
-    """How often each state in ``STATES`` was reached."""
+    """How often the run reached each of the notable situations listed in ``STATES``."""
 
     @property
     def seed(self) -> int:
@@ -115,7 +115,7 @@ def planned(
     until: float | None = None,
     operations: int | None = None,
 ) -> Plan:
-    """Return a scenario's plan. ``keep`` restricts it to the faults with those numbers."""
+    """Return the plan for a scenario, with only the faults whose IDs are in ``keep``, if given."""
     faults = plan(scenario, kinds)
     if keep is not None:
         faults = tuple(fault for fault in faults if fault.number in keep)

@@ -24,9 +24,9 @@ class Scenario:
     seed: int
     size: int
     seconds: float
-    """How long faults happen; then everything heals."""
+    """How long faults are injected, in simulated seconds. After that, all faults are healed."""
     election_timeout: float
-    """The minimum. The maximum is twice that, and the heartbeat interval a sixth."""
+    """The minimum election timeout. The maximum is twice that, the heartbeat interval a sixth."""
     delay: float
     jitter: float
     """A message takes ``delay`` to ``delay + jitter``: more jitter, more reordering."""

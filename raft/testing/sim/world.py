@@ -100,7 +100,7 @@ class World:
         heappush(self._queue, (self.now + delay, self._sequence, action, what))
 
     def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Call ``action`` after ``delay``."""
+        """Call ``action`` after ``delay`` simulated seconds."""
         self._push(self.now + delay, self._do, action)
 
     def run_until(self, end: float) -> None:
@@ -165,7 +165,7 @@ class World:
             node.save_done()
 
     def send(self, node: Node, message: Message) -> None:
-        """Check a message and send it. It is lost if it goes to an outdated address."""
+        """Check a message against the invariants and send it, unless its address is outdated."""
         self.invariants.on_send(node.server, message)
         other = self.nodes[message.dst]
         if node.knows_address_of(other) or self._reconnect(other, node):
@@ -174,7 +174,7 @@ class World:
             self.network.counts["sent to an old address"] += 1
 
     def _reconnect(self, moved: Node, node: Node) -> bool:
-        """Connect ``moved`` to ``node``, as its retries would. Return whether that succeeded."""
+        """Connect a server whose address changed to the peer ``node``. Return whether it could."""
         cut = self.network.links[moved.server, node.server].cuts
         if not moved.running or cut or not moved.knows_address_of(node):
             return False
@@ -182,10 +182,11 @@ class World:
         return True
 
     def lease_used(self, node: Node, index: Index) -> None:
-        """Check a lease read: the servers that are free to elect another must not be a quorum.
+        """Check that no other leader could be elected while ``node`` serves a lease read.
 
-        A joining voter that has heard from no leader does not make one, because a joint
-        configuration also needs a majority of the old voters.
+        The servers that would grant another candidate a vote must not form a quorum. A joining
+        voter that has heard from no leader cannot form one, because a joint configuration also
+        needs a majority of the old voters.
         """
         self.invariants.lease_used(node.server, index)
         assert node.core is not None
@@ -197,7 +198,7 @@ class World:
             )
 
     def failed(self, node: Node, error: StorageError) -> None:
-        """Stop a server whose disk failed, as the real one stops."""
+        """Stop a server whose disk failed, as a real server would, and schedule its restart."""
         self.invariants.coverage["stopped by its disk"] += 1
         node.kill(0)
         self.nemesis.start_soon(node)
@@ -205,7 +206,7 @@ class World:
     # --- Clients -------------------------------------------------------------------------------
 
     def request_at(self, delay: float, node: Node, operation: Operation) -> None:
-        """Deliver a request to a server after ``delay``."""
+        """Deliver a client's request to a server after ``delay`` simulated seconds."""
         self._after(delay, self._request, (node, operation))
 
     def _request(self, what: tuple[Node, Operation]) -> None:
@@ -240,7 +241,7 @@ class World:
         self.clients.answered(*answer)
 
     def next_context(self) -> int:
-        """Return a unique context for a read."""
+        """Return a unique ID for a read request."""
         self._contexts += 1
         return self._contexts
 

@@ -63,7 +63,7 @@ def open_session() -> bytes:
 
 
 def perform(session: int, number: int, command: str) -> bytes:
-    """Return the request that executes or retries ``command`` as ``number`` of ``session``."""
+    """Encode ``command`` as the request with sequence number ``number`` in a client session."""
     return encode_request(Perform(session, number, 1, command.encode()))
 
 

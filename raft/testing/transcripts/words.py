@@ -152,7 +152,7 @@ def cell(entry: Entry) -> str:
 
 
 def _set(configuration: Configuration) -> str:
-    """Return ``{123}``, with a learner ``{123+4}``, joint ``{123→145}``."""
+    """Format a configuration: ``{123}``, ``{123+4}`` with a learner, ``{123→145}`` if joint."""
     parts = (configuration.outgoing, configuration.voters, configuration.learners)
     old, new, learners = ("".join(str(server) for server in part) for part in parts)
     joint, plus = (f"{old}→" if old else ""), (f"+{learners}" if learners else "")

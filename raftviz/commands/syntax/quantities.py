@@ -33,7 +33,7 @@ FACTOR = {"": Decimal(1), **_units({"x ×": "1"})}
 
 NUMBER = r"(?:[0-9]{1,9}(?:[.,][0-9]{1,30})?|\.[0-9]{1,30})"
 GROUPED = re.compile(r"[1-9][0-9]{0,2}(?:[, '\u2019_][0-9]{3})+(?![0-9])")
-"""Digits in groups of three. A quantity never has them: ``1,500`` is 1500 or 1.5 by country."""
+"""Matches digits grouped in threes. Quantities reject them: ``1,500`` could be 1500 or 1.5."""
 _QUANTITY = re.compile(rf"({NUMBER})\s*+([^0-9]*)")
 
 

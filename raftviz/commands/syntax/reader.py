@@ -161,7 +161,7 @@ class Reader:
 
     def __init__(self, text: str, position: int = 0) -> None:
         self._typed = text
-        """Keys, values and file names keep their exact characters, so they are read from here."""
+        """The text before normalization, from which keys, values and file names are read."""
         self._text = normalize(text)
         self._position = position
         self._skip_space()
@@ -183,7 +183,7 @@ class Reader:
 
     @property
     def _comment(self) -> int:
-        """Where the comment begins, or the end of the text."""
+        """The offset at which the trailing comment begins, or the text's length if it has none."""
         unquoted = _QUOTED_WORD.sub(lambda word: "_" * len(word[0]), self._text)
         match = _COMMENT.search(unquoted, self._position)
         assert match is not None  # it matches the end, too
@@ -209,7 +209,7 @@ class Reader:
         return rest
 
     def condition(self) -> str:
-        """Consume a condition, up to an unquoted ``within`` or comment."""
+        """Consume a CEL condition, up to an unquoted ``within`` or comment."""
         match = _AFTER_CONDITION.search(blanked(self._text), self._position)
         assert match is not None  # it matches the end, too
         condition = self._text[self._position : match.start()].rstrip()
@@ -254,7 +254,10 @@ class Reader:
         return match[0] if match else ""
 
     def take(self, symbol: str) -> bool:
-        """Consume ``symbol``, in any case, and return whether it was next. ``->`` is any arrow."""
+        """Consume ``symbol`` if it is next, and return whether it was.
+
+        Case is ignored, and ``->`` matches every spelling of an arrow.
+        """
         found = self._next_symbol()
         if found.lower() != symbol.lower() and not (symbol == "->" and _ARROW.fullmatch(found)):
             return False
@@ -268,16 +271,16 @@ class Reader:
         return _ARROW.search(self._text, self._position, self._comment) is not None
 
     def one_server(self) -> Servers:
-        """Consume one id, ``leader`` or ``candidate``."""
+        """Consume one server: an id, ``leader`` or ``candidate``."""
         one = self._group(ONE_SERVER, (Selector.LEADER.value, Selector.CANDIDATE.value))
         return one if isinstance(one, Selector) else one[:1]
 
     def servers(self) -> Servers:
-        """Consume one role, or ids and ranges separated by spaces or commas."""
+        """Consume servers: a role such as ``leader``, or ids and ranges with spaces or commas."""
         return self._groups(lambda: self.take(",") or self._in_list)
 
     def one_group(self) -> Servers:
-        """Consume one role, or ids and ranges separated by commas."""
+        """Consume servers: a role such as ``leader``, or ids and ranges joined by commas only."""
         return self._groups(lambda: self.take(","))
 
     def end_of_link(self, *, joined: bool = False, last: bool = True) -> Servers:
@@ -294,7 +297,7 @@ class Reader:
 
     @property
     def _in_list(self) -> bool:
-        """Whether a list of servers continues: up to an arrow, a bar or the end."""
+        """Whether a list of servers continues: the next token is not an arrow, ``|`` or the end."""
         return self._next_symbol() not in ("", "|") and not self.comes(_ARROW)
 
     @property
@@ -339,7 +342,7 @@ class Reader:
         return found
 
     def servers_then(self) -> Servers:
-        """Consume one role, or ids and ranges, where another argument follows."""
+        """Consume a role or a list of server ids, stopping before the command's next argument."""
         return self._groups(lambda: self.take(",") or self.has_server)
 
     def destination(self) -> Servers | None:
@@ -415,7 +418,7 @@ class Reader:
         return self.quantity(BANDWIDTH, read_bandwidth)
 
     def rate(self) -> float:
-        """Consume a rate of simulated time."""
+        """Consume the ratio of simulated to real time, such as ``1/20`` or ``max``."""
         return self.quantity(RATE, read_rate)
 
     def count(self, most: int, least: int = 1) -> int:
@@ -441,7 +444,7 @@ class Reader:
 
 
 def read_duration(text: str, most: float = MAX_DURATION) -> float | None:
-    """Return the seconds of ``200ms`` or ``1.5s``, None if the text is not a duration."""
+    """Parse a duration such as ``200ms`` or ``1.5s`` into seconds. Return None if invalid."""
     seconds = read_quantity(text, SECONDS)
     return float(seconds) if seconds is not None and seconds <= most else None
 
@@ -460,7 +463,7 @@ def read_timeouts(text: str) -> tuple[float, float] | None:
 
 
 def read_count(text: str, most: int, least: int = 1) -> int | None:
-    """Return the number of ``5`` or ``1,000``, None if it is not a whole number in that range."""
+    """Parse an integer such as ``5`` or ``1,000``. Return None if invalid or out of range."""
     if not _COUNT.fullmatch(text):
         return None
     count = int("".join(filter(str.isdigit, text)))
@@ -474,7 +477,7 @@ def read_share(text: str) -> float | None:
 
 
 def read_bandwidth(text: str) -> float | None:
-    """Return the bytes of ``10kB/s``, 0 for ``unlimited``, None if the text is neither."""
+    """Parse ``10kB/s`` into bytes per second, or ``unlimited`` into 0. Return None if invalid."""
     if text.lower() == "unlimited":
         return 0.0
     bandwidth = read_quantity(text, BYTES_PER_SECOND)
@@ -497,7 +500,7 @@ def read_rate(text: str) -> float | None:
 
 
 def _numbered(word: str, *, client: bool) -> tuple[ServerId, ...] | None:
-    """Return the servers of ``3`` or ``1-3`` (or ``client``), None for any other word."""
+    """Parse ``3``, ``1-3`` or, if allowed, ``client`` into server ids. Return None if invalid."""
     if client and word.lower() == _CLIENT:
         return (CLIENT,)
     if match := _ID.fullmatch(word):

@@ -68,9 +68,9 @@ class CommandSpec(Generic[Command]):
     scope: Scope = Scope.LAB
     aliases: tuple[str, ...] = ()
     more: tuple[str, ...] = ()
-    """Further examples."""
+    """Examples of the command in addition to ``example``."""
     words: tuple[str, ...] = ()
-    """Further words that completion suggests."""
+    """Keywords that completion suggests for this command, besides those implied by ``takes``."""
 
     @property
     def examples(self) -> tuple[str, ...]:
@@ -79,7 +79,7 @@ class CommandSpec(Generic[Command]):
 
 @value
 class OneWord:
-    """A command that consists of its name alone."""
+    """Base class of commands that take no arguments."""
 
     def __str__(self) -> str:
         return type(self).__name__.lower()
@@ -87,7 +87,7 @@ class OneWord:
 
 @value
 class OnServers:
-    """A command that consists of its name and servers."""
+    """Base class of commands whose only argument selects servers."""
 
     servers: Servers
 
@@ -128,7 +128,7 @@ class Links:
 
 @value
 class OnLinks:
-    """A command that consists of its name and links."""
+    """Base class of commands whose only argument selects network links."""
 
     links: Links
 
@@ -138,7 +138,7 @@ class OnLinks:
 
 @value
 class ShareOfLinks:
-    """A command that consists of its name, links, and a fraction of the messages on them."""
+    """Base class of commands that affect a fraction of the messages on some network links."""
 
     links: Links
     share: float

@@ -23,9 +23,9 @@ class Chains:
     def __init__(self) -> None:
         self._numbers: dict[tuple[Prefix, int, int, bytes], Prefix] = {}
         self.terms: list[Term] = [Term(0)]
-        """The term of the last entry, by prefix."""
+        """The term of each log prefix's last entry, indexed by prefix ID."""
         self.entries: list[Entry] = [Entry(Term(0))]
-        """The last entry, by prefix."""
+        """The last entry of each log prefix, indexed by prefix ID."""
 
     def extend(self, prefix: Prefix, entry: Entry) -> Prefix:
         """Return the ID of ``prefix`` followed by ``entry``."""
@@ -38,7 +38,7 @@ class Chains:
         return number
 
     def shown(self, index: int, prefix: Prefix) -> str:
-        """Format the last entry of a prefix, as in ``7/3 b'x 1'``."""
+        """Format the last entry of a log prefix as index/term and data: ``7/3 b'x 1'``."""
         entry = self.entries[prefix]
         position = f"{Index(index)}/{entry.term}"
         return f"{position} {entry.data!r}" if entry.data else position

@@ -46,7 +46,7 @@ class Harm(enum.Enum):
     """The kind of damage that a disk has suffered."""
 
     NONE = enum.auto()
-    """None beyond crashes and power cuts."""
+    """No damage, apart from the unsynced writes that crashes and power cuts lose."""
     NOTICED = enum.auto()
     """A flipped bit. The store must detect it, or load the correct state."""
     UNNOTICED = enum.auto()
@@ -57,7 +57,10 @@ class Harm(enum.Enum):
 
 @dataclass(slots=True)
 class Facts:
-    """The observed state of one server. Each log is a list of prefix IDs, indexed from 0."""
+    """The checker's model of one server.
+
+    Each log is a list in which item i is the ID of the log's first i entries (see ``chains``).
+    """
 
     server: ServerId
     chain: list[Prefix] = field(default_factory=lambda: [EMPTY])
@@ -71,7 +74,7 @@ class Facts:
     damaged: bool = False
     """Whether the disk has been damaged since the server last started."""
     lost: list[list[Prefix]] = field(default_factory=list)
-    """The durable log before each damage from which the server is still recovering."""
+    """While the server recovers from disk damage: its durable log before each such incident."""
     votes: dict[Term, ServerId] = field(default_factory=dict)
     """The votes that the server has sent, by term."""
     forgotten: bool = False
@@ -84,11 +87,11 @@ class Facts:
     applied: Index = Index(0)
     reads: dict[int, Index] = field(default_factory=dict)
     has_live_leader: bool = False
-    """Whether it knew of another live leader when it last got a vote or pre-vote request."""
+    """Whether the server knew of another live leader at its last vote or pre-vote request."""
     backed_up: Counter[tuple[ServerId, Term]] = field(default_factory=Counter)
-    """How often each follower made it lower nextIndex, per term that it led."""
+    """How often this server, as leader, lowered a follower's nextIndex, by follower and term."""
     transfer_ended_at: Index | None = None
-    """Its last log index when its leadership transfer ended. None while one is in progress."""
+    """The server's last log index when its leadership transfer ended; None until then."""
 
     @property
     def configuration(self) -> Configuration:
@@ -102,10 +105,10 @@ class Facts:
 
     @property
     def copies(self) -> list[list[Prefix]]:
-        """The logs that count as this server's replica.
+        """The logs that count as this server's replica when the checker counts a majority.
 
-        Lost entries still count while the server is recovering, because it does not vote until
-        then. Entries stored in the meantime do not count if it has also lost its votes.
+        Entries lost to disk damage still count while the server is recovering, because it does not
+        vote until then. If it has also lost its votes, entries stored since do not count.
         """
         return self.lost if self.forgotten else [self.durable, *self.lost]
 
@@ -118,7 +121,7 @@ class Facts:
         self.votes = {}
 
     def record_vote(self, term: Term, candidate: ServerId) -> None:
-        """Record a vote that the server sends, and check that it may send it (7, 16, 33)."""
+        """Record a vote that the server sends, and check it against invariants 7, 16 and 33."""
         if self.forgotten and candidate != self.server:
             raise Violation("33 forgotten promises", f"S{self.server} lost its disk, and votes")
         if (earlier := self.votes.setdefault(term, candidate)) != candidate:
@@ -140,6 +143,9 @@ class Facts:
         return self.votes.get(term) == candidate or (term, candidate) in self.forgotten_votes
 
     def may_count(self, commit: Index) -> list[Configuration]:
-        """Return the configurations that could apply if entries after ``commit`` are lost."""
+        """Return the configuration in effect at index ``commit``, and every later one in the log.
+
+        Any of them can be in effect again, because uncommitted entries may be overwritten.
+        """
         later = sum(index > commit for index, _ in self.configurations)
         return [configuration for _, configuration in self.configurations[-later - 1 :]]

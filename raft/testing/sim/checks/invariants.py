@@ -74,7 +74,7 @@ class Invariants:
         self.configurations: list[tuple[Index, Configuration]] = [(Index(0), first)]
         """The configurations that are committed."""
         self.coverage: Counter[str] = Counter()
-        """How often each state in ``STATES`` was reached."""
+        """How often the run reached each of the notable situations listed in ``STATES``."""
         self.checked = 0
         """The number of events and messages checked."""
         self._committed_in: list[Term] = [Term(0)]
@@ -153,7 +153,7 @@ class Invariants:
     def _check_older(
         self, server: ServerId, chain: list[Prefix], found: HardState, newest: list[HardState]
     ) -> None:
-        """Check that a damaged disk yields only a state that once existed."""
+        """Check that the outdated log and term loaded from a damaged disk once existed."""
         index = len(chain) - 1
         term = self.chains.terms[chain[index]]
         known = (
@@ -188,7 +188,7 @@ class Invariants:
             handler(facts, message)
 
     def stored(self, server: ServerId, save: Save) -> bool:
-        """Record a completed save. Return whether it ends the server's recovery."""
+        """Record a completed save. Return whether it ends a recovery from disk damage."""
         facts = self.facts[server]
         before = facts.hard_state
         facts.hard_state = self._after_save(facts.durable, save) or before
@@ -238,7 +238,7 @@ class Invariants:
             )
 
     def whole_state(self, server: ServerId, index: Index, state: bytes) -> None:
-        """Check that all snapshots at ``index`` are identical, including their sessions (22)."""
+        """Check that all snapshots at ``index`` are identical, sessions included (invariant 22)."""
         known = self._states.setdefault(index, state)
         if known != state:
             raise Violation(
@@ -246,7 +246,7 @@ class Invariants:
             )
 
     def took_effect(self, server: ServerId, index: Index, command: bytes) -> None:
-        """Check that a command takes effect at only one index (20)."""
+        """Check that a command takes effect at only one index (invariant 20)."""
         known = self.effects.setdefault(command, index)
         if known != index:
             raise Violation(
@@ -259,11 +259,11 @@ class Invariants:
         self._floor[context] = self.commit
 
     def read_answered(self, server: ServerId, read: ReadState) -> None:
-        """Check the index from which a read is answered (§8)."""
+        """Check that a read sees every entry that was committed before the read began (§8)."""
         self._check_read(server, read.index, self._floor[read.context], "read")
 
     def lease_used(self, server: ServerId, index: Index) -> None:
-        """Check the index from which a lease read is answered (thesis §6.4.1)."""
+        """Check that a lease read at ``index`` sees every committed entry (thesis §6.4.1)."""
         self.coverage["lease read"] += 1
         self._check_read(server, index, self.commit, "lease read")
 
@@ -276,7 +276,7 @@ class Invariants:
             )
 
     def pre_vote_taken(self, before: tuple[Term, ServerId | None], core: Core) -> None:
-        """Check that a RequestPreVote changed neither term nor vote (25)."""
+        """Check that a RequestPreVote changed neither term nor vote (invariant 25)."""
         after = (core.term, core.voted_for)
         if before != after:
             raise Violation(
@@ -351,7 +351,7 @@ class Invariants:
             self.coverage["pre-vote refused"] += 1
 
     def _check_no_live_leader(self, facts: Facts, candidate: ServerId, term: Term) -> None:
-        """Check that no vote or pre-vote is granted while a leader is alive (27)."""
+        """Check that a server with a live leader grants no vote or pre-vote (invariant 27)."""
         if facts.has_live_leader:
             raise Violation(
                 "27 a leader is not disturbed",
@@ -360,7 +360,7 @@ class Invariants:
             )
 
     def vote_asked(self, request: RequestVote, core: Core, voted_before: ServerId | None) -> None:
-        """Check that a newly granted vote went to a candidate with an up-to-date log (8)."""
+        """Check that a new vote went to a candidate with an up-to-date log (invariant 8)."""
         if core.voted_for != request.src or core.term != request.term or voted_before is not None:
             return
         chain = self.facts[core.config.server].chain
@@ -472,7 +472,7 @@ class Invariants:
         )
 
     def backed_up(self, refusal: AppendEntriesReply) -> None:
-        """Check that a leader finds a follower's matching prefix in one round trip per term (29).
+        """Check that a leader lowers nextIndex once per term, not once per entry (invariant 29).
 
         Each rejection rules out a whole term of one of the two logs (end of §5.3). One more
         rejection reports the length of the follower's log.
@@ -490,10 +490,11 @@ class Invariants:
             )
 
     def _timeout_now_sent(self, facts: Facts, message: TimeoutNow) -> None:
-        """Check that the target of a TimeoutNow has the leader's whole log (thesis §3.10) (30).
+        """Check that the target of a TimeoutNow has the leader's whole log (invariant 30).
 
-        Messages are sent at the end of a turn. If the leader aborted the transfer earlier in the
-        turn, compare with its log at that moment, since it appends nothing during a transfer.
+        See thesis §3.10. A server sends its messages only after it has handled a batch of inputs.
+        If the leader aborted the transfer within that batch, the check uses its log as of the
+        abort, because a leader appends nothing during a transfer.
         """
         target, ended_at = self.facts[message.dst], facts.transfer_ended_at
         index = len(facts.chain) - 1 if ended_at is None else ended_at
@@ -544,7 +545,7 @@ class Invariants:
             ]
 
     def _check_durable(self, facts: Facts, index: Index) -> None:
-        """Check that a majority has a newly committed entry on disk (14)."""
+        """Check that a majority has a newly committed entry on disk (invariant 14)."""
         prefix = facts.chain[index]
         holders = []
         for server in facts.configuration.members:
@@ -654,7 +655,7 @@ class Invariants:
         return chain, configurations
 
     def _recovers(self, facts: Facts, found: HardState, allowed: Sequence[HardState]) -> bool:
-        """Return whether a server starts a new recovery, and check its hard state if so (31)."""
+        """Return whether a server starts to recover from new disk damage; check invariant 31."""
         damaged, facts.damaged = facts.damaged, False
         if found.recovering in (0, *(state.recovering for state in allowed)):
             return False
@@ -672,7 +673,7 @@ class Invariants:
         return True
 
     def _has_recovered(self, facts: Facts) -> None:
-        """Check that a recovered server has every entry that it helped to commit (31)."""
+        """Check that a recovered server has every entry that it helped to commit (invariant 31)."""
         durable, committed = facts.durable, self.committed
         for lost in facts.lost:
             for index, (had, prefix) in enumerate(zip(lost, committed, strict=False)):

@@ -20,13 +20,16 @@ if TYPE_CHECKING:
     from raft.testing.sim.world import World
 
 BOUND = 20
-"""The time limit for each liveness condition, in maximum election timeouts."""
+"""How long a healed cluster may take to meet each liveness condition, in max election timeouts."""
 
 QUIET_DELAY = 0.0005
 
 
 def settle(world: World) -> None:
-    """End all faults and check that the cluster recovers. Raises Violation (L1 to L4, 19)."""
+    """End all faults, and check that the cluster makes progress and has lost no acknowledged write.
+
+    Raises Violation (liveness conditions L1 to L4 and invariant 19 in ``docs/simulator.md``).
+    """
     _heal(world)
     settling = _Settling(world)
     settling.wait("L1 a leader", settling.has_leader)
@@ -65,7 +68,7 @@ class _Settling:
         self._write_due = 0.0
 
     def wait(self, what: str, reached: Callable[[], bool]) -> None:
-        """Run until ``reached`` returns True. Raises Violation ``what`` after the time limit."""
+        """Simulate until ``reached()`` holds. On timeout, raise a Violation named ``what``."""
         world = self._world
         # The smallest window replicates only one entry per round trip.
         backlog = world.invariants.commit * 10 * QUIET_DELAY + self._scenario.disk_delay * 100
@@ -138,7 +141,7 @@ class _Settling:
         return all(written.address(s) == nodes[s].address for s in written.members)
 
     def has_written(self) -> bool:
-        """Return whether a new write was acknowledged, sending one if necessary."""
+        """Return whether a probe write was acknowledged. If not, send a new one when it is due."""
         world = self._world
         if self._write is not None and self._write.done:
             return True
@@ -191,7 +194,7 @@ class _Settling:
 
 
 def _check_acknowledged(world: World) -> None:
-    """Check that every acknowledged write is in the committed log at its reported index (19)."""
+    """Check that each acknowledged write is committed at its reported index (invariant 19)."""
     invariants = world.invariants
     for operation in world.clients.history:
         if operation.is_write and operation.done:

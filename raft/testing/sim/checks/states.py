@@ -1,4 +1,4 @@
-"""The states that runs count for coverage, listed so that a report can name those never reached."""
+"""The notable situations that runs count for coverage, so that a report can list missed ones."""
 
 from __future__ import annotations
 

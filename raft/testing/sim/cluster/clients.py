@@ -26,10 +26,10 @@ CLIENT_TIMEOUT = 12
 """How many election timeouts a client waits for a response before the outcome is unknown."""
 
 RETRIES = 3
-"""How often a client retries a command within a session."""
+"""How many times a client with a session retries a command that timed out."""
 
 OPERATIONS_PER_KEY = 60
-"""Clients then switch to new keys, because checking a history takes superlinear time."""
+"""Operations per key before clients move to new keys: checking a history takes superlinear time."""
 
 
 class ClientWorld(Protocol):
@@ -43,10 +43,10 @@ class ClientWorld(Protocol):
     watch: Watch | None
 
     def request_at(self, delay: float, node: Node, operation: Operation) -> None:
-        """Deliver a request to a server after ``delay``."""
+        """Deliver a client's request to a server after ``delay`` simulated seconds."""
 
     def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Call ``action`` after ``delay``."""
+        """Call ``action`` after ``delay`` simulated seconds."""
 
 
 class Client:
@@ -98,7 +98,7 @@ class Client:
         self._send(operation)
 
     def _give_up(self) -> None:
-        """Abandon the current operation, whose outcome stays unknown, and its session."""
+        """Abandon the current operation and the client's session. The outcome stays unknown."""
         if self.current is not None and self._world.watch is not None:
             line = f"client {self.number} gets no response and gives up: {self.current.description}"
             self._world.watch(self._world.now, ServerId(0), line)
@@ -173,7 +173,10 @@ class Clients:
             self.world.after(0.0, client.turn)
 
     def new_operation(self, client: Client, drawn: float) -> Operation:
-        """Create a client's next operation and add it to the history."""
+        """Create a client's next operation and add it to the history.
+
+        ``drawn``, a random number from 0 to 1, selects a write, a read or a lease read.
+        """
         number = len(self.history)
         epoch = number // (OPERATIONS_PER_KEY * self._keys)
         key = b"k%d" % (epoch * self._keys + number % self._keys)

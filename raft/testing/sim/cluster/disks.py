@@ -23,7 +23,7 @@ from raft.testing.sim.checks.facts import Harm, Save, Violation
 _DIRECTORY = Path("/simulation")
 
 _SEGMENT_BYTES = 2048
-"""Small, so that a run fills many segments."""
+"""The size of a WAL segment in simulations: small, so that a run fills many segments."""
 
 
 class ServerDisk(Protocol):
@@ -32,7 +32,7 @@ class ServerDisk(Protocol):
     harm: Harm
     """The worst damage since a server last started from this disk."""
     known: KnownDisks
-    """The disk IDs, as of the last ``open``."""
+    """The IDs of this disk and the peers' disks, as loaded by the last ``open``."""
 
     def open(self) -> tuple[LogStore, Recovered]:
         """Open and load the store for a starting server.
@@ -102,7 +102,7 @@ class WalDisk:
         self._disk = SimulatedDisk(random)
         self._calls_left: int | None = None
         self._before: dict[Path, bytes] = {}
-        """The files as of the last ``open``: the source of stale sectors."""
+        """The files as of the last ``open``, whose old content simulates a lost sector write."""
 
     def open(self) -> tuple[LogStore, Recovered]:
         disk = self._disk
@@ -168,7 +168,11 @@ class WalDisk:
             self.harm = Harm.NOTICED
 
     def corrupt_data(self, how: str, place: float) -> bool:
-        """Corrupt a random non-empty file. ``how`` is the name of the fault."""
+        """Corrupt a random non-empty file at the fraction ``place`` of its length.
+
+        ``how`` is the name of the fault, such as ``truncate``, ``bad-sector`` or ``misdirected``.
+        Return False if nothing changed.
+        """
         files = {path: content for path, content in self._files().items() if content}
         if not files:
             return False
@@ -252,14 +256,17 @@ class MemoryDisk:
         return _FaultyStore(self, self._store), self._store.load()
 
     def kill(self) -> None:
-        """Lose nothing."""
+        """Do nothing: the stored state survives a process crash."""
 
     def power_loss(self, in_progress: Save | None, store: LogStore | None) -> bool:
-        """Lose nothing: every completed save is durable."""
+        """Return False: the save in progress is dropped, and every completed one survives."""
         return False
 
     def flip_bit(self, place: float) -> None:
-        """Lose the entries from ``place`` on, and for a small ``place`` the snapshot too."""
+        """Simulate corruption: drop the entries from the fraction ``place`` of the log onward.
+
+        If there is a snapshot and ``place`` is below 0.3, drop the snapshot and all entries.
+        """
         found = self._store.load()
         hard_state = recovering.begin(found.hard_state)
         if found.snapshot is not None and place < 0.3:
@@ -307,7 +314,7 @@ class MemoryDisk:
         """Do nothing: saves are atomic."""
 
     def before_save(self) -> None:
-        """Raise StorageError if a fault is active."""
+        """Raise StorageError if the disk is full or set to fail the next save."""
         if self._full:
             raise StorageError("no space left on the disk")
         if self._fails:

@@ -34,14 +34,14 @@ class Link:
 
     def __init__(self, streams: RandomStreams, src: ServerId, dst: ServerId) -> None:
         self.cuts = 0
-        """While positive, messages are dropped."""
+        """The number of faults that cut the link. While it is positive, messages are dropped."""
         self.stalls = 0
-        """While positive, messages are held. They all arrive afterwards, as with TCP."""
+        """The number of faults that stall the link. Messages wait until it is 0, as with TCP."""
         self.held: list[Message] = []
         self.loss = 0.0
         self.duplicate = 0.0
         self.slow = 0.0
-        """The maximum extra delay in seconds. It is drawn per message, so it reorders them."""
+        """The maximum extra delay in seconds. Each message draws its own, so messages reorder."""
         self.corrupt = 0.0
         """The fraction of messages that are corrupted."""
         self.rate = 0
@@ -59,17 +59,17 @@ class Link:
 
     @cached_property
     def delays(self) -> Random:
-        """The generator for message delays."""
+        """The random number generator for this link's message delays."""
         return self._streams.stream("delay", *self._ends)
 
     @cached_property
     def fate(self) -> Random:
-        """The generator for what active faults do to each message."""
+        """The random number generator that decides how this link's faults affect each message."""
         return self._streams.stream("fate", *self._ends)
 
 
 class Network:
-    """All links. ``deliver`` is called when a message arrives."""
+    """The simulated links between all servers. ``deliver`` is called when a message arrives."""
 
     def __init__(
         self,
@@ -156,7 +156,7 @@ class Network:
                 self.release(link)
 
     def release(self, link: Link) -> None:
-        """End one stall of a link."""
+        """End one fault that stalls a link. If it was the last, send the messages that waited."""
         link.stalls -= 1
         if not link.stalls:
             held, link.held = link.held, []

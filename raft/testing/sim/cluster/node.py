@@ -52,7 +52,7 @@ COMPLETE_TOGETHER = 0.2
 _COMMAND: Final = EntryKind.COMMAND  # slow to look up (Python 3.11)
 
 Watch = Callable[[float, ServerId, object], None]
-"""An observer, called with the time, the server (0 for no single one) and what happened."""
+"""A trace callback: gets the time, the server (0 if none in particular) and the event."""
 
 
 class NodeWorld(Protocol):
@@ -66,7 +66,7 @@ class NodeWorld(Protocol):
     watch: Watch | None
 
     def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Call ``action`` after ``delay``."""
+        """Call ``action`` after ``delay`` simulated seconds."""
 
     def send(self, node: Node, message: Message) -> None:
         """Send a message from ``node``."""
@@ -83,10 +83,10 @@ class NodeWorld(Protocol):
         """Answer a client."""
 
     def next_context(self) -> int:
-        """Return a unique context for a read."""
+        """Return a unique ID for a read request."""
 
     def lease_used(self, node: Node, index: Index) -> None:
-        """Check a lease read."""
+        """Check that ``node`` may safely serve a lease read at ``index``."""
 
     def connect(self, node: Node) -> None:
         """Open the connections between a starting server and the running ones."""
@@ -116,25 +116,25 @@ class Node:
         self.incarnation = 0
         """Incremented at every start and stop, which invalidates scheduled callbacks."""
         self.paused = False
-        """Whether inputs are queued, because it is stopped or still busy with its last turn."""
+        """Whether inputs are queued, because the server is suspended or its CPU is busy."""
         self.stopped = False
         self.turn_time = 0.0
-        """The duration of each turn in seconds, to simulate a slow CPU."""
+        """Seconds for which the server is busy after it handles input, to simulate a slow CPU."""
         self.connected: dict[ServerId, int] = {}
-        """The incarnation of each peer that has connected since this server started."""
+        """The start counter (``incarnation``) of each peer connected since this server started."""
         self.address = ""
-        """Its listening address; empty until it moves."""
+        """The server's listening address; empty until a fault moves the server to a new one."""
         self.announced: dict[ServerId, str] = {}
         """The address that each peer announced when it last connected."""
         self.gone = False
-        """Whether it never runs again, because it was removed or its disk is beyond recovery."""
+        """Whether the server is down for good: it was removed, or its disk is beyond recovery."""
         self.registers = Registers()
         self.machine: StateMachine = self.registers
         self.inbox: list[Message | Operation] = []
         self.pending: deque[_Pending] = deque()
         self.wake_due = math.inf
         self.heard: ServerId | None = None
-        """The last leader heard since the start, at ``heard_at``. None if unknown."""
+        """The leader last heard from (at ``heard_at``) since this server started, or None."""
         self.heard_at = -math.inf
         self.answered_at: dict[ServerId, float] = {}
         """When each follower last replied."""
@@ -368,7 +368,7 @@ class Node:
 
     @property
     def heard_leader_recently(self) -> bool:
-        """Whether it may have heard from a leader within the minimum election timeout."""
+        """Whether the server may have heard from a leader within the minimum election timeout."""
         return self.now - self.heard_at < self._election_timeout
 
     def _step_rejection(self, core: Core, reply: AppendEntriesReply, now: float) -> None:
@@ -451,7 +451,10 @@ class Node:
         self._arm(core)
 
     def _be_busy(self) -> None:
-        """Queue inputs for ``turn_time``. The turn's own messages are sent without delay."""
+        """Simulate a slow CPU: queue all inputs for the next ``turn_time`` seconds.
+
+        Messages that the server has just produced are sent without delay.
+        """
         if not self.paused:
             self.paused = True
             self._world.after(self.turn_time, partial(self._turn_over, self.incarnation))
@@ -470,7 +473,7 @@ class Node:
             self._world.wake_at(self, due)
 
     def _process_ready(self, core: Core, ready: Ready, now: float) -> bool:
-        """Process one Ready. Return whether that may have produced another."""
+        """Save, send and apply one Ready. Return whether the core may now have another Ready."""
         world = self._world
         for message in ready.messages:
             world.send(self, message)
@@ -592,7 +595,7 @@ class Node:
         self.turn()
 
     def _finish(self, core: Core, done: Sequence[_Pending]) -> bool:
-        """Write the saves and send the messages that wait for them. Return False on an error."""
+        """Write the saves, then send the messages that waited for them. False on a disk error."""
         try:
             for pending in done:
                 if pending.save is not None:

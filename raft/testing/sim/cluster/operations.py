@@ -19,7 +19,7 @@ class Operation:
     """Whether a read may be served from the leader's lease."""
     invoked: float
     returned: float = math.inf
-    """Infinite if the outcome is unknown; the operation may then take effect at any time."""
+    """The time of the response. Infinite if there is none: it may then take effect at any time."""
     result: bytes = b""
     """What a read returned."""
     position: int = 0
@@ -44,7 +44,7 @@ class Operation:
 
     @property
     def description(self) -> str:
-        """A description of the request."""
+        """The request as text for a trace, such as ``write k1=7`` or ``read k1``."""
         if self.number < 0:
             return "open a session"
         key = self.key.decode()

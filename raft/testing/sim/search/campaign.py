@@ -19,7 +19,7 @@ CHUNK = 10
 
 
 class Ending(enum.Enum):
-    """Why a campaign ended."""
+    """Why the run of a range of seeds ended."""
 
     DONE = enum.auto()
     """All seeds ran, or one failed."""
@@ -79,7 +79,7 @@ def run_seeds(order: Order[_Summary], seeds: Sequence[int]) -> _Summary:
 def campaign(
     order: Order[_Summary], seeds: range, jobs: int, progress: Callable[[_Summary], None]
 ) -> Campaign[_Summary]:
-    """Run seeds until one fails. The summary lists failures by ascending seed."""
+    """Run ``seeds`` in ``jobs`` processes until one fails. Failures are sorted by seed."""
     interruptible()  # otherwise Ctrl-C would discard the results so far
     if jobs == 1:
         return _run_here(order, seeds, progress)
@@ -151,7 +151,7 @@ class _WorkerPool(Generic[_Summary]):
             raise
 
     def _submit_chunks(self, pool: ProcessPoolExecutor) -> None:
-        """Submit chunks of seeds until there are two per worker."""
+        """Submit chunks of seeds to the pool until two chunks per worker are outstanding."""
         while self._left and len(self._submitted) < 2 * self._jobs:
             chunk = self._left[:CHUNK]
             with _sigint_blocked():

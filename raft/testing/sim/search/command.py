@@ -137,7 +137,7 @@ def what_it_breaks(mutant: type) -> str:
 
 
 def caught_by(first: Outcome) -> tuple[str, str]:
-    """Return the invariant that caught a mutant, and the seed."""
+    """Return the name of the invariant that a mutant's failed run violated, and the run's seed."""
     assert first.failure is not None
     invariant = first.failure.invariant
     return "the core itself" if invariant == "core" else invariant, str(first.plan.scenario.seed)

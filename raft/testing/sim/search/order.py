@@ -17,7 +17,7 @@ from raft.testing.sim.search.report import Summary
 
 @dataclass(frozen=True, slots=True)
 class Order:
-    """The settings of a campaign, without the seeds."""
+    """The settings that ``raft sim`` applies to every seed that it runs."""
 
     servers: int | None = None
     seconds: float = SHORT

@@ -1,4 +1,4 @@
-"""A campaign's progress bar, and the report on a campaign that was cut short."""
+"""The progress bar for a range of seeds, and the report on seeds that did not run."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ class Progress:
 
 
 def report_unchecked_seeds(result: Campaign[Any]) -> int:
-    """Print which seeds did not run, if any. Return the exit status for when no seed failed."""
+    """Print which seeds did not run, if any. Return the exit status to use if no seed failed."""
     if result.ending is Ending.DONE:
         return OK
     missing = ", ".join(f"{seeds[0]}..{seeds[-1]}" for seeds in result.not_run)

@@ -18,7 +18,7 @@ from raft.testing.sim.scenario import scenario
 from raft.testing.transcripts.words import full_message_line, happening_line
 
 REPLAY_LINES = 200
-"""How many of a run's last lines are printed. Most shrunk runs have no more."""
+"""How many of a failed run's last trace lines are printed: enough for most shrunk runs."""
 
 _MASK = (1 << 64) - 1
 

@@ -73,7 +73,10 @@ class _Shrinker:
         return True
 
     def _shorten(self) -> None:
-        """End the faults at the violation or, if that comes after them, bisect their end time."""
+        """Heal the faults as early as possible while the run still fails.
+
+        If the violation occurs while faults are active, heal them right after it. Otherwise bisect.
+        """
         assert self._best.failure is not None
         plan = self._best.plan
         if self._best.failure.at < plan.end:
@@ -93,7 +96,10 @@ class _Shrinker:
         )
 
     def _drop_operations(self) -> None:
-        """Bisect the number of operations. Failure is not monotonic, so this may miss the least."""
+        """Bisect for the fewest client operations with which the run still fails.
+
+        Failure is not monotonic in that number, so the result may not be the minimum.
+        """
         low, high = 0, self._best.operations
         while low < high:
             middle = (low + high) // 2
