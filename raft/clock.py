@@ -24,14 +24,18 @@ keep_old_names(__name__)
 CLOCK_RESOLUTION = 0.5e-9
 """Timers that are due within this many seconds of each other fire together."""
 MIN_DELAY = 2e-9
-"""The shortest wait in real seconds. A shorter one could round to zero and repeat forever."""
+"""The shortest delay for which a timer is set, in real seconds.
+
+A shorter delay could round to zero, and the timer would then fire again and again without any time
+passing.
+"""
 
 
 class SimulatedHost(Protocol):
     """The interface of an event loop that simulates a host."""
 
     rng: random.Random
-    """The source of all random numbers."""
+    """The generator of all random numbers on the simulated host."""
     process_id: int
     """The id of the simulated process."""
 
@@ -94,9 +98,10 @@ def host_rng() -> random.Random:
 
 @old_members("machine_time", "settle")
 class VirtualClock:
-    """``now = virtual + rate · (monotonic clock − monotonic)``, all in seconds.
+    """A clock that can run at any multiple of real time, or stand still.
 
-    Rate 1 is real time, 1/20 slow motion, 0 frozen. Every clock starts at 0 with ``rate``.
+    It reads ``virtual + rate · (monotonic clock − monotonic)``, all in seconds. Rate 1 is real
+    time, 1/20 is slow motion, and 0 freezes the clock. A new clock starts at 0.
     """
 
     def __init__(self, rate: float = 1.0, monotonic: Callable[[], float] = host_time) -> None:

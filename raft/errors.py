@@ -102,7 +102,7 @@ class DeclinedError(RaftError):
     """
 
     passes: ClassVar[bool] = False
-    """Whether the reason is transient."""
+    """Whether the refusal is temporary, so that the client retries the request."""
 
     def __init__(self, server: ServerId, reason: Refusal, detail: str) -> None:
         super().__init__(f"server {server}: {detail}")
@@ -197,7 +197,7 @@ DECLINED: dict[Refusal, type[DeclinedError]] = {
     Refusal.GIVEN_UP: GivenUpError,
     Refusal.SILENT: SilentError,
 }
-"""The error for each reason."""
+"""The exception class that the client raises for each reason for which a server declines."""
 
 
 keep_old_names(__name__)

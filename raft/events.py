@@ -11,10 +11,10 @@ from raft.errors import RaftError
 from raft.wire.frames import ObservationsLost
 
 EVENTS_KEPT = 10_000
-"""Events buffered for each reader; the oldest are dropped first."""
+"""The maximum number of events buffered for one reader. Beyond it, the oldest are dropped."""
 
 Event = CoreEvent | ObservationsLost
-"""An event of a server's core, or the number of events that the reader has missed."""
+"""An item of an event stream: an event of a server's core, or a notice that events were dropped."""
 
 
 class Events(AsyncIterator[Event]):
@@ -33,7 +33,7 @@ class Events(AsyncIterator[Event]):
         self._arrived = asyncio.Event()
 
     def push(self, events: Sequence[CoreEvent]) -> None:
-        """Add new events."""
+        """Buffer new events for the reader."""
         self._waiting.extend(events)
         while len(self._waiting) > EVENTS_KEPT:
             self._waiting.popleft()

@@ -1,4 +1,7 @@
-"""What does the ``raft`` command accept, and what does each subcommand do?"""
+"""What does the ``raft`` command accept, and what does each subcommand do?
+
+This package contains the argument parser, and the options and implementation of each subcommand.
+"""
 
 from raft.core.compat import keep_old_names
 

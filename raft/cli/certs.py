@@ -35,7 +35,7 @@ _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,39}", re.ASCII)
 _MAX_SERVERS = 1000
 
 DONE, FAILED, TOO_LARGE = 0, 1, 2
-"""Exit statuses."""
+"""The exit statuses of ``raft certs``: success, failure, and an input file that is too large."""
 
 
 def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) -> None:

@@ -43,7 +43,7 @@ Kind = TypeVar("Kind", bound=Answer)
 
 
 class CannotError(Exception):
-    """The operation failed for a reason that the client library does not detect."""
+    """A client subcommand failed for a reason that the client library does not detect."""
 
 
 def use(raft: Raft, options: Namespace) -> None:

@@ -71,7 +71,7 @@ and sim define their own exit statuses there.
 INTERRUPTED = 130
 """The exit status after Ctrl-C."""
 MAX_COMPLAINT = 1000
-"""The maximum length of a usage error, in characters."""
+"""The maximum length of a usage error message, in characters. A longer message is shortened."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -107,7 +107,7 @@ def load_server() -> None:
 
 
 class _Parser(argparse.ArgumentParser):
-    """Sanitizes and shortens error messages, which quote the user's arguments."""
+    """An argument parser that escapes and shortens its error messages, which quote user input."""
 
     def error(self, message: str) -> NoReturn:
         super().error(abridged(message, MAX_COMPLAINT))

@@ -30,10 +30,13 @@ from raft.storage.reading import (
 from raft.wire.encoding import DecodeError
 
 FINE, DAMAGED, NO_DATA = 0, 1, 2
-"""Exit statuses."""
+"""The exit statuses of ``raft inspect``: the data is intact, is damaged, or could not be read."""
 
 SHOWN = 40
-"""The number of entries shown by default: half from the start of the log, half from its end."""
+"""The number of log entries that ``raft inspect`` prints by default.
+
+Half of them come from the start of the log, and half from its end.
+"""
 _WIDTH = 60
 _KEYS = 10
 _ATTEMPTS = 5

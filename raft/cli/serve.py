@@ -26,16 +26,19 @@ from raft.storage.wal import SEGMENT_BYTES, Wal
 from raft.transport.listener import require_free
 
 STOPPED, FAILED, STORAGE_UNUSABLE = 0, 1, 3
-"""Exit statuses."""
+"""The exit statuses of ``raft serve``: a normal stop, a failure, and a storage error."""
 
 HELD_SEGMENT_BYTES = 16 * 1024
-"""The log segment size in lockstep (``--held``): small, so that a full disk takes effect soon."""
+"""The size of a log segment file, in bytes, for a server that a lab controls (``--held``).
+
+Segments are small so that an injected "disk full" fault takes effect soon.
+"""
 
 _log = logging.getLogger(__name__)
 
 
 class _OneLine(logging.Formatter):
-    """Formats each record as one line, without control characters."""
+    """A log formatter that writes each record as one line, without control characters."""
 
     def format(self, record: logging.LogRecord) -> str:
         return printable(super().format(record))

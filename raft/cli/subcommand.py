@@ -11,10 +11,10 @@ from typing import Any, NoReturn
 from raft.printable import printable
 
 DONE, FAILED = 0, 1
-"""Exit statuses."""
+"""The exit statuses of a subcommand that succeeded, and of one that failed."""
 
 Commands = Any
-"""The result of ``add_subparsers``, whose class is private to argparse."""
+"""The type of the object that ``add_subparsers`` returns. argparse keeps that class private."""
 
 
 def add_command(

@@ -33,18 +33,24 @@ from raft.wire.frames import (
 )
 
 Heard = Callable[[Index], None]
-"""Called for every reply, with the index of the newest configuration that the server knows."""
+"""A callback that a connection calls for every reply from its server.
+
+The argument is the log index of the newest configuration that the server knows.
+"""
 
 Columns = type[Proposals] | type[Queries]
-"""The frame type that carries many commands, or many linearizable queries."""
+"""Either of the two frame types that carry many requests: commands, or linearizable queries."""
 
 Answer = bytes | Reply
-"""The state machine's answer, or the reply that the server sent instead."""
+"""The outcome of one request: the state machine's answer as bytes, or else the server's Reply."""
 
 Answers = Sequence[Answer]
 
 Early = Callable[[int, Answer], None]
-"""Called with a request's position in its frame and its reply, before the frame's other replies."""
+"""A callback for a reply that arrives while other requests of the same frame are unanswered.
+
+The arguments are the position of the request in its frame, and the reply.
+"""
 
 
 class LostError(RaftError):
@@ -67,7 +73,7 @@ class ServerConnection:
         clock: VirtualClock,
     ) -> None:
         self.address = address
-        """Where the server was last reached; initially the address that the application gave."""
+        """The address at which the server was last reached; at first, the one passed in."""
         self._reported = ""
         """The address that other servers report for this server."""
         self._server = server
@@ -77,7 +83,7 @@ class ServerConnection:
         self._opening: asyncio.Task[Channel] | None = None
         self._channel: Channel | None = None
         self._leaving: set[Channel] = set()
-        """Old connections on which requests still wait for replies."""
+        """Connections that take no new requests, and stay open until their replies arrive."""
         self._closed = False
 
     @property
@@ -154,7 +160,7 @@ class ServerConnection:
             self._opening = None
 
     def move(self, address: str) -> None:
-        """Connect to this address from now on."""
+        """Use ``address`` for all future connections to this server."""
         if self.addresses != (address,):
             self.address, self._reported = address, ""
             self._stop_opening()  # callers of ``open`` retry at the new address
@@ -218,7 +224,7 @@ class Exchange:
         self.ids = ids
         self.patience = patience
         self.deadline = deadline
-        """The loop time at which the exchange times out."""
+        """The time on the event loop's clock, in seconds, at which these requests time out."""
         self.then = then
         self.early = early
         self._replies: list[Answer | None] = []
@@ -243,7 +249,10 @@ class Exchange:
 
 
 class Channel:
-    """One connection and its pending requests, which share one timer."""
+    """One network connection to a server, with the requests that await a reply on it.
+
+    A single timer enforces the timeouts of all these requests.
+    """
 
     def __init__(
         self,
@@ -260,7 +269,7 @@ class Channel:
         self._connection: Connection | None = None
         self._next_id = 1
         self._waiting: dict[int, Exchange] = {}
-        """The pending exchanges, by their first request id."""
+        """The groups of requests that await replies, keyed by the first request id of each."""
         self._timer: asyncio.TimerHandle | None = None
         self._leaving = False
 

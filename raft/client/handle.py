@@ -58,7 +58,7 @@ from raft.wire.frames import (
 )
 
 LOOK_TIMEOUT = 1.0
-"""Real seconds to wait for each status request of ``Raft.wait``."""
+"""The timeout, in real seconds, of each status request with which ``Raft.wait`` polls."""
 
 Answer = TypeVar("Answer", bound=Reply)
 

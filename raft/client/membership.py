@@ -26,17 +26,24 @@ from raft.errors import (
 from raft.wire.frames import Members
 
 LOOK_SECONDS = 0.05
-"""Real seconds between two polls of the cluster's membership."""
+"""The pause between two polls of the cluster's membership, in real seconds."""
 SILENT_SECONDS = 1.0
-"""Real seconds to retry after SilentError: a server may be unresponsive only because of load."""
+"""For how many real seconds a membership change is retried after a SilentError.
+
+A server that does not respond may only be overloaded, and respond again soon.
+"""
 ROUND_SECONDS = 0.3
-"""Real seconds. A learner that gets all new entries within this time may become a voter."""
+"""The time, in real seconds, within which a learner must catch up to be promoted to voter.
+
+The time is measured for one round of replication, in which the learner receives all entries that
+existed when the round began (thesis §4.2.1).
+"""
 
 Changes = tuple[Change, ...]
 Plan = Callable[[Members], Changes]
-"""Given the current members, returns the changes still needed to reach a desired membership.
+"""A function from the current members to the changes still needed for a desired membership.
 
-Raises RaftError if that membership cannot be reached.
+The function raises RaftError if that membership cannot be reached.
 """
 
 
@@ -45,7 +52,7 @@ _RETRIED = ChangeInProgressError, ConfigurationMovedError, OutcomeUnknownError, 
 
 
 class Cluster(Protocol):
-    """The part of a ``raft.Raft`` handle that this module needs."""
+    """The methods of the client class ``raft.Raft`` that this module calls."""
 
     async def members(self, timeout: float) -> Members:  # noqa: ASYNC109
         """Return the configuration, and the replication progress of each member."""

@@ -44,13 +44,20 @@ MAX_BATCH = 512
 """The maximum number of requests in one batch."""
 
 MAX_BATCH_BYTES = 64 * 1024
-"""The maximum bytes of requests in one batch."""
+"""The maximum total size of the requests in one batch, in bytes."""
 
 LARGE = 8 * 1024
-"""A request with more bytes is sent alone, after the small ones of the same loop iteration."""
+"""The size in bytes above which a request counts as large.
+
+A large request is sent in a frame of its own, after the small requests of the same event loop
+iteration.
+"""
 
 MAX_LARGE_BYTES = 1024 * 1024
-"""With this many bytes of large requests in flight, further large ones wait; small ones do not."""
+"""The limit on the total size of the large requests in flight, in bytes.
+
+At the limit, further large requests wait in the queue. Small requests are still sent.
+"""
 
 _ANSWERED = Result(b"")
 
@@ -74,7 +81,7 @@ class Waiter:
         """The future that the caller awaits. It is cancelled or failed if the caller gives up."""
         self.since = since
         self.deadline = deadline
-        """When the request was made (``since``) and when it times out, by the loop's clock."""
+        """The time on the event loop's clock, in seconds, at which the request times out."""
         self.batch: Batch | None = None
         """The batch that carries the request, or None while it is queued."""
 
@@ -85,15 +92,15 @@ class Waiter:
 
 
 class Batch(PendingRequest):
-    """Requests that are sent together. The Router handles them as one."""
+    """A group of requests that are sent in one frame, and routed and retried as one request."""
 
     def __init__(self, columns: Columns, waiters: Sequence[Waiter], *, numbered: bool) -> None:
         super().__init__(Propose(b"") if columns is Proposals else Read(b""), numbered)
         self.columns = columns
         self.waiters = waiters
-        """The requests without an answer."""
+        """The requests of this batch that have not been answered yet."""
         self.give_up: Callable[[], object] = _nothing
-        """Cancels the current attempt."""
+        """A function that cancels the current attempt to get this batch answered."""
         for waiter in waiters:
             waiter.batch = self
 
@@ -184,16 +191,20 @@ class RequestQueue:
         self._columns = columns
         self._waiting: deque[Waiter] = deque()
         self._deferred: deque[Waiter] = deque()
-        """Large requests that were skipped because MAX_LARGE_BYTES were in flight."""
+        """Large requests that wait because MAX_LARGE_BYTES of large requests are in flight."""
         self._tickets = count()
         self._in_flight: dict[Batch, None] = {}
-        """The batches that were sent, oldest first."""
+        """The batches that were sent and have not finished, oldest first (an ordered set)."""
         self._send_scheduled = False
         """Whether ``_send_queued`` is scheduled for the next loop iteration."""
         self._cleanup_scheduled = False
         self._timer: asyncio.TimerHandle | None = None
         self._served_at = -math.inf
-        """The loop time at which a batch last succeeded."""
+        """The event loop's time, in seconds, when a batch last succeeded; -inf if none has.
+
+        If a request times out although a batch succeeded while it waited, the leader is reported as
+        busy.
+        """
 
     async def ask(self, data: bytes, timeout: Limit) -> bytes:  # noqa: ASYNC109
         """Return the answer to one request. May raise any RaftError."""

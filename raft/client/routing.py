@@ -66,20 +66,27 @@ from raft.wire.frames import (
 )
 
 PATIENCE = 1.0
-"""Real seconds to wait for one server to connect or answer, before trying the next.
+"""The initial time, in real seconds, to wait for one server to connect or answer.
 
-Doubles in each round. A command without a session waits for its answer until its own timeout.
+After that time the router tries the next server. The time doubles with each pass over all servers.
+A command without a session instead waits for its answer until its own timeout.
 """
 
 PAUSE_MIN = 0.050
 PAUSE_MAX = 0.5
-"""Real seconds between two rounds through all servers, to give an election time to finish."""
+"""The longest pause between two passes over all servers, in real seconds.
+
+The pause gives an election time to finish. It starts at PAUSE_MIN and doubles after each pass.
+"""
 
 LEARN_SECONDS = 5.0
-"""Real seconds for one attempt to fetch the configuration. A later reply triggers a retry."""
+"""The timeout, in real seconds, of one attempt to fetch the cluster's configuration.
+
+If the attempt fails, a later reply from a server triggers another one.
+"""
 
 Limit = float | asyncio.Timeout | None
-"""How long a request may take, in real seconds: see ``raft.client.handle.Raft``."""
+"""The timeout of a request: real seconds, an ``asyncio.Timeout``, or None for no limit."""
 
 _ANSWERS: dict[type[Request], type[Reply]] = {
     Propose: Result,
@@ -94,10 +101,10 @@ _ANSWERS: dict[type[Request], type[Reply]] = {
 
 
 class Router:
-    """Sends requests to the servers of one cluster.
+    """The part of a client that chooses a server for each request, and retries at others.
 
-    ``servers`` is the initial list; the router learns about later members from them. Raises
-    ValueError for an invalid address.
+    ``servers`` maps the ids of the initially known servers to their addresses. The router learns
+    about later members from those servers. Raises ValueError for an invalid address.
     """
 
     def __init__(
@@ -111,7 +118,7 @@ class Router:
         self._connections: dict[ServerId, ServerConnection] = {}
         self._order: list[ServerId] = []
         self.leader: ServerId | None = None
-        """The server that answered last, which probably leads."""
+        """The presumed leader, which is asked first; usually the server that answered last."""
         self._configuration = Index(0)
         self._learning: asyncio.Task[None] | None = None
         for server, address in servers.items():
@@ -346,7 +353,7 @@ class Router:
             self._learning = None
 
     def learn(self, members: Members) -> None:
-        """Add these members, and try them before any server that is not a member."""
+        """Record the members' addresses, and try members before servers that are not members."""
         for known in members.addresses:
             self._add(known.server, known.address)
         member_ids = {*members.voters, *members.outgoing, *members.learners}
@@ -357,27 +364,33 @@ class Router:
 
 @dataclass(slots=True, eq=False)
 class PendingRequest:
-    """A request and its retry state."""
+    """A client request in progress, with what its attempts so far mean for the next retry."""
 
     body: Request
     numbered: bool = False
     """Whether the request has a session sequence number, so that a retry cannot apply it twice."""
     unsure: bool = False
-    """Whether an unanswered attempt may have taken effect."""
+    """Whether an attempt got no reply, so that the request may already have taken effect."""
     sent_to: ServerId | None = None
     """The server that was sent the request and has not replied yet, if any."""
     asked: frozenset[ServerId] = frozenset()
     """The servers that were already tried in the current pass over all servers."""
     hint: ServerId | None = None
-    """The leader, according to the last server that was asked."""
+    """The leader that the last NotLeader reply named, which is tried next; None if none."""
     answered: bool = False
-    """Whether at least one server replied."""
+    """Whether any server has replied to this request, even if only to refuse it."""
     declined: DeclinedError | None = None
-    """The last reply, if it was a temporary refusal."""
+    """The error for the last reply if that was a temporary refusal, and otherwise None.
+
+    This error is raised if the request times out.
+    """
     denied: AccessDeniedError | None = None
-    """The error of a server that refuses this client."""
+    """The error from a server that denied this client access, or None if no server did.
+
+    This error is raised if no other server replies.
+    """
     heard: dict[ServerId, str] = field(default_factory=dict)
-    """Why each server did not execute the request, for the error message."""
+    """For each server tried, why it did not execute the request. A timeout error quotes this."""
 
     async def ask(self, channel: Channel, patience: float | None) -> Reply:
         """Send the request and return the reply. Raises as ``Channel.ask`` does."""

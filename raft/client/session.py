@@ -41,7 +41,7 @@ class Session(RequestQueue):
         super().__init__(router, Proposals)
         self._numbering: Numbering | None = None
         self._opening: PendingRequest | None = None
-        """The pending OpenSession request, if any."""
+        """The OpenSession request that is in progress, or None if no session is being opened."""
         self._task: asyncio.Task[Numbering] | None = None
 
     def close(self) -> None:
@@ -127,14 +127,20 @@ class Session(RequestQueue):
 
 
 class _Commands(Batch):
-    """Commands with consecutive sequence numbers. A retry sends the same bytes."""
+    """A batch of commands in one session, with consecutive sequence numbers.
+
+    A retry sends the same bytes, so that the servers recognize the duplicates.
+    """
 
     def __init__(self, numbering: Numbering, waiters: Sequence[Waiter]) -> None:
         super().__init__(Proposals, waiters, numbered=True)
         self.numbering = numbering
         self.first = numbering.take(len(waiters))
         self.expired: list[Waiter] = []
-        """Commands whose session had expired, and that no earlier attempt can have applied."""
+        """The commands that the servers refused because the session had expired.
+
+        Only commands that no earlier attempt can have applied are listed.
+        """
         commands = [waiter.data for waiter in waiters]
         performs = encode_performs(
             numbering.session, self.first, numbering.first_unanswered, commands

@@ -12,7 +12,7 @@ from __future__ import annotations
 from typing import Final
 
 CERTAIN: Final = 2**50
-"""Terms and indexes up to this value are accepted regardless of the clock."""
+"""The highest term or log index that a server accepts whatever its wall clock reads."""
 
 MAX_SERVER: Final = 2**63 - 1
 """The highest server id."""

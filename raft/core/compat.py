@@ -36,7 +36,7 @@ class MovedModuleFinder:
 
 
 class StarOnly(str):
-    """Marks a deprecated name in ``__all__``, so that ``import *`` binds it without a warning."""
+    """A deprecated name in ``__all__``, marked so that ``import *`` binds it without a warning."""
 
     __slots__ = ()
 

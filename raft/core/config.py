@@ -30,28 +30,40 @@ class Config:
     a server that joins an existing cluster, which waits until the leader contacts it."""
     election_timeout_min: float = 0.150
     election_timeout_max: float = 0.300
-    """Each election timeout is drawn at random between the minimum and the maximum."""
+    """The upper bound of the election timeout, in seconds.
+
+    Each timeout is drawn at random between ``election_timeout_min`` and this value.
+    """
     heartbeat_interval: float = 0.050
-    """Must be much shorter than the election timeouts (§5.6)."""
+    """The time between two heartbeats of a leader, in seconds.
+
+    It must be much shorter than the election timeouts (§5.6).
+    """
     addresses: tuple[tuple[ServerId, str], ...] = ()
-    """The addresses of the initial members, for servers that join later."""
+    """The (id, address) pairs of the initial members. Servers that join later need them."""
     pre_vote: bool = False
-    """Ask whether an election can be won before starting one (thesis §9.6)."""
+    """Whether a server asks if it could win an election before it starts one (thesis §9.6)."""
     check_quorum: bool = False
-    """A leader steps down if no majority replies, and voters with a current leader deny votes to
-    other servers (§6; thesis §4.2.3, §6.2). Lease reads require this."""
+    """Whether a leader steps down when no majority replies to it (check-quorum).
+
+    With this setting, a voter that has a current leader also denies its vote to other servers (§6;
+    thesis §4.2.3, §6.2). Lease reads require it.
+    """
     max_append_bytes: int = 256 * 1024
-    """The maximum size of the entries in one AppendEntries. A larger entry is sent alone."""
+    """The maximum bytes of entries in one AppendEntries. A larger entry is sent alone."""
     max_inflight_messages: int = 256
     """The maximum number of unacknowledged AppendEntries to one follower."""
     max_inflight_bytes: int = 4 * 1024 * 1024
-    """The maximum size of the unacknowledged entries sent to one follower."""
+    """The maximum bytes of entries that are sent to one follower and not yet acknowledged."""
     max_uncommitted_bytes: int = 32 * 1024 * 1024
-    """A leader declines proposals that would take its uncommitted entries beyond this size."""
+    """The maximum bytes of uncommitted entries. A leader declines proposals beyond this."""
     snapshot_chunk_bytes: int = 64 * 1024
-    """The maximum size of the snapshot chunk in one InstallSnapshot."""
+    """The maximum bytes of snapshot data in one InstallSnapshot message."""
     clock_drift: float = 0.1
-    """How much faster one server's clock may run than another's, as a fraction (lease reads)."""
+    """The fraction by which one server's clock may run faster than another's: 0.1 is 10 %.
+
+    Lease reads are safe only while the clocks stay within this bound.
+    """
 
     def __post_init__(self) -> None:
         """Validate the settings."""

@@ -20,7 +20,7 @@ class Role(enum.IntEnum):
     CANDIDATE = 1
     LEADER = 2
     PRE_CANDIDATE = 3
-    """A follower that asks whether it could win an election (thesis §9.6)."""
+    """The server is a follower that is asking whether it could win an election (thesis §9.6)."""
 
 
 class TimerKind(enum.IntEnum):
@@ -34,13 +34,13 @@ class RoleReason(enum.IntEnum):
     """Why a server changed its role."""
 
     STARTED = 0
-    """Every server begins as a follower (§5.2)."""
+    """The server has just started. Every server begins as a follower (§5.2)."""
     ELECTION_TIMEOUT = 1
-    """No message from a leader for a whole election timeout."""
+    """The server received no message from a leader for a whole election timeout."""
     ASKED = 2
     """The user requested an election (``Core.campaign``)."""
     WON_ELECTION = 3
-    """A majority of the cluster granted its vote."""
+    """A majority of the cluster voted for this server."""
     HIGHER_TERM = 4
     """A message carried a higher term (§5.1)."""
     LEADER_EXISTS = 5
@@ -68,7 +68,7 @@ class RoleChanged:
 
 @value
 class TermChanged:
-    """currentTerm increased. The server has not voted in the new term yet."""
+    """The server's currentTerm increased. It has not voted in the new term yet."""
 
     term: Term
 
@@ -125,14 +125,14 @@ class EntriesTruncated:
 
 @value
 class CommitAdvanced:
-    """commitIndex advanced to ``index``."""
+    """The server's commitIndex advanced to ``index``."""
 
     index: Index
 
 
 @value
 class Applied:
-    """lastApplied advanced to ``index``."""
+    """The server's lastApplied advanced to ``index``: its state machine has applied that entry."""
 
     index: Index
 
@@ -246,18 +246,19 @@ class RuleValue:
 
 @value
 class RuleApplied:
-    """The server called the method ``rule`` of ``raft.core.rules``. The effects follow as events.
+    """The server made a decision by calling the method named ``rule`` of ``raft.core.rules``.
 
-    Only observers receive this event (``raft.server.reasons``).
+    The state changes that result from the decision follow as separate events. Only observers
+    receive this event (``raft.server.reasons``).
     """
 
     rule: str
     values: tuple[RuleValue, ...]
     result: str
     broken: str = ""
-    """The mutant whose method ran instead, if the rule is broken on purpose."""
+    """The name of the mutant (a deliberately broken rule) that decided; empty if none did."""
     right: str = ""
-    """What the correct rule would have returned, if the rule is broken on purpose."""
+    """If a deliberately broken rule decided, what the correct rule would have returned, as text."""
 
 
 CoreEvent = (

@@ -182,7 +182,10 @@ def refuse_append(state: State, request: AppendEntries, now: float) -> None:
 
 @value
 class _SnapshotKey:
-    """Identifies a snapshot. Chunks with the same key belong together, even from two leaders."""
+    """The identity of a snapshot that is being received in chunks.
+
+    Chunks with the same key belong to the same snapshot, even if two different leaders sent them.
+    """
 
     index: Index
     term: Term
@@ -191,7 +194,7 @@ class _SnapshotKey:
 
 
 class SnapshotReceiver:
-    """Assembles a snapshot from its chunks."""
+    """The part of a follower that assembles a snapshot from the leader's InstallSnapshot chunks."""
 
     def __init__(self, state: State) -> None:
         self._state = state

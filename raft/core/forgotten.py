@@ -36,6 +36,10 @@ from typing import Final
 from raft.core.messages import Term
 
 FORGOTTEN: Final = Term(2**63 - 1)
-"""``HardState.recovering`` after a lost disk: so high that no committed term ends the recovery."""
+"""The value of ``HardState.recovering`` that marks a server that lost its whole disk.
+
+That field normally holds the term from which a committed entry ends the server's recovery. No real
+term is this high, so only a leader's confirmation ends the recovery from a lost disk.
+"""
 
 UNFIT_TO_VOTE = "this server has forgotten its votes"

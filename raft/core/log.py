@@ -30,7 +30,7 @@ class ImpossibleMessage(InvariantViolation):
 
 @value
 class HardState:
-    """currentTerm and votedFor, in one value because they must be persisted atomically (§5.2).
+    """A server's currentTerm and votedFor, which must be persisted together atomically (§5.2).
 
     ``recovering`` is 0, except for a server that lost entries of its log (``raft.core.recovering``)
     or its whole disk (``raft.core.forgotten``).
@@ -90,7 +90,7 @@ class Snapshot:
     configuration: Configuration
     data: bytes
     configuration_index: Index = Index(0)
-    """The index of the entry with ``configuration``; 0 if the members have never changed."""
+    """The index of the log entry that held ``configuration``; 0 for the initial configuration."""
 
     @property
     def checksum(self) -> int:
@@ -122,7 +122,10 @@ class Log:
         self.prev_index = prev_index
         self.prev_term = prev_term
         self.last_index = Index(prev_index + len(self._entries))
-        """Index of the last entry, or ``prev_index`` if there is none. Stored, for speed."""
+        """The index of the last entry, or ``prev_index`` if the log holds no entries.
+
+        It is stored, not computed, for speed.
+        """
 
     @property
     def first_index(self) -> Index:

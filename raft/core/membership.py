@@ -25,7 +25,10 @@ from raft.core.quorum import is_quorum, quorum_value
 from raft.core.value import value
 
 MAX_CONFIGURATION_BYTES = 128 * 1024
-"""The maximum size of an encoded configuration, which must fit in a message with other data."""
+"""The maximum size of an encoded configuration, in bytes.
+
+A configuration must fit in one message together with other data.
+"""
 
 _NOT_A_CONFIGURATION = (
     *(ValueError, KeyError, TypeError, AttributeError),
@@ -42,7 +45,7 @@ class ConfigurationError(ValueError):
 
 @value
 class AddLearner:
-    """Add a server that receives the log but does not count toward a majority (thesis §4.2.1)."""
+    """A change that adds a learner, which gets the log but does not vote (thesis §4.2.1)."""
 
     server: ServerId
     address: str = ""
@@ -50,7 +53,7 @@ class AddLearner:
 
 @value
 class AddVoter:
-    """Add a new voter, or promote a learner."""
+    """A membership change that adds a new voter, or promotes a learner to voter."""
 
     server: ServerId
     address: str = ""
@@ -58,14 +61,14 @@ class AddVoter:
 
 @value
 class Demote:
-    """Make a voter a learner."""
+    """A membership change that turns a voter into a learner."""
 
     server: ServerId
 
 
 @value
 class Remove:
-    """Remove a server from the cluster."""
+    """A membership change that removes a server from the cluster."""
 
     server: ServerId
 
@@ -76,7 +79,7 @@ Change = AddLearner | AddVoter | Demote | Remove
 
 @value
 class Move:
-    """Record the new address of a member. Leaders propose this change automatically."""
+    """A change that records a member's new address. Leaders propose it automatically."""
 
     server: ServerId
     address: str

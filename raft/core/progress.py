@@ -26,7 +26,7 @@ from raft.core.messages import Index
 
 
 class ProgressState(enum.Enum):
-    """How the leader replicates to a follower."""
+    """The mode in which the leader currently replicates its log to one follower."""
 
     PROBE = "probe"
     """The leader does not know where the logs diverge, and sends one append at a time."""
@@ -72,15 +72,15 @@ class Window:
 
 @dataclass(slots=True)
 class Transfer:
-    """A snapshot that is being sent, and how much of it the follower has."""
+    """A snapshot that the leader is sending to a follower, and how many bytes the follower has."""
 
     snapshot: Snapshot
     checksum: int
     offset: int = 0
     waiting: bool = False
-    """Whether the chunk at ``offset`` is in flight."""
+    """Whether the snapshot chunk at ``offset`` has been sent and is not yet acknowledged."""
     sent_in: int = 0
-    """The heartbeat round in which the chunk at ``offset`` was sent."""
+    """The number of the leader's heartbeat round in which it sent the chunk at ``offset``."""
 
     def sent(self, round_: int) -> None:
         """Record that the chunk at ``offset`` was sent."""
@@ -103,7 +103,7 @@ class Transfer:
 
 @dataclass(slots=True)
 class Progress:
-    """nextIndex and matchIndex of one follower (Figure 2, volatile state on leaders).
+    """The leader's record of one follower: nextIndex, matchIndex and flow control (Figure 2).
 
     Invariant: 0 ≤ match_index < next_index. Within a term, match_index never decreases unless the
     follower loses its disk.
@@ -114,23 +114,38 @@ class Progress:
     match_index: Index = Index(0)
     state: ProgressState = ProgressState.PROBE
     round: int = 0
-    """The latest heartbeat round that the follower has acknowledged."""
+    """The number of the latest heartbeat round (broadcast) that the follower has acknowledged."""
     patience: int = 0
-    """Milliseconds for which the follower denies other votes after heartbeat ``round`` arrived."""
+    """For how many milliseconds after a heartbeat the follower refuses to vote for others.
+
+    The follower reports this duration in its replies. The leader computes its lease from it.
+    """
     heard_at: float = 0.0
-    """The time of the follower's last reply, in virtual seconds."""
+    """The time of this follower's last reply, in seconds on the leader's clock."""
     waiting: bool = False
-    """PROBE only: whether an append is in flight. Heartbeats probe the same index."""
+    """Whether an AppendEntries is unacknowledged; used only in the state PROBE.
+
+    Meanwhile the leader sends only heartbeats, which probe the same index.
+    """
     back_since: int = 0
-    """The first heartbeat round after ``next_index`` last decreased. Older rejections are stale."""
+    """The number of the first heartbeat round after the leader last lowered ``next_index``.
+
+    The leader ignores rejections from earlier rounds, because they are stale.
+    """
     recovery: int = 0
     """The random id of the follower's recovery from a lost disk; 0 if it is not recovering."""
     recovering_since: int = 0
-    """The first heartbeat round since the follower reported disk loss. Older replies are stale."""
+    """The number of the first heartbeat round after the follower reported that it lost its disk.
+
+    Replies from earlier rounds are stale.
+    """
     first_new: Index = Index(0)
-    """The index of the first entry appended after the follower reported a lost disk."""
+    """The index of the first entry appended after the follower reported that it lost its disk.
+
+    The follower may vote again once it stores that entry and the entry is committed.
+    """
     transfer: Transfer | None = None
-    """SNAPSHOT only: the snapshot that is being sent."""
+    """The snapshot that is being sent to the follower in the state SNAPSHOT; otherwise None."""
 
     def may_append(self, last_index: Index) -> bool:
         """Return whether there are entries that may be sent now."""

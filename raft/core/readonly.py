@@ -40,7 +40,7 @@ class PendingRead:
 
 
 class ReadQueue:
-    """The reads of one leader in one term, oldest first."""
+    """The ReadIndex reads that a leader has not yet confirmed in its current term, oldest first."""
 
     __slots__ = ("_early", "_pending")
 

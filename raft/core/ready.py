@@ -25,23 +25,31 @@ class Ready:
 
     number: int
     hard_state: HardState | None
-    """None if the hard state is unchanged."""
+    """The term and vote to store, or None if they have not changed since the previous Ready."""
     snapshot: Snapshot | None
-    """Replaces the stored snapshot, and all stored entries up to its index."""
+    """A snapshot to store, or None if there is no new one.
+
+    It replaces the stored snapshot, and all stored entries up to its index.
+    """
     restore: bool
     """Whether ``snapshot`` comes from a leader, so that the state machine must load it."""
     first_index: Index
-    """The index of the first of ``entries``. All stored entries from this index on are deleted,
-    even if ``entries`` is empty. 0 if the stored log is unchanged."""
+    """The log index of ``entries[0]``, or 0 if the stored log is unchanged.
+
+    The caller must delete all stored entries from this index on, even if ``entries`` is empty.
+    """
     entries: tuple[Entry, ...]
     messages: tuple[Message, ...]
     messages_after_persist: tuple[Message, ...]
-    """Votes and acknowledgements, which are valid only once the state is stored."""
+    """The messages to send only after this Ready and all earlier ones are stored.
+
+    They are votes and acknowledgements, which promise that the state survives a crash.
+    """
     first_committed: Index
-    """The index of the first of ``committed_entries``."""
+    """The log index of ``committed_entries[0]``."""
     committed_entries: tuple[Entry, ...]
     read_states: tuple[ReadState, ...]
-    """Reads that may be served as soon as their index is applied."""
+    """The confirmed ReadIndex reads. The caller may serve each once its index is applied."""
 
     @property
     def to_store(self) -> bool:
@@ -58,10 +66,13 @@ class Refusal(enum.IntEnum):
     BUSY = 2
     """The leader has too many bytes of uncommitted entries."""
     NO_COMMIT_YET = 3
-    """The leader cannot change the membership yet. It has not committed an entry of its term
-    (without this rule, single-server changes as first published are unsafe; raft-dev, 2015), or has
-    not heard from all servers that the change needs. Or a stale read reached a server that does not
-    yet know which entries are committed."""
+    """The server does not yet know enough to handle the request. There are three cases.
+
+    A leader cannot change the membership before it has committed an entry of its term (without this
+    rule, single-server changes as first published are unsafe; raft-dev, 2015). Nor can it before it
+    has heard from all servers that the change needs. And a server cannot answer a stale read before
+    it knows which entries are committed.
+    """
     CHANGE_IN_PROGRESS = 4
     """The previous membership change is not committed yet."""
     CONFIGURATION_MOVED = 5
@@ -71,7 +82,7 @@ class Refusal(enum.IntEnum):
     GIVEN_UP = 7
     """The leadership transfer timed out, or another server was elected meanwhile."""
     SILENT = 8
-    """The change needs servers that do not respond. It can be forced."""
+    """The membership change depends on servers that do not respond. ``force`` skips this check."""
 
 
 @value

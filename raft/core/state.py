@@ -351,7 +351,7 @@ class State:
 
 
 class Saves:
-    """Tracks which state is on disk, which is being saved, and which is not yet in a Ready.
+    """A record of which of a server's state is on disk, is being saved, or is still to be saved.
 
     Saves may complete late and out of order. If an entry is replaced while it is being saved, that
     save does not count for its index, even if an equal entry is later appended there.
@@ -360,13 +360,13 @@ class Saves:
     def __init__(self, hard_state: HardState, last_index: Index) -> None:
         """Start from the state that was read from disk."""
         self.hard_state = hard_state
-        """The latest hard state that was put in a Ready."""
+        """The term and vote that were last handed out in a Ready. They may not be on disk yet."""
         self.stable_hard_state = hard_state
-        """The latest hard state that is on disk."""
+        """The latest term and vote that are known to be on disk."""
         self.stable_index = last_index
-        """The highest index that is on disk."""
+        """The index of the last log entry that is known to be on disk."""
         self.snapshot: Snapshot | None = None
-        """The snapshot for the next Ready, if any."""
+        """The snapshot that the next Ready will ask the caller to store, or None."""
         self.restore = False
         self._unsaved_from = Index(last_index + 1)
         self._rewrite = False

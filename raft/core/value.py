@@ -9,7 +9,7 @@ from typing import Annotated, Any, TypeVar, cast, dataclass_transform
 T = TypeVar("T")
 
 Unbounded = Annotated[float, "may be infinite"]
-"""A float that may be infinite in a frame. The codec requires all other floats to be finite."""
+"""The type of a float field that may be infinite. The wire codec requires others to be finite."""
 
 
 @dataclass_transform(frozen_default=True)

@@ -55,7 +55,10 @@ from raft.core.messages import (
 
 _STALE_REQUEST = "the request has a stale term"
 _FORGOTTEN = ", does not count"
-"""Marks the replies of a server that lost its disk (``raft.core.forgotten``)."""
+"""The suffix for text about a follower that lost its disk and does not count toward a majority.
+
+See ``raft.core.forgotten``.
+"""
 
 
 def role_name(role: Role) -> str:
@@ -69,7 +72,7 @@ def entries_text(count: int) -> str:
 
 
 class _Members(Protocol):
-    """A configuration, or an event or a reply that describes one."""
+    """Any object that lists a cluster's members: a configuration, an event or a reply."""
 
     @property
     def voters(self) -> tuple[ServerId, ...]: ...

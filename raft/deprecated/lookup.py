@@ -22,7 +22,10 @@ _MACHINERY = (
     "importlib.",
     "collections.",
 )
-"""A warning points at the first frame outside these modules."""
+"""The prefixes of the modules that a deprecation warning skips when it looks for the caller.
+
+The warning is attributed to the first stack frame outside these modules.
+"""
 
 
 def find(kind: type[_Row], old: str) -> _Row | None:

@@ -53,7 +53,10 @@ class Attribute(Row):
     """
 
     adapter: Callable[[Any], Any] | None = None
-    """Computes the old value from the instance, if the replacement has another type."""
+    """A function that computes the old attribute's value from the instance, or None.
+
+    It is needed when the replacement has a different type.
+    """
 
 
 @dataclass(frozen=True)
@@ -68,7 +71,7 @@ class Call(Row):
 
 @dataclass(frozen=True)
 class Keyword(Call):
-    """A renamed parameter."""
+    """A row of the deprecation table for a function parameter that was renamed."""
 
     def __iter__(self) -> Iterator[str]:
         return iter(Call(f"{self.old}=...", f"{self.new}=...", self.function))
@@ -76,10 +79,10 @@ class Keyword(Call):
 
 @dataclass(frozen=True)
 class Signature(Call):
-    """A changed list of parameters."""
+    """A row of the deprecation table for a function whose list of parameters changed."""
 
     adapter: Callable[..., Any]
-    """Translates an old call: receives the current function, followed by the old arguments."""
+    """A function that translates an old call, given the new function and the old arguments."""
 
 
 class Usage(Row):

@@ -20,16 +20,19 @@ from raft.testing.safety import NoProgress
 from raft.testing.transcripts.words import happening_line
 
 CALM_STEP = 0.005
-"""Seconds that pass between two rounds of deliveries when the faults are over."""
+"""The simulated seconds between two rounds of message delivery, once faults have stopped."""
 
 CALM_STEPS = 2000
-"""Rounds (10 s) within which the cluster must elect a leader and repair all logs."""
+"""The number of delivery rounds (10 s in all) that the cluster gets to recover after the faults.
+
+Within that time it must elect a leader and repair all logs.
+"""
 
 MOST_IN_FLIGHT = 100
-"""Beyond this many messages in flight the oldest is dropped, as in a full queue."""
+"""The maximum number of messages in flight. Beyond it the oldest is dropped, as in a full queue."""
 
 MOST_SERVERS = 7
-"""The limit on servers, former members included."""
+"""The maximum number of servers in one simulated run, including servers that were removed."""
 
 
 class Simulation:

@@ -30,11 +30,17 @@ from raft.wire.encoding import MAX_FRAME, FrameSplitter, decode, encode
 from raft.wire.frames import Carried, Closed, Frame, Opened, Resting, Turn
 
 READ_SIZE = 64 * 1024
-"""Bytes to read at once. A much larger buffer would cost a memory mapping for each read."""
+"""The maximum number of bytes to read at once from the socket between a server and its lab.
+
+A much larger buffer would cost a memory mapping for each read.
+"""
 
 
 WireItem = Frame | tuple[int, bytes]
-"""One item on the socket: a frame, or a connection number and bytes of that connection."""
+"""One unit of data on the socket between a server and the lab that controls it.
+
+It is either a control frame, or a pair of a connection number and bytes for that connection.
+"""
 
 
 def encode_all(said: Iterable[WireItem]) -> bytes:
@@ -54,7 +60,9 @@ class LabGoneError(Exception):
 
 @old_members("break_all", "take")
 class Multiplexer:
-    """One side of the connections that share the socket between a lab and a server.
+    """One end of the socket between a server and the lab that controls it.
+
+    The socket carries many numbered connections.
 
     The owner sends the items in ``outbox``. This side numbers its connections ``first``,
     ``first + 2`` and so on: the server uses odd numbers, and the lab even ones.
@@ -142,7 +150,7 @@ class _RemoteEnd:
 
 
 class ItemDecoder:
-    """Splits the socket's byte stream into items: the inverse of ``encode_all``."""
+    """A decoder that splits the bytes of the lab's socket into WireItems; see ``encode_all``."""
 
     def __init__(self) -> None:
         self._splitter = FrameSplitter(MAX_FRAME)
@@ -170,7 +178,11 @@ class ItemDecoder:
 
 @old_members("lines", "resting")
 class ServerLoop(DeterministicLoop):
-    """The event loop of a lockstep server. All its connections go through the lab."""
+    """The event loop of a server whose time and network a lab (the cluster's driver) controls.
+
+    The server runs only in the turns that the lab gives it, and all its connections go through the
+    lab.
+    """
 
     def __init__(self, seed: int, process_id: int) -> None:
         super().__init__(seed, process_id)

@@ -36,7 +36,10 @@ _T = TypeVar("_T")
 
 HOST = "127.0.0.1"
 LAST_TURNS = 3
-"""Rounds of cancellation in ``shutdown``: a cancelled task may continue or start other tasks."""
+"""How many times ``shutdown`` cancels the remaining tasks before it closes the loop.
+
+Once is not enough, because a cancelled task may continue or start other tasks.
+"""
 FIRST_PORT = 7001
 
 
@@ -69,7 +72,7 @@ class _Job:
 
     done: Callable[[], None]
     until: tuple[VirtualClock, float] | None = None
-    """The clock and the time at which the job ends. None means immediately."""
+    """When the job ends, as a clock and a time in seconds on that clock; None means at once."""
     timer: asyncio.TimerHandle | None = None
     then: list[Callable[[], None]] = field(default_factory=list)
     """Callbacks from ``extend_background``, which run when the job ends, before ``done``."""
@@ -94,19 +97,19 @@ class DeterministicLoop(asyncio.BaseEventLoop):
     def __init__(self, seed: int = 0, process_id: int = 0) -> None:
         super().__init__()
         self.machine = self
-        """Marks the loop as simulated for ``raft.clock.simulated_host``."""
+        """The loop itself. ``raft.clock.simulated_host`` detects a simulated loop by this name."""
         self.rng = random.Random(seed)  # noqa: S311 - no secrecy
         self._now = 0.0
         self._timers = itertools.count()
         self._tasks: WeakSet[asyncio.Task[Any]] = WeakSet()
         self._running_job: _Job | None = None
-        """The job whose ``work`` is running inside ``run_in_background``."""
+        """The background job that ``run_in_background`` is executing right now, or None."""
         self._jobs: list[_Job] = []
-        """Jobs whose ``work`` has run, but whose simulated duration has not elapsed."""
+        """The background jobs that have executed, but whose simulated duration has not elapsed."""
         self._idle_waiters: list[asyncio.Future[None]] = []
         self._last_waiters: list[asyncio.Future[None]] = []
         self.listeners: dict[int, Acceptor] = {}
-        """The listeners, by port."""
+        """The objects that accept simulated connections on this loop, by port number."""
         self._ports = itertools.count(FIRST_PORT)
         self.process_id = process_id
         # BaseEventLoop calls ``select`` in each iteration, with the time until the next timer.
@@ -362,7 +365,7 @@ class ConnectionEnd(Protocol):
 
 
 class Acceptor(Protocol):
-    """Accepts connections to one port."""
+    """The interface of an object that accepts in-memory connections to one simulated port."""
 
     async def meet(self, machine: DeterministicLoop, caller: ConnectionEnd) -> ConnectionEnd:
         """Accept a connection from ``caller`` and return this side's end. Raises OSError."""
@@ -380,7 +383,10 @@ class Listener:
         self.factory = factory
         self.port = port
         self.context = copy_context()
-        """The context of the code that listens. Accepted connections run their callbacks in it."""
+        """The ``contextvars`` context in which this listener was created.
+
+        The callbacks of accepted connections run in that context.
+        """
         self.sockets = (SimpleNamespace(getsockname=lambda: (HOST, port)),)
         self._all = all_listeners
 
@@ -414,7 +420,7 @@ class Transport(asyncio.Transport):
         self._loop = loop
         self._context = context
         self._inbox: deque[bytes | None] = deque()
-        """The unread chunks. None marks the end of the stream."""
+        """The chunks of bytes that arrived and are not yet read. None marks the end of stream."""
         self._reading = True
         self._closing = self._lost = self._scheduled = False
 

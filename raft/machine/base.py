@@ -6,16 +6,21 @@ from collections.abc import Callable
 from typing import Protocol, runtime_checkable
 
 MAX_COMMAND_BYTES = 128 * 1024
-"""A longer command is refused before it enters the log."""
+"""The maximum size of a command, in bytes. A longer one is refused before it enters the log."""
 
 MAX_ANSWER_BYTES = 512 * 1024
-"""The client gets an error instead of a longer answer to a command or a query.
+"""The maximum size of the state machine's answer to a command or a query, in bytes.
+
+The client gets an error instead of a longer answer.
 
 In a session, the answer to a command includes one byte of overhead.
 """
 
 MAX_STATE_BYTES = 512 * 1024 * 1024 - 1
-"""A server whose state is larger cannot take a snapshot, and stops."""
+"""The maximum size of a state machine's snapshot, in bytes.
+
+A server whose state is larger cannot take a snapshot, and stops.
+"""
 
 
 def too_long(command: bytes) -> str | None:

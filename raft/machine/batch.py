@@ -28,7 +28,10 @@ SHOWN = 20
 _SIZE = struct.Struct("<I")
 _SHARED = struct.Struct("<8sQ")
 _MARK = b"batches\n"
-"""The prefix of a snapshot taken after a batch. Versions without batches refuse such a snapshot."""
+"""The bytes that begin a snapshot if the state machine has applied at least one batch entry.
+
+Releases that do not support batches refuse such a snapshot.
+"""
 
 
 def encode_batch(commands: Sequence[bytes]) -> bytes:
@@ -67,12 +70,15 @@ def describe_batch(data: bytes, describe: Callable[[bytes], str]) -> str:
 
 
 class EntryMachine:
-    """Applies log entries to a state machine, unpacking batches into single commands."""
+    """A wrapper that applies log entries to a state machine, and unpacks batches into commands."""
 
     def __init__(self, machine: StateMachine) -> None:
         self._machine = machine
         self._shared = 0
-        """Commands applied minus entries used: the offset from entry index to command index."""
+        """The number of applied commands that had no log entry of their own, due to batching.
+
+        A command's index is the index of its entry plus this offset.
+        """
         self.check = machine.check
         self.query = machine.query
 

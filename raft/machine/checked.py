@@ -19,15 +19,21 @@ from raft.machine.base import (
 )
 
 _FAILURE = (Exception, CancelledError)
-"""The exceptions to catch. CancelledError is not an Exception; asyncio would treat it as a normal
-cancellation, and the command would appear to have been applied."""
+"""The exceptions of an application's state machine that are converted to StateMachineError.
+
+CancelledError is listed because it is not an Exception. asyncio would treat it as a normal
+cancellation, and the command would appear to have been applied.
+"""
 
 _MAX_REFUSAL = 1000
-"""The maximum number of characters of a refusal that are sent to the client."""
+"""The maximum length, in characters, of the state machine's reason for refusing a command.
+
+A longer reason is shortened before it is sent to the client.
+"""
 
 
 class CheckedMachine:
-    """Wraps an application's ``StateMachine`` so that it raises only StateMachineError."""
+    """A wrapper for an application's ``StateMachine`` that raises only StateMachineError."""
 
     def __init__(self, machine: StateMachine) -> None:
         self._machine = machine

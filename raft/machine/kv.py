@@ -27,7 +27,7 @@ from raft.wire.string_templates import FrameTemplate
 MAX_KEY_BYTES = 1024
 MAX_VALUE_BYTES = 64 * 1024
 MAX_SCAN_BYTES = 256 * 1024
-"""The maximum size of the pairs in one answer to a Scan. The client scans again for the rest."""
+"""The maximum bytes of key-value pairs in one answer to a Scan. The client asks again for more."""
 
 _PAIR = 16
 """Bytes of overhead for each key-value pair in a Scan's answer, excluding padding."""
@@ -150,7 +150,7 @@ class Malformed:
 
 @value_class
 class _Query:
-    """The wire form of both Get and Scan."""
+    """The single struct in which both kinds of query, Get and Scan, are encoded."""
 
     key: bytes
     scan: bool = False
@@ -345,8 +345,12 @@ def _increment(values: dict[bytes, bytes], key: bytes, amount: int) -> Answer:
 
 
 _DONE_SIZE, _NUMBER_SIZE, _VALUE_SIZE, _DETAIL_SIZE = 32, 40, 48, 40
-"""The nominal sizes of answers; the last two are added to the size of the value or text. They must
-never change: session expiry depends on them, so servers with other numbers would diverge."""
+"""The fixed sizes, in bytes, that client sessions count for each kind of cached answer.
+
+The length of the value is added to _VALUE_SIZE, and that of the error text to _DETAIL_SIZE. These
+numbers must never change: session expiry depends on them, so servers with other numbers would
+diverge.
+"""
 
 
 def _answer_size(answer: Answer) -> int:
@@ -369,11 +373,11 @@ class KeyValue:
     def __init__(self) -> None:
         self._values: dict[bytes, bytes] = {}
         self._sorted: list[bytes] | None = None
-        """All keys, sorted; None if they must be sorted again."""
+        """A cache of all keys in sorted order, for scans. None after a key is added or removed."""
 
     @property
     def values(self) -> Mapping[bytes, bytes]:
-        """A live view of all pairs."""
+        """A live view of all key-value pairs in the store."""
         return self._values
 
     def check(self, command: bytes) -> str | None:

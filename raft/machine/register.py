@@ -40,7 +40,7 @@ class Done:
 
 @dataclass(frozen=True, slots=True)
 class Holds:
-    """The register's current value."""
+    """An answer that reports the register's current value, to a read or a failed Cas."""
 
     value: bytes
 

@@ -48,26 +48,29 @@ KEPT_OVERHEAD = 64
 
 @value
 class OpenSession:
-    """Open a session. A retry opens another one; the first stays unused and expires."""
+    """A request to open a client session.
+
+    If the request is retried, a second session opens. The first stays unused and expires.
+    """
 
 
 @value
 class KeepSession:
-    """A keep-alive: mark the session as recently used, so that others expire before it."""
+    """A keep-alive request. It marks a session as recently used, so that others expire first."""
 
     session: int
 
 
 @value
 class CloseSession:
-    """Close the session and discard its cached answers."""
+    """A request to close a client session and discard its cached answers."""
 
     session: int
 
 
 @value
 class Perform:
-    """Execute ``command``, unless it has already been executed.
+    """A request to execute ``command`` in a session, unless it has already been executed.
 
     ``sequence`` counts the session's commands from 1; they may arrive in any order. The client has
     all answers before ``first_unanswered``, and will not ask for them again.
@@ -84,19 +87,19 @@ SessionRequest = OpenSession | KeepSession | CloseSession | Perform
 
 @value
 class SessionOpened:
-    """The id of the new session."""
+    """The answer to OpenSession, with the id of the new session."""
 
     session: int
 
 
 @value
 class SessionKept:
-    """The session is still open."""
+    """The answer to KeepSession: the session is still open."""
 
 
 @value
 class SessionClosed:
-    """The session was closed."""
+    """The answer to CloseSession: the session is closed."""
 
 
 @value
@@ -157,7 +160,11 @@ class _Snapshot:
 _snapshots = RecordCodec(load_schema("sessions").SessionsSnapshot, _Snapshot)
 
 _HEAD = struct.Struct("<8sBQQQ")
-"""MARK, kind, session, sequence, first unanswered. In a Perform, the command follows."""
+"""The binary layout of the header of a session request.
+
+The fields are MARK, the kind of request, the session id, the sequence number, and the client's
+first unanswered sequence number. In a Perform request, the command follows the header.
+"""
 _HEAD_SIZE = _HEAD.size
 _unpack = struct.Struct("<8xBQQQ").unpack_from
 _unpack_perform = struct.Struct("<9xQQQ").unpack_from
@@ -256,10 +263,14 @@ class Numbering:
     def __init__(self, session: int) -> None:
         self.session = session
         self.first_unanswered = 1
-        """All commands before this number have their answers."""
+        """The lowest sequence number without an answer yet. All earlier commands are answered."""
         self._last = 0
         self._unanswered: dict[int, None] = {}
-        """The first number of each group of commands that are answered together, in order."""
+        """The first sequence number of each unanswered group of commands, in ascending order.
+
+        A group is the numbers that one call of ``take`` reserved. The dict serves as an ordered
+        set.
+        """
 
     @property
     def unanswered(self) -> int:
@@ -299,7 +310,10 @@ class Numbering:
 
 @dataclass(slots=True)
 class _Session:
-    """One session's cached answers, by sequence number. All are ≥ ``first_unanswered``."""
+    """The server's state of one client session: its cached answers, by sequence number.
+
+    Answers below ``first_unanswered`` are discarded, because the client has received them.
+    """
 
     first_unanswered: int = 1
     answers: dict[int, bytes] = field(default_factory=dict)
@@ -424,7 +438,7 @@ class Sessions:
         return session
 
     def _expire(self) -> None:
-        """Expire the least recently used sessions until both limits are met."""
+        """Expire the least recently used sessions until their number and size are within limits."""
         while len(self._sessions) > self._max_sessions or self._kept_bytes > self._max_kept_bytes:
             self._forget(next(iter(self._sessions)))
 

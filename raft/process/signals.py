@@ -9,7 +9,10 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 
 SECONDS_TO_END = 4.5
-"""Real seconds allowed for a graceful shutdown. An idle host needs a tenth of that."""
+"""The time allowed for a graceful shutdown after a termination signal, in real seconds.
+
+On an idle host, a shutdown takes about a tenth of this time.
+"""
 
 
 def end_within(seconds: float = SECONDS_TO_END) -> None:

@@ -13,12 +13,15 @@ from contextlib import suppress
 from functools import partial
 
 PLAIN = "raft.plain"
-"""The codec error handler for characters that a stream cannot encode.
+"""The name of a codec error handler that replaces characters that a stream cannot encode.
 
 Drawing characters become the most similar ASCII character. All others become backslash escapes.
 """
 PLAIN_CELLS = "raft.plain-cells"
-"""Like PLAIN, but writes exactly one character for each terminal cell, to preserve the layout."""
+"""The name of a codec error handler that replaces unencodable characters and keeps the layout.
+
+It writes exactly one character for each terminal cell that the original would occupy.
+"""
 
 _LOOKS_LIKE = dict(
     zip(

@@ -29,7 +29,7 @@ from raft.security.secret import read_private
 from raft.security.tls import Tls, TlsError, new_context
 
 WARN_SECONDS = 30 * 86400.0
-"""How long before a certificate expires the warnings start."""
+"""How many seconds before a certificate expires (30 days) warnings about its expiry begin."""
 _REMIND_SECONDS = 86400.0
 
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----")
@@ -49,7 +49,7 @@ class Holder(enum.StrEnum):
     CLIENT = "client"
     OBSERVER = "observer"
     AUTHORITY = "ca"
-    """Signs all other certificates, and is used for nothing else."""
+    """The cluster's certificate authority, which signs all other certificates and nothing else."""
 
 
 @old_attributes
@@ -169,7 +169,7 @@ class Certificate:
 
 
 def _stamp(path: Path) -> tuple[int, ...] | None:
-    """Return values that change when the file is replaced; None if there is no file."""
+    """Return file metadata that changes when the file is replaced; None if there is no file."""
     try:
         status = path.stat()
     except OSError:

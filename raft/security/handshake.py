@@ -84,7 +84,7 @@ class Identity:
 
     cluster: str
     server: ServerId | None
-    """None for clients and observers."""
+    """The id of the server at this end of the connection; None for a client or an observer."""
     secret: bytes | Certificate = field(repr=False)
     address: str = ""
     """The address that this server announces to its peers.
@@ -92,7 +92,10 @@ class Identity:
     The handshake's HMAC need not cover it: any server that is dialed there must authenticate.
     """
     disks: KnownDisks = field(default_factory=KnownDisks)
-    """The disk ids of this server and its peers. The handshake's HMAC does not cover them."""
+    """The ids of this server's disk and its peers' disks, which reveal that a disk was lost.
+
+    They are exchanged in the handshake, but its HMAC does not cover them.
+    """
 
     def __post_init__(self) -> None:
         require_cluster_name(self.cluster)
@@ -126,7 +129,10 @@ def _prove(secret: bytes, end: bytes, preamble: Preamble, server_nonce: bytes) -
 
 
 class CallerHandshake:
-    """The dialing end: send ``preamble``, pass the reply to ``receive``, and send its result."""
+    """The handshake as performed by the end that dials a server.
+
+    Send ``preamble``, pass the server's reply to ``receive``, and send what ``receive`` returns.
+    """
 
     def __init__(self, identity: Identity, caller: Caller, dst: ServerId) -> None:
         secret = identity.secret
@@ -177,7 +183,9 @@ class CallerHandshake:
 
 
 class ServerHandshake:
-    """The accepting end: pass every frame to ``receive`` until ``complete`` is true.
+    """The handshake as performed by the server that accepts a connection.
+
+    Pass every incoming frame to ``receive`` until ``complete`` is true.
 
     Any server of the cluster may connect as a peer, even an unknown one. This server's
     configuration may be outdated, and new members must be able to update it (thesis §4.1).
@@ -189,7 +197,10 @@ class ServerHandshake:
         self._secret = secret if isinstance(secret, bytes) else None
         self._nonce = b"" if self._secret is None else secrets.token_bytes(NONCE_SIZE)
         self.preamble: Preamble | None = None
-        """The caller's claims, which are unauthenticated until ``complete``."""
+        """The caller's first frame, which states its identity; None until that frame arrives.
+
+        The contents are not authenticated until ``complete`` is true.
+        """
         self.complete = False
         """Whether the caller has authenticated."""
 

@@ -20,7 +20,7 @@ from raft.printable import printable
 from raft.security.saved_text import decode_saved_text
 
 MAX_FILE_BYTES = 1024 * 1024
-"""The limit for a file that holds a secret or certificates."""
+"""The maximum size of a file that holds a secret or certificates, in bytes."""
 
 _log = logging.getLogger(__name__)
 
@@ -83,7 +83,10 @@ def read_private(path: Path) -> bytes:
 
 _CLIENT = b"raft-client-"
 _PASTED_WITH = re.compile(r"[^0-9A-Za-z-]")
-"""A character that no generated secret has, such as a quotation mark or a non-breaking space."""
+"""A pattern for stray characters that were pasted with a secret, such as quotation marks.
+
+It matches any character that no generated secret contains, and is used to warn the user.
+"""
 
 
 def client_secret(secret: bytes) -> bytes:

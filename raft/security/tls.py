@@ -28,7 +28,7 @@ _REFUSALS = {
 }
 
 _UNKNOWN_ISSUER = {7, 18, 19, 20, 21, 24, 79}
-"""OpenSSL's errors (X509_V_ERR_...) for a certificate that our CA has not signed."""
+"""OpenSSL's error codes (X509_V_ERR_...) for a certificate that the cluster's CA has not signed."""
 
 
 class TlsError(Exception):

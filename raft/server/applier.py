@@ -23,9 +23,13 @@ Answers = bytes | Sequence[bytes]
 """The state machine's answer to the command of an entry, or to each command of a batch."""
 
 SLICE = 0.010
-"""Real seconds to spend applying entries before yielding to the event loop."""
+"""The time, in real seconds, for which a server applies entries before it lets other work run."""
 KEPT = 10
-"""Compaction keeps the last 1/KEPT of the applied entries, for followers that lag."""
+"""The divisor that decides how many entries stay in memory after a snapshot.
+
+Of the entries applied since the previous snapshot, the last 1/KEPT are kept, so that a follower
+that lags slightly does not need the snapshot.
+"""
 
 
 _COMMAND: Final = EntryKind.COMMAND  # slow to look up (Python 3.11)
@@ -34,7 +38,10 @@ _BATCH: Final = EntryKind.BATCH
 
 @dataclass(frozen=True, slots=True)
 class SnapshotPolicy:
-    """Take a snapshot after this many applied entries or bytes. 0 disables that trigger."""
+    """The numbers of applied entries and bytes after which a server takes a snapshot.
+
+    Reaching either number triggers a snapshot. A value of 0 disables that trigger.
+    """
 
     entries: int = 10_000
     bytes: int = 64 * 1024 * 1024
@@ -45,7 +52,7 @@ class SnapshotPolicy:
 
 
 class Applier:
-    """The queue of committed entries, and the snapshot in progress.
+    """The part of a server that applies committed entries in order, and takes snapshots.
 
     ``applied`` is called with the index of the first applied entry, the entries, and the state
     machine's answers to each. ``go_on`` must schedule another call of ``work``.
@@ -68,16 +75,23 @@ class Applier:
         self._restore: Snapshot | None = None
         self._entries: deque[Entry] = deque()
         self._next = Index(0)
-        """The index of ``_entries[0]``; meaningless while ``_entries`` is empty."""
+        """The log index of the next entry to apply; meaningless while no entry is queued."""
         self._batch: Iterator[bytes] | None = None
-        """Applies the remaining commands of ``_entries[0]``, if that is a partly applied batch."""
+        """An iterator over a partly applied batch entry, or None if no batch is partly applied.
+
+        Each step applies the next command of the batch and yields its answer.
+        """
         self._batch_answers: list[bytes] = []
         self._size = 0
-        """Bytes of entries applied since the last snapshot."""
+        """The total size of the entries applied since the last snapshot, in bytes."""
         self._snapshot_requested = False
         self._snapshot_task: asyncio.Future[bytes] | None = None
         self._refused_at = Index(0)
-        """``last_applied`` when the core last refused a snapshot for lack of a configuration."""
+        """The value of lastApplied when the core last refused to compact its log; 0 if never.
+
+        The core refuses if it knows no configuration for that index. No further snapshot is
+        attempted until a later entry is applied.
+        """
 
     @property
     def busy(self) -> bool:
@@ -85,7 +99,7 @@ class Applier:
         return bool(self._entries) or self._restore is not None or self._snapshot_task is not None
 
     def take(self, ready: Ready) -> None:
-        """Queue the snapshot to restore and the committed entries of a Ready."""
+        """Queue a Ready's committed entries, and its snapshot if that must be restored."""
         if ready.restore:
             self._restore = ready.snapshot
             self._entries.clear()

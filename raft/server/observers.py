@@ -22,10 +22,13 @@ from raft.wire.frames import (
 )
 
 ENTRY_BYTES = 32
-"""The maximum overhead of one entry in a frame, in bytes."""
+"""The most bytes that a log entry takes in a frame in addition to its data."""
 
 STATE_BYTES = MAX_OBSERVATION // 2
-"""The maximum bytes of log entries, from the log's end, in the state sent to a new observer."""
+"""The maximum bytes of log entries in the ServerState that an observer is sent.
+
+Of a longer log, only the newest entries are included.
+"""
 
 
 def server_state(core: Core, address: str, disk_busy_until: float = 0.0) -> ServerState:
@@ -75,7 +78,7 @@ def _first_shown(core: Core) -> Index:
 
 
 class Observers:
-    """The observers of one server.
+    """The connections on which one server reports its events to observers.
 
     Events for an observer that reads too slowly are dropped. When it catches up, it receives the
     number of dropped events and the current state.
@@ -136,7 +139,10 @@ class Observers:
 
 
 class Watchers:
-    """The event subscribers in the server's process, held by weak reference."""
+    """The readers of a server's events that run in the same process as the server.
+
+    They are held by weak reference, so dropping a reader unsubscribes it.
+    """
 
     def __init__(self) -> None:
         self._all: weakref.WeakSet[Events] = weakref.WeakSet()

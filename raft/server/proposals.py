@@ -37,7 +37,7 @@ _Proposed = tuple[Client, Sequence[bytes]]
 
 @value
 class _Entry:
-    """The term of a proposed entry, and the waiting clients in the order of its commands."""
+    """A proposed log entry that clients wait for: its term, and the clients in command order."""
 
     term: Term
     clients: Sequence[Client]

@@ -19,12 +19,12 @@ from raft.core.readonly import ReadState
 MAX_WAITING = 10_000
 """The maximum number of pending reads in one server. Further reads are declined."""
 READ_BYTES = 4096
-"""Each READ_BYTES of query data count as one more read toward MAX_WAITING."""
+"""The number of query bytes that count as one additional read toward the limit MAX_WAITING."""
 
 Answer = Callable[[], None]
-"""Answers a read from the current state."""
+"""A callback that answers a waiting read from the state machine's current state."""
 Refuse = Callable[[], None]
-"""Redirects the client to another server."""
+"""A callback that refuses a waiting read, and redirects its client to another server."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -48,12 +48,12 @@ class _IndexRequest:
     leader: ServerId | None
     sent_at: float
     timeout: float
-    """Seconds after which the request or its reply is considered lost."""
+    """The seconds after which this read index request, or its reply, is considered lost."""
     reads: list[WaitingRead] = field(default_factory=list)
 
 
 class Reads:
-    """The pending reads of one server."""
+    """The linearizable reads that one server has accepted and not yet answered."""
 
     def __init__(self, core: Core) -> None:
         self._core = core

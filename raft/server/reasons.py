@@ -18,16 +18,17 @@ from raft.core.rules import Rules
 from raft.core.words import configuration_text, entries_text, message_line
 
 AT_ONCE, A_SECOND = 40, 2.0
-"""The rate limit on RuleApplied events for each rule and result: burst size, and rate per second.
+"""The rate limit on RuleApplied events: a burst of AT_ONCE, then A_SECOND events per second.
 
-Under load the events repeat themselves. Interactive use and frozen time stay below the limit.
+The limit applies separately to each rule and result. It drops the repetitive events of a server
+under load. Interactive use and frozen time stay below it.
 """
 LONGEST = 200
-"""The maximum length of a reported value, in characters."""
+"""The maximum length, in characters, of the text for one value in a RuleApplied event."""
 
 _CORRECT = Rules()
 _SERVERS = ("candidate", "voted_for")
-"""The parameters whose values are server ids."""
+"""The names of the rule parameters that hold server ids. Events show those values as ``S1``."""
 
 DECISIVE: Mapping[str, Callable[..., bool]] = {
     "is_newer_term": lambda newer, *_: newer,
@@ -57,7 +58,7 @@ def reasoned(rules: Rules, tell: Callable[[RuleApplied], None], now: Callable[[]
 
 
 class _Instrumenter:
-    """Builds a subclass of the server's rules, ``base``, whose methods emit RuleApplied."""
+    """A builder that subclasses the rules class ``base`` with methods that emit RuleApplied."""
 
     def __init__(
         self, base: type[Rules], emit: Callable[[RuleApplied], None], now: Callable[[], float]
@@ -66,7 +67,10 @@ class _Instrumenter:
         self._emit = emit
         self._now = now
         self._tokens: dict[tuple[str, bool], tuple[float, float]] = {}
-        """A token bucket for each rule and result: the tokens left, and the time of that count."""
+        """The rate limiter's token bucket for each pair of rule name and result.
+
+        Each value is the number of tokens left, and the time in seconds at which they were counted.
+        """
 
     def rules(self) -> Rules:
         """Return an instance of the instrumented subclass."""

@@ -38,14 +38,17 @@ class Client:
 
 
 class Replies:
-    """Sends replies. ``address`` returns a server's address, or "" if it is unknown."""
+    """The part of a server that sends replies to clients.
+
+    ``address`` is a function that returns a server's address, or "" if it is unknown.
+    """
 
     def __init__(self, core: Core, address: Callable[[ServerId], str]) -> None:
         self._core = core
         self._address = address
 
     def send(self, client: Client, body: Reply) -> None:
-        """Send the same reply to each request."""
+        """Send ``body`` as the reply to each request id that the client waits on."""
         for number in client.ids:
             reply = ClientReply(number, body, self._core.configuration_index)
             client.connection.send(encode(reply))

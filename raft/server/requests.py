@@ -56,7 +56,10 @@ from raft.wire.frames import (
 )
 
 ANSWERS_AT_ONCE = 1024 * 1024
-"""Bytes of query answers to send at a time. The rest wait until the client has read these."""
+"""The maximum bytes of query answers that a server sends to a client at a time.
+
+The remaining queries are answered once the client has read those bytes.
+"""
 
 _LOST = OutcomeUnknown("another leader's entry took its place in this server's log")
 _SKIPPED = OutcomeUnknown("a snapshot from the leader covers the entry, but not its answer")
@@ -99,7 +102,10 @@ class Requests:
         self._transfers: list[tuple[ServerId | None, Client]] = []
         self._snapshots: list[tuple[Index, Client]] = []
         self._stored = self._snapshot_index
-        """The index of the snapshot that is on disk."""
+        """The last log index that the snapshot on disk covers.
+
+        A request for a snapshot is answered at once if no later entry has been applied.
+        """
 
     @property
     def busy(self) -> bool:

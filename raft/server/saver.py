@@ -63,7 +63,7 @@ class Save:
 
 
 class Saver:
-    """Stores the state from Readys, in order.
+    """The part of a server that writes the state in each Ready to the log store, in order.
 
     ``saved`` is called on the event loop with the Readys that are on disk, oldest first. ``failed``
     is called with the first error, after which nothing more is stored.
@@ -83,7 +83,10 @@ class Saver:
         self._queue: SimpleQueue[Save | None] = SimpleQueue()
         self._thread: Thread | None = None
         self.slow_until = 0.0
-        """When the current write to a slow disk ends, by the server's clock; otherwise 0."""
+        """When the current write ends on a disk with an injected delay; 0 if there is none.
+
+        The time is in seconds on the server's clock.
+        """
 
     @property
     def busy(self) -> bool:

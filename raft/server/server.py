@@ -93,16 +93,25 @@ class ServerConfig:
     cluster: str
     """The name of the cluster."""
     secret: bytes | Certificate = field(repr=False)
-    """The server secret, which restricts the server to loopback addresses; or the server's
-    certificate, which encrypts all connections."""
+    """The credential with which the server authenticates: a shared secret or a certificate.
+
+    A secret restricts the server to loopback addresses. With a certificate, all connections are
+    encrypted.
+    """
     listen: str = ""
-    """``host:port``; port 0 picks a free port. Defaults to this server's address in ``core``."""
+    """The ``host:port`` at which the server listens. Port 0 picks a free port.
+
+    The default is this server's address in ``core``.
+    """
     peers: Mapping[ServerId, str] = field(default_factory=dict)
     """The ``host:port`` of other members. Used until a member announces a different address."""
     seed: int | None = None
-    """Makes the election timeouts reproducible. With None they are random."""
+    """The seed for the random election timeouts, to make them reproducible; None for no seed."""
     held: bool = False
-    """Lets an observer control the clock, timers and disk. Time stays frozen until SetClock."""
+    """Whether an observer may control this server's clock, timers and disk.
+
+    If so, the server's time stays frozen until an observer sends SetClock.
+    """
     advertise: str = ""
     """The ``host:port`` at which others reach this server, if it differs from ``listen``."""
     snapshots: SnapshotPolicy = field(default_factory=SnapshotPolicy)
@@ -127,7 +136,7 @@ class ServerConfig:
 
 
 MAX_SECONDS = 2.0**32
-"""The latest time and the longest delay that an observer may set: 136 years."""
+"""The upper limit, in seconds (136 years), on any time or delay that an observer sets."""
 MAX_RATE = 1000.0
 """The highest clock rate that an observer may set, as a multiple of real time."""
 
@@ -199,7 +208,7 @@ class Server:
             address=self._links.address,
         )
         self.watchers = Watchers()
-        """The event subscribers in this process."""
+        """The readers of this server's events that run in the same process."""
         self._observers = Observers(
             lambda: server_state(self.core, self._address, self._saver.slow_until)
         )

@@ -14,7 +14,7 @@ from raft.wire.encoding import MAX_FRAME, DecodeError, FrameSplitter, decode, en
 from raft.wire.frames import Caller, Frame, RefusalReason, Refused
 
 HANDSHAKE_SECONDS = 3.0
-"""Real seconds for the whole handshake, for caller and server."""
+"""The time limit for the whole handshake, in real seconds. Both ends of a connection enforce it."""
 
 HANDSHAKE_FRAME = 4096
 """The size limit for a frame before the handshake is complete, in bytes."""
@@ -25,7 +25,7 @@ MAX_UNSENT = 8 * 1024 * 1024
 _CHUNK = 64 * 1024  # the read size, and the unsent bytes that need no backpressure
 
 GOODBYE = "the other end closed the connection"
-"""The reason when a connection was closed without an error."""
+"""The reason that is reported when the other end closes a connection without an error."""
 
 
 class Connection(asyncio.BufferedProtocol):
@@ -37,9 +37,9 @@ class Connection(asyncio.BufferedProtocol):
     """
 
     caller: Caller | None = None
-    """The role of the dialing end, once it has authenticated."""
+    """Whether the dialing end is a peer, a client or an observer; None until it authenticates."""
     peer: ServerId | None = None
-    """The server at the other end, once it has authenticated."""
+    """The id of the server at the other end; None until a server has authenticated there."""
     revision = 0
     """The newest protocol revision that the server at the other end supports."""
     subject: Subject | None = None
@@ -60,11 +60,14 @@ class Connection(asyncio.BufferedProtocol):
         self.unsent_limit = MAX_UNSENT
         """The size limit for the send buffer, in bytes. Frames beyond it are dropped."""
         self.writable: Callable[[], None] | None = None
-        """Called when the send buffer has drained and writing may resume."""
+        """An optional callback for when the send buffer has drained and writing may resume."""
         self.paused = False
         """Whether the send buffer is above the transport's high-water mark."""
         self.make_room: Callable[[], None] | None = None
-        """Called when the send buffer is large. The callback may close this connection."""
+        """An optional callback for when the send buffer has grown large.
+
+        It lets the owner limit the memory of all its connections, and may close this one.
+        """
         self._lost = lost
         self._made = made
         self._tls = tls
@@ -76,7 +79,7 @@ class Connection(asyncio.BufferedProtocol):
         self._reason: str | None = None
         self.address = ""
         self.host = ""
-        """The remote host, without the port. ``address`` has both."""
+        """The host at the other end of the connection, without the port number."""
 
     def send(self, frame: Frame | bytes, *, at_once: bool = False) -> bool:
         """Send a frame, encoded or not. Return False if it is dropped.

@@ -29,9 +29,10 @@ from raft.wire.frames import (
 )
 
 MAX_UNPROVEN = 32
-"""The maximum number of unauthenticated connections. Each further one evicts another.
+"""The maximum number of connections that have not yet authenticated.
 
-The limit rises to the number of members, because all of them may dial at the same moment.
+At the limit, a new connection causes another unauthenticated one to be closed. The limit rises to
+the number of members, because all of them may dial at the same moment.
 """
 
 MAX_CALLERS = 64
@@ -41,13 +42,17 @@ The limit for peers rises to the number of members.
 """
 
 MAX_UNREAD = 64 * 1024 * 1024
-"""The maximum bytes in the send buffers of all clients and observers together."""
+"""The maximum bytes in the send buffers of all clients and observers together.
+
+Beyond this limit, the server closes the connection with the largest buffer.
+"""
 
 MOST_LINES = 20
 WINDOW_SECONDS = 10.0
-"""At most MOST_LINES log lines about unauthenticated callers in WINDOW_SECONDS real seconds.
+"""The length, in real seconds, of the window that limits logging about unauthenticated callers.
 
-Otherwise a flood of connections would fill the disk with log lines.
+At most MOST_LINES such lines are logged in each window. Otherwise a flood of connections would fill
+the disk.
 """
 
 _STOPS = "the server stops"

@@ -20,10 +20,17 @@ from raft.wire.frames import Caller
 
 BACKOFF_MIN = 0.050
 BACKOFF_MAX = 1.0
-"""Real seconds between attempts to reach a peer: exponential backoff, with 50 to 100 % jitter."""
+"""The longest pause between two attempts to connect to a peer, in real seconds.
+
+The pause starts at BACKOFF_MIN and doubles after each failure. Each actual wait is a random 50 to
+100 % of it.
+"""
 
 PROBE_SECONDS = 1.0
-"""Real seconds between attempts to return to the preferred address."""
+"""The real seconds between attempts to reach a peer at its preferred address.
+
+A link makes these attempts while it is connected to the peer at another address.
+"""
 
 _BATCH = 64 * 1024
 
@@ -53,7 +60,7 @@ class PeerLink:
         self.addresses: Sequence[str] = addresses
         self.preferred = ""
         self.on_connected: Callable[[str], None] = lambda address: None
-        """Called with the address, each time the peer has authenticated."""
+        """A callback that receives the dialed address each time the peer has authenticated."""
         self._last = ""
         self._connection: Connection | None = None
         self.revision = 0
@@ -164,7 +171,10 @@ class PeerLink:
             connection.close("the link is closed")
 
     async def _return_to_preferred(self, detour: Connection) -> None:
-        """Close ``detour`` once the peer answers at the preferred address, which is dialed next."""
+        """Close the connection ``detour`` once the peer answers at its preferred address.
+
+        The link then reconnects, and dials the preferred address.
+        """
         await asyncio.sleep(PROBE_SECONDS)
         while (address := self.preferred) not in ("", self._last):
             try:

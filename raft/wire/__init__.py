@@ -1,4 +1,8 @@
-"""How are frames encoded? As ``schemas/`` defines them. No other package uses pycapnp."""
+"""How are frames (the messages of the protocol) encoded?
+
+This package contains the frame types and their Cap'n Proto codecs, which follow ``schemas/``. No
+other package uses pycapnp.
+"""
 
 from raft.core.compat import keep_old_names
 

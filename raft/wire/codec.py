@@ -46,7 +46,7 @@ from raft.wire.schema import KjException
 T = TypeVar("T")
 
 HEADER_SIZE = 8
-"""Bytes of the segment table of a frame with one segment."""
+"""The size in bytes of a frame's header: the Cap'n Proto segment table for a single segment."""
 
 UNUSED = "unused"
 """The name prefix of retired schema members, which only reserve their ordinal."""
@@ -58,7 +58,7 @@ _NESTING_LIMIT = 16
 _SPARE_WORDS = 8
 _MIN_SEGMENT_WORDS = 1024
 _MAX_SEGMENT_WORDS = 64 * 1024
-"""The size range of a message's first segment, in words: from pycapnp's default to 512 KiB."""
+"""The largest first segment that is allocated to encode a message, in 8-byte words (512 KiB)."""
 
 
 class DecodeError(ValueError):
@@ -111,14 +111,14 @@ def _reason(error: Exception) -> str:
 
 
 class _Layout(typing.Protocol):
-    """Reads and writes values of one type in one struct."""
+    """The interface of an object that reads and writes one Python type as a Cap'n Proto struct."""
 
     def read(self, reader: Any) -> Any: ...
     def write(self, builder: Any, value: Any) -> None: ...
 
 
 class _Codec(Generic[T]):
-    """Converts values of one root type to and from whole frames."""
+    """The base class of the codecs, which convert values of one type to and from whole frames."""
 
     def __init__(self, struct_schema: Any, layout: _Layout) -> None:
         self._struct = struct_schema
@@ -174,7 +174,7 @@ class UnionCodec(_Codec[T]):
 
 
 class _Record:
-    """The layout of a dataclass in a struct."""
+    """The mapping between the fields of a dataclass and those of a Cap'n Proto struct."""
 
     def __init__(self, schema: Any, record: type[Any]) -> None:
         hints = typing.get_type_hints(record, include_extras=True)
@@ -228,7 +228,7 @@ def _record(schema: Any, record: type[Any]) -> _Record:
 
 
 class _Union:
-    """The layout of a union of dataclasses in a struct with a union."""
+    """The mapping between a union of dataclasses and a Cap'n Proto struct that has a union."""
 
     def __init__(self, schema: Any, members: object) -> None:
         classes: tuple[type[Any], ...] = typing.get_args(members) or (members,)
@@ -280,9 +280,9 @@ class _Kind:
     """
 
     read: Callable[[Any], Any] | None = None
-    """Converts what pycapnp read to the value of the dataclass."""
+    """A function from the value that pycapnp read to the field's value; None if they are equal."""
     write: Callable[[Any, Any], None] | None = None
-    """Writes a nonzero value into a struct builder."""
+    """A function that writes a nonzero value into a struct builder; None to write it as it is."""
     required: bool = False
 
 
@@ -409,7 +409,7 @@ def _plain_list_kind(element: Any, field: Any) -> _Kind:
 
 
 class _Columns:
-    """The layout of a tuple of dataclasses with plain fields, as one list per field."""
+    """The mapping between a tuple of dataclasses and a struct that has one list for each field."""
 
     def __init__(self, schema: Any, record: type[Any]) -> None:
         hints = typing.get_type_hints(record)

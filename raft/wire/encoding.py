@@ -36,16 +36,19 @@ __all__ = [
 ]
 
 MAX_FRAME = 1024 * 1024
-"""The size of the largest frame that a server accepts. Entries take at most half of it."""
+"""The size in bytes of the largest frame that a server accepts. Log entries fill at most half."""
 
 MAX_COLUMN = 256 * 1024
 """The maximum total bytes of the requests or results in one frame. A larger item is sent alone."""
 
 _CELL = 24
-"""The overhead of each request or result in a frame: an id, a pointer and padding."""
+"""The bytes that each request or result adds to a frame besides its data: id, pointer, padding."""
 
 MAX_OBSERVATION = 64 * 1024 * 1024
-"""The size of the largest frame that an observer accepts. A ServerState contains the log."""
+"""The size in bytes of the largest frame that an observer accepts.
+
+It is large because a ServerState frame contains the server's log.
+"""
 
 _FRAMES = FrameCodec(UnionCodec(load_schema("raft").Envelope, Frame), forms.FRAMES)
 
@@ -66,7 +69,7 @@ def in_frames(datas: Sequence[bytes]) -> Iterator[slice]:
 
 
 class AppendEncoder:
-    """Encodes AppendEntries, and reuses the last frame for the next follower.
+    """An encoder for AppendEntries that reuses the previous frame for the next follower.
 
     A leader sends the same entries to all followers that keep up. If only ``dst``, ``match_index``
     and ``recovered`` differ from the last message, they are replaced in a copy of its frame.
@@ -77,7 +80,7 @@ class AppendEncoder:
         self._frame = b""
 
     def encode(self, message: AppendEntries) -> bytes:
-        """Return the message as one frame, as ``encode`` does."""
+        """Encode an AppendEntries as one frame, like the module-level function ``encode``."""
         if self._last is None or not _same_for_all(self._last, message):
             self._last, self._frame = message, encode(message)
             return self._frame
@@ -114,7 +117,7 @@ _EXAMPLE = AppendEntries(
 )
 _DST = encode(_EXAMPLE).index(_ID.pack(_EXAMPLE.dst))
 _MATCH = encode(_EXAMPLE).index(_PROGRESS.pack(_EXAMPLE.match_index, _EXAMPLE.recovered))
-"""Byte offsets in an encoded AppendEntries: of ``dst``, and of ``match_index``, ``recovered``."""
+"""The byte offset of ``match_index`` in an encoded AppendEntries. ``recovered`` follows it."""
 
 
 class FrameSplitter:
@@ -140,7 +143,7 @@ class FrameSplitter:
         return frames
 
     def push(self, chunk: bytes | memoryview) -> None:
-        """Add bytes, for ``next_frame``."""
+        """Append received bytes to the buffer from which ``next_frame`` reads."""
         self._buffer += chunk
 
     def take(self, size: int) -> bytes | None:

@@ -28,9 +28,12 @@ from raft.core.value import value
 PROTOCOL_VERSION = 1
 
 REVISION = 1
-"""Increases with every addition to protocol version 1 that older servers do not support."""
+"""The newest revision of protocol version 1 that this release supports.
+
+The number increases with every addition to the protocol that older servers do not support.
+"""
 BATCHES = 1
-"""The first revision with entries that hold several commands."""
+"""The first protocol revision that supports batches: log entries that hold several commands."""
 
 
 # --- Handshake -------------------------------------------------------------------------------
@@ -73,21 +76,30 @@ class Preamble:
     src: ServerId
     """The calling server; 0 if the caller is not a server."""
     dst: ServerId
-    """The server that the caller wants."""
+    """The id of the server that the caller intends to reach."""
     nonce: bytes
     address: str = ""
     """The address at which a calling peer listens; empty if it announces none."""
     client_secret: bool = False
-    """Whether the proofs use the client secret, which opens only client connections."""
+    """Whether the handshake uses the client secret, which is valid only for client connections."""
     disk: int = 0
-    """The number of the calling peer's disk (``raft.storage.formats.known_disks``), or 0."""
+    """The id of the calling peer's disk, or 0 if the caller sends none.
+
+    See ``raft.storage.formats.known_disks``.
+    """
     known: int = 0
-    """The disk number that the calling peer has on record for ``dst``, or 0."""
+    """The disk id that the calling peer has on record for the server it calls; 0 if it has none.
+
+    A server whose own disk has a different id learns from this that it lost its disk.
+    """
 
 
 @value
 class Welcome:
-    """The server's half of the handshake. ``revision`` is the latest that the server supports."""
+    """The server's reply to a Preamble, with its nonce and its proof that it knows the secret.
+
+    ``revision`` is the latest protocol revision that the server supports.
+    """
 
     nonce: bytes
     proof: bytes
@@ -96,7 +108,7 @@ class Welcome:
 
 @value
 class Proof:
-    """The caller's half of the handshake."""
+    """The last frame of the handshake, in which the caller proves that it knows the secret."""
 
     proof: bytes
 
@@ -114,7 +126,7 @@ class Refused:
 
 @value
 class Propose:
-    """Replicate a command, apply it, and return what the state machine answered."""
+    """A request to replicate a command, apply it, and return the state machine's answer."""
 
     data: bytes
 
@@ -132,7 +144,7 @@ class Consistency(enum.IntEnum):
 
 @value
 class Read:
-    """Answer a query from the state machine; this adds no entry to the log."""
+    """A request to answer a query from the state machine. It adds no entry to the log."""
 
     query: bytes
     consistency: Consistency = Consistency.LINEARIZABLE
@@ -140,17 +152,17 @@ class Read:
 
 @value
 class StatusQuery:
-    """Ask this server, leader or not, for its Status."""
+    """A request for the Status of the receiving server, whether or not it is the leader."""
 
 
 @value
 class MembersQuery:
-    """Ask the leader for the Members of the cluster."""
+    """A request to the leader for the Members of the cluster."""
 
 
 @value
 class ChangeMembers:
-    """Change the members of the cluster: all changes together, or none.
+    """A request to change the members of the cluster: all changes together, or none.
 
     With ``compare``, the configuration must still be the one at ``expected_index``. Without
     ``force``, the servers that the change needs must be responding to the leader. The reply is
@@ -165,19 +177,19 @@ class ChangeMembers:
 
 @value
 class TransferLeadership:
-    """Transfer leadership to ``to``, or if None to the most up-to-date voter."""
+    """A request to transfer leadership to ``to``, or if None to the most up-to-date voter."""
 
     to: ServerId | None
 
 
 @value
 class TakeSnapshot:
-    """Replace the applied part of this server's log by a snapshot."""
+    """A request that the server replace the applied part of its log with a snapshot."""
 
 
 @value
 class ForgetLeader:
-    """Forget a leader that is known to be dead; the reply is Status."""
+    """A request that the server forget a leader that is known to be dead. The reply is Status."""
 
 
 Request = (
@@ -213,7 +225,7 @@ class Proposals:
     commands: tuple[bytes, ...]
 
     def __post_init__(self) -> None:
-        """Raise ValueError if the columns differ in length."""
+        """Raise ValueError unless there is one id for each command."""
         _require_as_many(self.ids, self.commands)
 
 
@@ -225,7 +237,7 @@ class Queries:
     queries: tuple[bytes, ...]
 
     def __post_init__(self) -> None:
-        """Raise ValueError if the columns differ in length."""
+        """Raise ValueError unless there is one id for each query."""
         _require_as_many(self.ids, self.queries)
 
 
@@ -236,14 +248,17 @@ FromClient = ClientRequest | Proposals | Queries
 
 @value
 class Result:
-    """The state machine's answer."""
+    """A reply that carries the state machine's answer to a command or a query."""
 
     data: bytes
 
 
 @value
 class AnswerTooLong:
-    """The answer has ``size`` bytes, too many to send. If it was a command, it took effect."""
+    """A reply sent instead of an answer that is too long, at ``size`` bytes.
+
+    If the request was a command, it took effect.
+    """
 
     size: int
 
@@ -300,7 +315,7 @@ class Status:
 
 @value
 class Address:
-    """Where a server listens."""
+    """A server's id, and the address at which that server listens."""
 
     server: ServerId
     address: str
@@ -392,7 +407,7 @@ class Results:
     configuration: Index = Index(0)
 
     def __post_init__(self) -> None:
-        """Raise ValueError if the columns differ in length."""
+        """Raise ValueError unless there is one id for each answer."""
         _require_as_many(self.ids, self.datas)
 
 
@@ -464,7 +479,10 @@ class Observation:
 
 @value
 class SetClock:
-    """Set the server's virtual time to ``virtual + rate · (monotonic clock − monotonic)``."""
+    """An observer's command to set the server's clock.
+
+    The clock then reads ``virtual + rate · (monotonic clock − monotonic)``, in seconds.
+    """
 
     virtual: float
     monotonic: float
@@ -473,22 +491,22 @@ class SetClock:
 
 @value
 class FireTimer:
-    """Fire the armed timer now, before its deadline: one step of frozen time."""
+    """An observer's command to fire the server's timer now, to step while time is frozen."""
 
 
 @value
 class EndSync:
-    """Complete the slow disk's current sync now: one step of frozen time."""
+    """An observer's command to complete a delayed disk sync now, to step while time is frozen."""
 
 
 @value
 class Campaign:
-    """Start an election now, as if the election timer had fired. A leader ignores it."""
+    """An observer's command to start an election now, as on a timeout. A leader ignores it."""
 
 
 @value
 class SetDisk:
-    """Set the faults that the server's disk injects from now on (``raft.storage.faulty``).
+    """An observer's command that sets the faults of the server's disk (``raft.storage.faulty``).
 
     Each sync takes ``delay`` more virtual seconds. A ``full`` disk accepts no new data. With
     ``fail_sync`` the next sync fails. With ``tear`` the power fails during the next write.
@@ -502,7 +520,10 @@ class SetDisk:
 
 @value
 class CutPower:
-    """Lose everything that is not synced, and end the process at once."""
+    """An observer's command to simulate a power failure.
+
+    The server loses all data that is not synced, and its process ends at once.
+    """
 
 
 Control = SetClock | FireTimer | EndSync | Campaign | SetDisk | CutPower
@@ -510,21 +531,30 @@ Control = SetClock | FireTimer | EndSync | Campaign | SetDisk | CutPower
 
 @value
 class Turn:
-    """To a server in lockstep: advance to ``now`` (seconds) and handle all preceding frames."""
+    """A frame with which the lab (the cluster's driver) lets a server run until it is idle.
+
+    The server advances its time to ``now``, in seconds, and handles all preceding frames.
+    """
 
     now: float
 
 
 @value
 class Resting:
-    """From a server in lockstep: it is idle until ``next`` (seconds; 0 if no timer is set)."""
+    """A frame with which a server tells the lab that controls its time that it is idle.
+
+    ``next`` is the time of the server's next timer in seconds, or 0 if no timer is set.
+    """
 
     next: float
 
 
 @value
 class Opened:
-    """Requests a connection to ``port``. The other end echoes it once the connection is open."""
+    """A frame between a server and its lab that requests a simulated connection to ``port``.
+
+    The other end echoes the frame once the connection is open.
+    """
 
     connection: int
     port: int
@@ -532,7 +562,10 @@ class Opened:
 
 @value
 class Carried:
-    """The next ``bytes`` bytes of the stream, after this frame, are data of ``connection``."""
+    """A header on the socket between a server and its lab, for the data of one connection.
+
+    The next ``bytes`` bytes on the socket belong to the connection numbered ``connection``.
+    """
 
     connection: int
     bytes: int
@@ -540,7 +573,7 @@ class Carried:
 
 @value
 class Closed:
-    """One end of a connection is closed, or it could not be opened."""
+    """A frame that reports that a simulated connection was closed, or could not be opened."""
 
     connection: int
 

@@ -35,9 +35,12 @@ _FORMS = {
 }
 _STRUCT, _LIST, _FAR = 0, 1, 2
 _BITS, _BYTES, _POINTERS, _STRUCTS = 1, 2, 6, 7
-"""Element size codes of list pointers. A number of 2ⁿ bytes has the code 2 + n."""
+"""Cap'n Proto's codes for a list's element type, as stored in a list pointer.
+
+A list of numbers of 2ⁿ bytes each has the code 2 + n.
+"""
 _NUMBER_SIZES = (0, 0, 1, 2, 4, 8, 0)
-"""The data bytes per element, indexed by element size code."""
+"""The bytes of data in one list element, indexed by Cap'n Proto's element size code."""
 
 
 class MalformedError(ValueError):
@@ -45,7 +48,7 @@ class MalformedError(ValueError):
 
 
 class Plain:
-    """Stands in for pycapnp's schema nodes: arbitrary attributes and a union's active member."""
+    """A substitute for a schema node of pycapnp. It holds any attributes and a union's member."""
 
     def __init__(self, which: str = "", **parts: Any) -> None:
         self._which = which
@@ -120,7 +123,7 @@ class Field:
 
 
 class _Message:
-    """The bytes of a frame, and how many words may still be visited in it."""
+    """A frame being read: its bytes, and how many more words the traversal limit allows reading."""
 
     def __init__(self, data: bytes, limit: int) -> None:
         self.data = data
@@ -199,7 +202,7 @@ class _Message:
 
 
 class Reader:
-    """A struct in a frame."""
+    """A read-only view of one Cap'n Proto struct in a frame, like pycapnp's struct reader."""
 
     __slots__ = ("end", "message", "numbers", "pointers", "schema")
 
@@ -507,7 +510,7 @@ def _new_struct(schema: Schema, frame: bytearray, at: int) -> Builder:
 
 
 class Root:
-    """A struct that can be a whole message."""
+    """A struct type that can be the root of a Cap'n Proto message."""
 
     def __init__(self, schema: Schema) -> None:
         self.schema = schema

@@ -23,7 +23,10 @@ except ImportError:
     capnp = None
 
 KjException: type[Exception] = capnp.KjException if capnp else in_python.MalformedError
-"""One of the exceptions that decoding malformed bytes raises."""
+"""The exception class that the Cap'n Proto implementation in use raises for malformed bytes.
+
+Decoding can raise other exceptions too.
+"""
 
 LAYOUTS = "layouts.json"
 """The file next to the schemas that describes their layout for ``raft.wire.in_python``."""

@@ -23,13 +23,13 @@ from collections.abc import Callable
 
 _WORD = 8
 _BYTES = 2
-"""The element size code of a list of bytes, in a list pointer."""
+"""Cap'n Proto's element size code for a list of bytes, as stored in a list pointer."""
 _CACHE_SIZE = 1024
-"""The maximum number of cached combinations of string sizes."""
+"""The maximum number of frame layouts to cache. Each combination of string sizes has one."""
 
 
 class FrameTemplate:
-    """All frames that differ from an example only in their byte strings."""
+    """A fast codec for the frames that differ from an example only in their byte strings."""
 
     def __init__(self, example: bytes, *strings: bytes) -> None:
         """Derive the template from a frame that ends with these non-empty byte strings.
@@ -45,7 +45,11 @@ class FrameTemplate:
         # Few different sizes are in use at a time, so this nearly always hits the cache.
         self._filler = functools.lru_cache(_CACHE_SIZE)(self._make_filler)
         self._layouts: dict[bytes, struct.Struct] = {}
-        """The layout of a whole frame, keyed by the bytes before its strings."""
+        """A cache of the ``struct`` formats that unpack whole frames.
+
+        The key is the bytes of a frame before its strings, which determine the sizes of the
+        strings.
+        """
         if self.fill(*strings) != example:
             raise ValueError("the example does not end with pointers and their strings")
 

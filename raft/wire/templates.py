@@ -35,23 +35,38 @@ class _Gap(NamedTuple):
     """A placeholder for a number that varies between the frames of one template."""
 
     code: str
-    """The ``struct`` format character."""
+    """The ``struct`` format character with which the number is packed."""
     example: float
-    """A value that no narrower field could hold, and that is easy to find in a frame."""
+    """A sample value that is encoded once, to locate this number's bytes in the frame.
+
+    It is too large for any narrower field, and its bytes are easy to find.
+    """
     written: str = "{}"
-    """Python source for the value to pack; ``{}`` stands for the number."""
+    """The Python expression that the generated encoder packs; ``{}`` stands for the number."""
     check: str = ""
-    """Python source for a test of the number ``{}``. If it fails, the general codec takes over."""
+    """A Python expression that tests the number ``{}`` in the generated code, or empty.
+
+    If the test fails, the general Cap'n Proto codec handles the frame instead.
+    """
 
 
 NUMBER: Final[Any] = _Gap("Q", 0x7A7B7C7D00, check=f"{{}} <= {CERTAIN}")
-"""The placeholder for any UInt64, except in a field in which 0 stands for None."""
+"""A placeholder that stands for any UInt64 in the example value that defines a fast codec.
+
+It must not be used for a field in which 0 stands for None.
+"""
 SIZE: Final[Any] = _Gap("I", 0x6A6B6C00)
-"""The placeholder for any UInt32."""
+"""A placeholder that stands for any UInt32 in the example value that defines a fast codec."""
 TIME: Final[Any] = _Gap("d", math.pi, "{} or 0.0", "isfinite({})")
-"""The placeholder for any Float64. The codec writes -0.0 as 0.0."""
+"""A placeholder that stands for any Float64 in the example value that defines a fast codec.
+
+Like the general codec, the fast one writes -0.0 as 0.0.
+"""
 DATA: Final = b"any data"
-"""The placeholder for any non-empty byte string, which must come last in the frame."""
+"""A placeholder for any non-empty byte string in the example value that defines a fast codec.
+
+The string must come last in the frame.
+"""
 
 _WORD: Final = 8
 _KIND: Final = 16
@@ -74,15 +89,21 @@ class Template(Generic[T]):
     """A generated encoder and decoder for frames that differ only in a few numbers and a string."""
 
     write: Callable[[T], bytes | None]
-    """Encodes a value; None if it does not match. Raises struct.error for a number out of range."""
+    """The generated encoder. It returns None for a value that does not have the expected shape.
+
+    It raises struct.error for a number that is out of range.
+    """
     read: Callable[[bytes], T | None]
-    """Decodes a frame; None if it does not match the template."""
+    """The generated decoder. It returns None for a frame that does not have the expected shape."""
 
     def __init__(self, form: T, codec: UnionCodec[T]) -> None:
         """Compile the template. Raises ValueError if the form's frames have another layout."""
         self._scope: dict[str, Any] = {"isfinite": math.isfinite}
         self._fits: list[str] = []
-        """Python source of the tests that a value must pass to match. They also bind variables."""
+        """The Python expressions that the generated encoder evaluates to check a value's shape.
+
+        The expressions also bind the variables that the encoder then packs.
+        """
         self._gaps: dict[str, _Gap] = {}
         self._has_data = False
         example, value = self._destructure(form, "value")
@@ -175,9 +196,10 @@ def _with_constants(
 
 
 class FrameCodec(Generic[T]):
-    """Writes and reads all frames: those of ``forms`` by templates, the others by ``codec``.
+    """A codec for all frames, with a generated fast path for the most frequent ones.
 
-    Forms are tried in their order, so the most frequent ones should be first.
+    ``forms`` are example values with placeholders, each of which gets a fast path. They are tried
+    in order, so the most frequent should come first. ``codec`` handles all other frames.
     """
 
     def __init__(self, codec: UnionCodec[T], forms: Iterable[T]) -> None:

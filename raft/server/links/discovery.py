@@ -23,7 +23,7 @@ from raft.wire.frames import (
 )
 
 REPLY_SECONDS = 3.0
-"""Real seconds to wait for one server's reply."""
+"""How long to wait for one server's reply when asking it for the leader, in real seconds."""
 
 
 async def find_leader(

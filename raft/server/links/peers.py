@@ -37,7 +37,10 @@ from raft.wire.frames import BATCHES
 
 DISCOVERY_MIN = 0.25
 DISCOVERY_MAX = 2.0
-"""The longest pause between two searches for the leader, in real seconds. Pauses double."""
+"""The longest pause between two attempts to find the leader's address, in real seconds.
+
+The pause starts at DISCOVERY_MIN and doubles after each attempt.
+"""
 
 _log = logging.getLogger(__name__)
 
@@ -68,12 +71,16 @@ class Links:
         self._callers: set[ServerId] = set()
         self._discovery: asyncio.Task[None] | None = None
         self._discovered: set[ServerId] = set()
-        """The leader that the running discovery found last, which may not be a member yet."""
+        """The id of the leader that other servers last named while this one searched for it.
+
+        The set has at most one element. A link to that leader stays open during the search, even if
+        this server's configuration does not list it.
+        """
         self._links: dict[ServerId, PeerLink] = {}
         self._lookups: dict[ServerId, asyncio.Task[None]] = {}
         self._identity: Identity | None = None
         self._outdated: set[ServerId] = set()
-        """Peers that are too old to read batch entries, and that were already logged as such."""
+        """The peers whose release cannot read batch entries. Each is logged only once."""
         self._append_encoder = AppendEncoder()
 
     def start(self, identity: Identity) -> None:

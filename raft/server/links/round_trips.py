@@ -31,32 +31,38 @@ from raft.core.messages import (
 from raft.core.quorum import majority
 
 SAMPLES = 20
-"""Round trips to one peer for each evaluation. The median is used, because some are always late."""
+"""The number of round trips to one peer that are measured before their median is evaluated.
+
+The median is used because a few replies are always late.
+"""
 ELECTIONS = 64
 """The maximum number of unanswered vote requests that are tracked for one peer."""
 
 REQUESTS: Final = (AppendEntries, RequestVote)
 """The requests whose round trips are measured."""
 REPLIES: Final = (AppendEntriesReply, RequestVoteReply)
-"""The replies to REQUESTS."""
+"""The types of reply that end a round-trip measurement."""
 
 
 @dataclass(slots=True)
 class _Peer:
-    """The measurements for one peer."""
+    """The round-trip measurements for one peer, both finished and in progress."""
 
     append: tuple[Term, int, float] | None = None
-    """The AppendEntries that is being measured: its term, its round, and when it was sent."""
+    """The term, heartbeat round and send time of the AppendEntries being timed; None if none is."""
     votes: dict[Term, float] = field(default_factory=dict)
     """The send time of each unanswered RequestVote, by term; at most ``ELECTIONS``."""
     took: list[float] = field(default_factory=list)
-    """Measured times in seconds, until there are ``SAMPLES``."""
+    """The round-trip times measured so far, in seconds. Cleared when there are ``SAMPLES``."""
     typical: float = float("inf")
-    """The median of the last full set of samples; infinite before the first set is complete."""
+    """The median of the last ``SAMPLES`` round trips evaluated, in seconds; infinite at first."""
 
 
 class RoundTrips:
-    """Measures every RequestVote, and one AppendEntries at a time for each follower."""
+    """A monitor of the round-trip times from one server to its peers.
+
+    It times every RequestVote, and one AppendEntries at a time for each follower.
+    """
 
     def __init__(self, config: Config) -> None:
         self._config = config

@@ -35,9 +35,17 @@ class Route:
     reported: str = ""
     """The peer's address according to another server, which named this peer as its leader."""
     _relay: str = ""
-    """An address that reaches the peer but is not the one it announces, so presumably a proxy."""
+    """An address at which the peer answered although it announces another one; empty if none.
+
+    The address is presumably a proxy. While it is set, no other address is dialed, so that the
+    proxy is not bypassed.
+    """
     _direct: set[str] = field(default_factory=set)
-    """Addresses from the settings or configuration that are known to be the peer's, not proxies."""
+    """The addresses from the settings or the configuration at which the peer itself listened.
+
+    They are known not to be proxies, so they do not take precedence over the address that the peer
+    announces.
+    """
 
     @property
     def preferred(self) -> str:
