@@ -1,4 +1,8 @@
-"""Where does a server keep its persistent state?"""
+"""Where does a server keep its persistent state?
+
+This package contains the ``LogStore`` interface and its two implementations: a write-ahead log on
+disk, and an in-memory store.
+"""
 
 from raft.storage.base import LogStore, Recovered, StorageDamaged, StorageError, StorageFull
 from raft.storage.memory import MemoryStore

@@ -12,9 +12,9 @@ from raft.core.value import value
 
 @value
 class Recovered:
-    """What a store held when it was opened.
+    """The persistent state that ``LogStore.load`` returns: hard state, snapshot and log entries.
 
-    ``entries[0]`` has the index after the snapshot, or 1 without one.
+    ``entries`` starts at the index after the snapshot's, or at index 1 if there is no snapshot.
     """
 
     hard_state: HardState
@@ -23,15 +23,15 @@ class Recovered:
 
 
 class StorageError(Exception):
-    """The store cannot be used. The message names the file, the offset and the problem."""
+    """Raised if a store cannot be used. The message names the file, the offset and the problem."""
 
 
 class StorageDamaged(StorageError):  # noqa: N818 (the base class carries the suffix)
-    """The store is corrupt. A last record that a crash left incomplete is not corruption."""
+    """Raised if a store is corrupt, not counting a last record that a crash left incomplete."""
 
 
 class StorageFull(StorageError):  # noqa: N818
-    """The disk is full. Nothing was written, and the store is unchanged."""
+    """Raised if the disk is full. Nothing was written, and the store is unchanged."""
 
 
 class LogStore(Protocol):

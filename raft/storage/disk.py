@@ -170,7 +170,7 @@ def read_start(disk: Disk, path: Path, count: int) -> bytes:
 
 
 class NoRoomError(OSError):
-    """A file could not be created because the disk is full."""
+    """Raised if a file cannot be created because the disk is full."""
 
 
 _NO_ROOM = (errno.ENOSPC, errno.EDQUOT)

@@ -52,7 +52,10 @@ class _File:
     durable_size: int
     waiting: list[_Write] = field(default_factory=list)
     doomed: list[_Write] = field(default_factory=list)
-    """Writes whose fsync failed. The kernel marks them clean, so they never reach the disk."""
+    """The file's writes whose fsync failed, which a simulated power cut will always undo.
+
+    This imitates the kernel, which marks such pages clean and never writes them again.
+    """
 
     def undo(self) -> None:
         """Roll the file back to its durable content."""
@@ -83,7 +86,7 @@ def needs_room(before: bytes, length: int) -> bool:
 
 
 class RiggedDisk(Protocol):
-    """The faults that an observer can inject into the disk of a server in lockstep."""
+    """The interface through which faults are injected into a running server's disk."""
 
     def rig(self, delay: float, full: bool, fail_sync: bool, tear: bool) -> None:
         """Set the active faults. A zero ``delay`` and all flags False clear them."""

@@ -34,22 +34,22 @@ from raft.storage.reading import Damage, read_directory
 from raft.storage.wal import Wal
 
 _ENTRIES_PER_SAVE = 1000
-"""The number of entries per save."""
+"""The number of log entries that each write copies into the new cluster's data directory."""
 
 
 @dataclass(frozen=True, slots=True)
 class Remains:
-    """The stored data of a surviving server."""
+    """The data read from a server that survived the loss of its cluster, to start a new cluster."""
 
     cluster: str
     server: ServerId
     snapshot: Snapshot | None
     entries: tuple[Entry, ...]
-    """The entries after the snapshot."""
+    """The surviving server's readable log entries after its snapshot, committed or not."""
     others: tuple[ServerId, ...]
-    """All other members that the cluster is known to have had."""
+    """The IDs of all other servers known to have been members of the old cluster."""
     damage: Damage | None
-    """The first damage; everything after it is lost."""
+    """The first corruption found in the server's files, or None. All data after it is lost."""
 
     @property
     def last_index(self) -> Index:

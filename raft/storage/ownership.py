@@ -24,7 +24,11 @@ from raft.storage.reading import (
 
 _MAGICS = {LOG_NAME: log_file.MAGIC, SNAPSHOT_NAME: snapshot_file.MAGIC}
 _SAMPLE_BYTES = 16 * 1024
-"""Several sectors: a misdirected write can put one sector of text at the start of a file."""
+"""The number of bytes read from the start of a file to decide whether a server wrote it.
+
+The sample spans several sectors, because a misdirected write can put one sector of foreign text at
+the start of a server's own file.
+"""
 _CONTROL = re.compile(rb"[\x00-\x08\x0e-\x1a\x1c-\x1f]")
 
 

@@ -48,16 +48,16 @@ LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, SET_ASIDE = "log-", "snapshot-", "vote", "da
 _OLD_LOG = "raft.wal"
 
 MAX_SMALL_FILE_BYTES = 1024 * 1024
-"""The size limit of the files ``vote``, ``disks`` and ``founders``; other files have none."""
+"""The maximum size, in bytes, of the files ``vote``, ``disks`` and ``founders``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Damage:
-    """Bytes that differ from what was written, or a missing file."""
+    """A report of corruption in a data directory: altered bytes in a file, or a missing file."""
 
     path: Path
     offset: int | None
-    """The offset of the damage, or None if the file is missing."""
+    """The byte offset of the corruption within the file, or None if the file is missing."""
     what: str
 
     def __str__(self) -> str:
@@ -67,12 +67,15 @@ class Damage:
 
 @dataclass(slots=True)
 class Segment:
-    """A live segment of the log. ``end`` is the end offset of its last batch."""
+    """One file of the write-ahead log that is still in use, as read from the disk.
+
+    ``end`` is the byte offset at which its last record ends.
+    """
 
     path: Path
     header: Header
     raw: bytes
-    """The encoded header."""
+    """The segment's header as the bytes stored in the file, before decoding."""
     data: bytes
     batches: int = 0
     end: int = 0
@@ -94,7 +97,7 @@ class Reading:
     replay: Replay = field(default_factory=Replay)
     snapshot: Snapshot | None = None
     entries: list[Entry] = field(default_factory=list)
-    """The entries after the snapshot."""
+    """The readable log entries that follow the snapshot, or start at index 1 if there is none."""
     vote: VoteFile | None = None
     torn: int = 0
     damage: Damage | None = None

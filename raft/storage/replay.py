@@ -17,7 +17,11 @@ from raft.storage.formats.log_file import Batch, DamagedError, SnapshotMark
 
 @dataclass(slots=True)
 class Piece:
-    """The log entries ``first`` to ``last``, stored in a batch that starts at index ``origin``."""
+    """The location of the consecutive log entries ``first`` to ``last`` within a segment file.
+
+    They are all stored in ``batch`` (the record of one save), whose first entry has index
+    ``origin``.
+    """
 
     first: int
     last: int
@@ -28,7 +32,7 @@ class Piece:
 
 
 class Replay:
-    """The state of a log after the batches that were applied so far."""
+    """The state of a log, rebuilt by applying its stored records (batches) in the order written."""
 
     def __init__(self, last_index: int = 0) -> None:
         """Start a replay after entry ``last_index``. The entries up to that index are unknown."""
@@ -36,7 +40,10 @@ class Replay:
         self.snapshot: SnapshotMark | None = None
         self.last_index = last_index
         self.unknown = last_index
-        """The entries up to this index were in segments that no longer exist."""
+        """The last log index whose entry cannot be read because its segment file no longer exists.
+
+        Unless the snapshot covers this index, the log is damaged.
+        """
         self.lowest = last_index + 1
         """The lowest log index that any batch of the current segment wrote or truncated."""
         self._segment = 0

@@ -67,9 +67,15 @@ from raft.storage.reading import (
 )
 
 SEGMENT_BYTES = 1024 * 1024
-"""The size of a segment. Preallocation blocks writes, so larger segments mean longer stalls."""
+"""The size of one log file (a segment), in bytes.
+
+Preallocating a segment blocks writes, so a larger size means longer stalls.
+"""
 REMOVED_BYTES = 4 * SEGMENT_BYTES
-"""The most bytes of obsolete segments that one save removes. Removing all would stall writes."""
+"""The most bytes of obsolete log files that one ``save`` call deletes.
+
+Deleting all of them at once would stall writes.
+"""
 
 _log = logging.getLogger(__name__)
 
@@ -124,7 +130,10 @@ class Wal:
         self._slot = Slot(cluster, server, 0, HardState(), 0)
         self._lock = self._file = self._vote = self._known = -1
         self.disks = KnownDisks()
-        """The disk IDs of all servers, read by ``load``."""
+        """The IDs of this server's disk and its peers' disks, which ``load`` reads.
+
+        Servers exchange these IDs to detect that a disk was replaced with an empty one.
+        """
         with self._errors_are_final():
             self._disk.make_directory(self.path)
             try:

@@ -33,24 +33,27 @@ SECTOR = 512
 
 
 class PowerCut(Exception):  # noqa: N818 - not an error of the store
-    """A simulated power failure: :attr:`SimulatedDisk.calls_left` reached 0, so all calls fail."""
+    """Raised by each call to a ``SimulatedDisk`` after its simulated power has failed.
+
+    The power fails when the countdown :attr:`SimulatedDisk.calls_left` reaches 0.
+    """
 
 
 class Fate(enum.Enum):
-    """What a power cut does to one unsynced piece.
+    """What a simulated power cut does to one change that was not yet synced to disk.
 
-    A piece is either a run of contiguous writes within one sector, or a change to directory
-    entries. The latter can only be kept or lost.
+    A change is either a run of contiguous writes within one sector, or an update of a directory's
+    entries. A directory update can only be kept or lost.
     """
 
     KEPT = enum.auto()
     LOST = enum.auto()
     CUT = enum.auto()
-    """Only a prefix of the data, of random length, reaches the disk."""
+    """The power cut tears the write: only a prefix of random length reaches the disk."""
     GARBLED = enum.auto()
-    """Random bytes reach the disk in place of the data."""
+    """The power cut corrupts the write: random bytes reach the disk in place of its data."""
     ZEROED = enum.auto()
-    """Zeros reach the disk in place of the data."""
+    """The power cut blanks the write: zeros reach the disk in place of its data."""
 
 
 @dataclass(eq=False, slots=True)
@@ -70,7 +73,7 @@ class _Write:
 
 @dataclass(eq=False, slots=True)
 class _Naming:
-    """An atomic change to one directory's entries. A name bound to None is removed."""
+    """An unsynced, atomic change to a directory's entries. A name bound to None is removed."""
 
     directory: Path
     names: tuple[tuple[Path, _File | None], ...]

@@ -22,11 +22,11 @@ from typing import Protocol
 from raft.testing.safety import SafetyViolation
 
 STEPS = 200_000
-"""The search budget for one key, in steps. Exceeding it raises Undecided."""
+"""The most steps that the search for a linearization takes per key before it raises Undecided."""
 
 
 class RegisterOperation(Protocol):
-    """A write of ``value``, or a read that returned ``result``."""
+    """A client operation on a register: a write of ``value``, or a read that gave ``result``."""
 
     @property
     def key(self) -> bytes: ...
@@ -45,11 +45,11 @@ class RegisterOperation(Protocol):
 
 
 class NotLinearizable(SafetyViolation):
-    """No sequential order of the operations explains their results."""
+    """Raised if no sequential order of the client operations explains their results."""
 
 
 class Undecided(SafetyViolation):
-    """The search exceeded its budget, so the history may or may not be linearizable."""
+    """Raised if the search exceeds its step limit. The history may or may not be linearizable."""
 
 
 def check_history(operations: Iterable[RegisterOperation]) -> None:
@@ -145,7 +145,10 @@ class _Calls:
         self._by_answer = sorted(range(count), key=lambda n: self._operations[n].returned)
         self._rank = sorted(range(count), key=self._by_answer.__getitem__)
         self._answered = 0
-        """Every operation before this position in ``_by_answer`` is linearized."""
+        """The position in ``_by_answer`` before which all operations are already linearized.
+
+        ``_by_answer`` lists the operations in the order of their responses.
+        """
         self._taken = [False] * count
         self.answers_left = sum(o.returned < math.inf for o in self._operations)
 

@@ -52,12 +52,15 @@ SETTLE_LIMIT = 10_000
 
 
 class ImpossibleRequest(Exception):  # noqa: N818 - a released name
-    """The requested step is impossible in the network's current state. The message says why."""
+    """Raised if a test requests a step that the network's current state does not allow."""
 
 
 @dataclass(eq=False, slots=True)
 class Packet:
-    """A message in flight. Bulk delivery skips it while it is ``held``."""
+    """A message in flight in a test ``Network``.
+
+    While ``held`` is set, the methods that deliver many messages at once skip this one.
+    """
 
     message: Message
     held: bool = False
@@ -65,7 +68,11 @@ class Packet:
 
 @dataclass(frozen=True, slots=True)
 class Happening:
-    """One item of a network's trace: a core event, a sent message, or a read that is ready."""
+    """A record of one thing that a server did in a test ``Network``.
+
+    ``what`` is an event of the server's core, a message that it sent, or a read that it can now
+    answer.
+    """
 
     server: ServerId
     what: CoreEvent | Message | ReadState
@@ -77,10 +84,13 @@ class _Work:
 
     unsaved: deque[Ready] = field(default_factory=deque)
     written: int = 0
-    """The number of the last Ready written to disk, even if the core was not yet notified."""
+    """The sequence number of the last ``Ready`` (a batch of core output) written to disk.
+
+    The core may not have been notified of that write yet.
+    """
     reads: list[ReadState] = field(default_factory=list)
     state: bytes = b""
-    """The state machine: the applied commands, separated by spaces."""
+    """The server's state machine, which is the applied commands joined by spaces."""
 
 
 @old_arguments()
@@ -104,18 +114,21 @@ class Network:
         first, disk = _initial_state(start)
         self.servers = first.members
         self.now = 0.0
-        """Simulated seconds since the start."""
+        """The current simulated time, in seconds since the network was created."""
         self.safety = judge(first)
         self.disks: dict[ServerId, Disk] = {}
-        """What each server would find after a crash (Figure 2, persistent state)."""
+        """The persistent state of each server (Figure 2), which it finds again after a crash."""
         self.cores: dict[ServerId, Core] = {}
-        """The cores of the running servers."""
+        """The Raft state (``Core``) of each running server. A stopped server has no item here."""
         self.in_flight: list[Packet] = []
         """The undelivered messages, oldest first."""
         self.cuts: set[tuple[ServerId, ServerId]] = set()
         """The directed links, as (from, to), that drop every message."""
         self.slow: set[ServerId] = set()
-        """Servers whose saves stay pending until :meth:`save`. A crash loses pending saves."""
+        """The servers with a slow disk, whose writes stay pending until :meth:`save` is called.
+
+        A crash loses the pending writes.
+        """
         self._rules = rules or Rules()
         self._random = Random(seed)  # noqa: S311 - a seed must give the same run
         founders = first.members if isinstance(start, int) else ()
@@ -123,7 +136,7 @@ class Network:
         self._work: dict[ServerId, _Work] = {}
         self._trace: list[Happening] = []
         self._wiped: set[ServerId] = set()
-        """Wiped servers that will learn of the loss from their peers when they restart."""
+        """The servers whose disk was emptied, and that learn so from their peers on restart."""
         self._reads = 0
         if isinstance(start, Snapshot):
             self.safety.begins(start)

@@ -68,15 +68,15 @@ from raft.core.readonly import ReadState
 
 
 class SafetyViolation(Exception):  # noqa: N818 - the cluster is wrong, not the caller
-    """The cluster violated a safety property of Raft."""
+    """Raised when a checker finds that the cluster has violated a safety property of Raft."""
 
 
 class NoProgress(Exception):  # noqa: N818 - the cluster is stuck, not the caller
-    """The cluster elects no leader or commits nothing, although no fault is active."""
+    """Raised if a cluster elects no leader or commits nothing, although no fault is active."""
 
 
 class Disk:
-    """What one server would find after a crash (Figure 2, persistent state)."""
+    """An in-memory model of one server's persistent state (Figure 2), which survives a crash."""
 
     def __init__(
         self,
@@ -162,7 +162,7 @@ def majorities_overlap(one: Configuration, other: Configuration) -> bool:
 
 @dataclass(slots=True)
 class _Facts:
-    """A server's state, as derived from its events since it started."""
+    """The checker's model of one server, derived from the server's events since it started."""
 
     role: Role
     term: Term
@@ -178,7 +178,7 @@ class _Committed:
 
     first: Configuration
     entries: list[tuple[Entry, Term]] = field(default_factory=list)
-    """The entries from index 1, each with the term in which it was committed."""
+    """The committed entries from index 1, each paired with the term in which it was committed."""
     configurations: list[tuple[Index, Configuration]] = field(default_factory=list)
     states: dict[Index, bytes] = field(default_factory=dict)
 
@@ -214,7 +214,11 @@ class Safety:
         self._servers: dict[ServerId, _Facts] = {}
         self._leader: dict[Term, ServerId] = {}
         self._votes: dict[Term, dict[tuple[ServerId, int], ServerId]] = {}
-        """Each term's votes, keyed by the voter and the number of times that it lost its disk."""
+        """The candidate that each server voted for, by term and then by voter.
+
+        A voter is identified by its ID and the number of times that it has lost its disk, because
+        such a loss erases its votes.
+        """
         self._forgot = Counter[ServerId]()
         self._entry: dict[tuple[Index, Term], tuple[Term, Entry]] = {}
         self._read_floor: dict[int, Index] = {}
@@ -470,7 +474,7 @@ class Safety:
 
 
 class Strict(Safety):
-    """Checks the safety properties, and also the lemmas on which they rest."""
+    """A ``Safety`` checker that also checks the rules that each server must follow at each step."""
 
     def __init__(self, first: Configuration) -> None:
         super().__init__(first)

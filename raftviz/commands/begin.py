@@ -13,7 +13,7 @@ from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 MAX_EVENT = 999_999_999
 NOW = math.inf
-"""The time of a fork at the present moment."""
+"""The value of ``Fork.time`` that means the present moment, as in the command ``fork now``."""
 
 _BY_NAME = {setting.name: setting for setting in SETTINGS}
 _BY_KEYWORD = {setting.keyword: setting for setting in SETTINGS if setting.keyword}
@@ -21,7 +21,7 @@ _BY_KEYWORD = {setting.keyword: setting for setting in SETTINGS if setting.keywo
 
 @value
 class Begin:
-    """``begin`` · ``begin servers 3 seed 7 pre-vote``.
+    """The ``begin`` command, as in ``begin servers 3 seed 7 pre-vote``.
 
     Stops all servers, deletes their data and starts a new cluster at time 0. A field that is None
     keeps the value that the lab was started with, so ``begin`` alone repeats the same run.
@@ -51,22 +51,24 @@ class Begin:
 
 @value
 class Fork:
-    """``fork 12.3s`` · ``fork event 1234`` · ``fork now without kill leader``.
+    """The ``fork`` command, which continues the run from an earlier moment on a new cluster.
 
-    Replays the run on new servers up to that moment, and freezes time there. A fork can change one
-    thing about the past (``changed``, ``without`` or ``added``) to show its effect.
+    Examples: ``fork 12.3s``, ``fork event 1234``, ``fork now without kill leader``.
+
+    It replays the run on new servers up to that moment, and freezes time there. A fork can change
+    one thing about the past (``changed``, ``without`` or ``added``) to show its effect.
     """
 
     time: float = NOW
-    """Seconds of simulated time."""
+    """The moment at which to fork, in simulated seconds since the run began. Infinity means now."""
     event: int = 0
-    """Fork right after the event with this sequence number. If 0, ``time`` applies."""
+    """The sequence number of the event right after which to fork, or 0 to fork at ``time``."""
     changed: Begin = Begin()
-    """Settings that differ from the original run."""
+    """The cluster settings that the fork changes. Unset fields keep the original run's values."""
     without: str = ""
-    """The text or number of a command to omit."""
+    """A command of the original run that the fork leaves out, as its text or number; or empty."""
     added: tuple[float, str] | None = None
-    """The time and text of a command to insert."""
+    """A command that the fork inserts into the past, as (simulated seconds, text); or None."""
 
     @property
     def change(self) -> str:

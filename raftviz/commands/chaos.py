@@ -15,7 +15,11 @@ MAX_SEED = 999_999_999
 
 @value
 class ChaosOn:
-    """``chaos on`` · ``chaos on seed 7 kinds kill partition every 2s``. No kinds means all."""
+    """The ``chaos on`` command, which starts injecting random faults.
+
+    Example: ``chaos on seed 7 kinds kill partition every 2s``. If ``kinds`` is empty, all kinds of
+    faults are used.
+    """
 
     seed: int | None = None
     kinds: tuple[str, ...] = ()
@@ -41,7 +45,7 @@ CHAOS_KINDS = (
     *("kill", "power", "pause", "timeout", "disk", "clock", "partition", "isolate"),
     *("cut", "stall", "reset", "loss", "delay", "duplicate", "reorder"),
 )
-"""The kinds of faults. Each has the name of the command that causes it."""
+"""The kinds of faults that ``chaos on`` can inject, each named after the command that causes it."""
 
 
 def _chaos(reader: Reader) -> ChaosOn | ChaosOff:

@@ -22,9 +22,10 @@ _AT = re.compile("@")
 
 @value
 class Put:
-    """``put x 1`` · ``put x 1 @2`` (sent only to S2, even if it is not the leader).
+    """The ``put`` command, which writes a key: ``put x 1``.
 
-    ``put x 1 once`` retries in a client session, so it takes effect exactly once (thesis §6.3).
+    ``put x 1 @2`` is sent only to S2, even if it is not the leader. ``put x 1 once`` retries in a
+    client session, so it takes effect exactly once (thesis §6.3).
     """
 
     key: bytes
@@ -39,7 +40,11 @@ class Put:
 
 @value
 class Get:
-    """``get x`` · ``get x @2`` · ``get x lease @2`` · ``get x stale @2``."""
+    """The ``get`` command, which reads a key: ``get x``, or ``get x @2`` to ask only S2.
+
+    The read is linearizable by default. ``get x lease`` relies on the leader's lease, and ``get x
+    stale`` reads a server's local state.
+    """
 
     key: bytes
     server: Servers | None
@@ -52,7 +57,7 @@ class Get:
 
 @value
 class Delete:
-    """``delete x`` · ``delete x @2``."""
+    """The ``delete`` command, which removes a key: ``delete x``, or ``delete x @2`` to ask S2."""
 
     key: bytes
     server: Servers | None

@@ -23,7 +23,7 @@ FASTEST, SLOWEST = 10.0, 0.1
 
 
 class DiskFault(enum.Enum):
-    """The disk faults that take no argument."""
+    """The faults of the ``disk`` command that take no argument, such as ``disk 3 full``."""
 
     FULL = "full"
     FAIL_SYNC = "failsync"
@@ -37,7 +37,7 @@ class DiskFault(enum.Enum):
 
 @value
 class Slow:
-    """Each fsync takes ``delay`` simulated seconds longer."""
+    """The disk fault ``slow``, which makes each fsync take ``delay`` simulated seconds longer."""
 
     delay: float
 
@@ -47,7 +47,10 @@ class Slow:
 
 @value
 class Flip:
-    """Flip a bit in a dead server's file: in the byte at ``offset``, or in the middle if None."""
+    """The disk fault ``flip``, which flips one bit in a file of a stopped server.
+
+    The bit is in the byte at ``offset``, or in the middle if ``offset`` is None.
+    """
 
     file: str
     offset: int | None
@@ -63,7 +66,10 @@ class Power(OnServers):
 
 @value
 class Disk:
-    """``disk 3 slow 50ms`` · ``disk 3 full`` · ``disk 3 flip vote #120`` · ``disk 3 ok``."""
+    """The ``disk`` command, which injects a fault into the disks of servers, or clears faults.
+
+    Examples: ``disk 3 slow 50ms``, ``disk 3 full``, ``disk 3 flip vote #120``, ``disk 3 ok``.
+    """
 
     servers: Servers
     fault: DiskFault | Slow | Flip

@@ -166,10 +166,10 @@ TABLE: tuple[CommandSpec[Command], ...] = (
     *viewer.SPECS,
     *scripts.SPECS,
 )
-"""All commands, family by family."""
+"""The syntax, help text and parser of every command, with related commands next to each other."""
 
 SYNTAX_WIDTH = 34
-"""The width of the syntax column in the help. A longer syntax gets a line of its own."""
+"""The width, in characters, of the help's syntax column. A longer syntax gets its own line."""
 DEFAULT_SERVERS = tuple(map(ServerId, range(1, 6)))
 
 # --- Parsing ---------------------------------------------------------------------------------

@@ -16,7 +16,7 @@ MAX_SIZE = 16384
 
 @value
 class Mix:
-    """The percentage of each kind of operation. They add up to 100."""
+    """The percentages of puts, gets and deletes in a client workload. They add up to 100."""
 
     put: int = 50
     get: int = 50
@@ -29,7 +29,9 @@ class Mix:
 
 @value
 class Load:
-    """``load 200/s`` · ``load 8 clients put 90% get 10% keys 5 sessions 2``.
+    """The ``load`` command, which starts a continuous client workload.
+
+    Examples: ``load 200/s``, ``load 8 clients put 90% get 10% keys 5 sessions 2``.
 
     With ``rate`` the load is open-loop: that many operations start per simulated second. Otherwise
     it is closed-loop: each of ``clients`` starts an operation when its previous one ends. With
@@ -43,7 +45,7 @@ class Load:
     keys: int = 10
     sessions: int = 0
     size: int = 0
-    """The size of each value in bytes; 0 makes each just long enough to be unique."""
+    """The size of each written value, in bytes. 0 makes values just long enough to be unique."""
 
     def __str__(self) -> str:
         who = f"{self.clients} clients" if self.clients else _per_second(self.rate)

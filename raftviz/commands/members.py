@@ -41,7 +41,10 @@ class OnMember:
 
 @value
 class Change(OnMember):
-    """A membership change. Without ``force``, it is refused if it needs a dead server."""
+    """Base class of the commands that promote, demote or remove a member of the cluster.
+
+    Unless ``force`` is set, the change is refused if its quorum would depend on a dead server.
+    """
 
     force: bool = False
 

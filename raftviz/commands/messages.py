@@ -9,7 +9,7 @@ from raftviz.commands.syntax.spec import CommandSpec, Links, Takes, alone, read_
 
 @value
 class Numbered:
-    """Messages selected by id: ``#12 #13``."""
+    """A command argument that selects messages in flight by their ids, such as ``#12 #13``."""
 
     numbers: tuple[int, ...]
 
@@ -18,7 +18,7 @@ class Numbered:
 
 
 Messages = Numbered | Links
-"""Messages selected by id, or by the links that they are on."""
+"""A command argument that selects messages, either by id or by the network links they are on."""
 
 
 @value
@@ -59,12 +59,18 @@ class Duplication:
 
 @value
 class Hold(OnMessages):
-    """``hold #12`` · ``hold AppendEntries 2 -> 3``, which also holds future messages."""
+    """The ``hold`` command, which keeps messages in flight, undelivered, until they are released.
+
+    ``hold #12`` holds one message. ``hold AppendEntries 2 -> 3`` also holds future messages.
+    """
 
 
 @value
 class Release(OnMessages):
-    """``release #12`` · ``release AppendEntries 2 -> 3`` · ``release all``."""
+    """The ``release`` command, which lets messages that ``hold`` has stopped be delivered.
+
+    Examples: ``release #12``, ``release AppendEntries 2 -> 3``, ``release all``.
+    """
 
 
 @value

@@ -53,7 +53,10 @@ class Reset(OnLinks):
 
 @value
 class Heal(OnLinks):
-    """``heal 1 -> 2`` · ``heal 1 2`` · ``heal`` (everything)."""
+    """The ``heal`` command, which removes the faults from network links.
+
+    ``heal 1 -> 2`` restores one direction, ``heal 1 2`` both, and ``heal`` alone every link.
+    """
 
 
 # --- Topologies --------------------------------------------------------------------------------
@@ -105,7 +108,11 @@ class Bridge:
 
 @value
 class Delay:
-    """``delay 20ms`` (every link, from now on) · ``delay 1 2 200ms ±50ms normal``."""
+    """The ``delay`` command, which sets how long messages take on network links.
+
+    ``delay 20ms`` applies to every link from now on. ``delay 1 2 200ms ±50ms normal`` applies
+    between two servers, with normally distributed jitter.
+    """
 
     links: Links
     seconds: float

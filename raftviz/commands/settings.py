@@ -35,21 +35,21 @@ MAX_ENTRIES = 2**31 - 1
 
 @dataclass(frozen=True, slots=True)
 class ValueSyntax:
-    """How the value of a setting is written."""
+    """The syntax of a setting's value, with its parsers for command-line flags and for commands."""
 
     metavar: str
     expected: str
     """A description of the valid values, for error messages."""
     parse: Callable[[str], object]
-    """Parses the argument of a flag. Returns None if it is invalid."""
+    """The function that parses the argument of a command-line flag. It returns None if invalid."""
     read: Callable[[Reader], object]
-    """Consumes the setting's value from the text of a command such as ``begin``."""
+    """The function that reads the setting's value from the text of a command such as ``begin``."""
     format: Callable[[Any], str] = str
 
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """One setting of a lab."""
+    """The definition of one cluster setting: its flag, its keyword in ``begin``, and its syntax."""
 
     name: str
     """The name of the ``LabOptions`` field that holds the setting."""
@@ -61,7 +61,7 @@ class Setting:
     """How the value is parsed and formatted. None for an on/off switch, which takes no value."""
     help: str
     default_help: str = ""
-    """The default as ``--help`` shows it, if that is not simply the default of ``LabOptions``."""
+    """The text that ``--help`` shows as the default. If empty, ``LabOptions`` supplies it."""
     repeatable: bool = False
     """Whether the flag can be repeated. The value of such a setting is a tuple."""
 

@@ -19,7 +19,7 @@ _ROLES = {
 
 
 class CommandRefused(Exception):  # noqa: N818 (a normal result, not an error)
-    """A command was refused and has changed nothing; the message says why."""
+    """Raised if a command is refused, which changes nothing. The message says why."""
 
 
 def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:

@@ -9,13 +9,17 @@ from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 @value
 class Teach:
-    """``teach Elections "2 of 8: The leader dies" "Ask first."`` · ``teach off``."""
+    """The ``teach`` command, which announces the current lesson step to the other viewers.
+
+    Examples: ``teach Elections "2 of 8: The leader dies" "Ask first."``, and ``teach off`` when the
+    lesson ends.
+    """
 
     lesson: str = ""
-    """The lesson's title; empty when the lesson ends."""
+    """The title of the lesson being taught, or empty to announce that the lesson has ended."""
     step: str = ""
     notes: str = ""
-    """The teacher's notes for the step."""
+    """The teacher's notes for the current step of the lesson."""
 
     def __str__(self) -> str:
         words = [quote(text.encode()) for text in (self.lesson, self.step, self.notes)]

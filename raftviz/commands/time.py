@@ -72,7 +72,7 @@ class Due(enum.Enum):
 
 @value
 class StepCommand:
-    """``step`` · ``step 5`` · ``step timer`` · ``step server 3`` · ``step event``.
+    """The ``step`` command, as in ``step 5``, ``step timer``, ``step server 3``, ``step event``.
 
     While time is frozen, advance to the next message, timer or event. With ``servers``, advance to
     the next one at any of those servers.

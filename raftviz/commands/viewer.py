@@ -66,17 +66,26 @@ class Compare(OneWord):
 
 @value
 class Share:
-    """``share`` · ``share 192.168.1.20`` · ``share 192.168.1.20 page site`` · ``share off``.
+    """The ``share`` command, which starts or stops serving the screen to web browsers.
 
-    Starts or stops serving the screen to web browsers.
+    Examples: ``share``, ``share 192.168.1.20``, ``share 192.168.1.20 page site``, ``share off``.
     """
 
     address: str
-    """The address to listen on. If empty, the one already in use, or else the loopback address."""
+    """The network address on which the screen is served to browsers.
+
+    If it is empty, the address already in use is kept, or else the loopback address is used.
+    """
     page: bytes = b""
-    """A folder built by ``raftviz page``, served so that guests explore on their own; or empty."""
+    """The path of a web version of raftviz, built by ``raftviz page``, to serve too; or empty.
+
+    It lets the people who watch the shared screen explore a cluster of their own.
+    """
     tls: bytes | None = None
-    """The path of a PEM certificate and key. Empty generates a certificate; None disables TLS."""
+    """The path of a PEM file with the TLS certificate and key for serving the screen.
+
+    If the path is empty, a certificate is generated. If it is None, TLS is off.
+    """
 
     def __str__(self) -> str:
         page = f"page {quote(self.page)}" if self.page else ""
@@ -86,7 +95,10 @@ class Share:
 
 @value
 class ShareCommands:
-    """``share commands`` · ``share commands off``: allow or forbid commands from guests."""
+    """The ``share commands`` command, which lets browsers that watch the screen send commands.
+
+    ``share commands off`` forbids that again.
+    """
 
     on: bool
 
@@ -106,7 +118,7 @@ class Find:
 
 @value
 class Save:
-    """``save demo.txt``: save the commands so far as a scenario."""
+    """``save demo.txt``: write the commands run so far to a script that reproduces the run."""
 
     file: str
 

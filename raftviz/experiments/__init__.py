@@ -1,1 +1,5 @@
-"""What is measured over many trials? Each trial runs a new cluster in simulated time."""
+"""What is measured over many trials?
+
+This package parses an experiment, runs each of its trials on a new cluster in simulated time, and
+presents the results as a table, a chart and a CSV file.
+"""

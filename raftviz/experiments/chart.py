@@ -10,7 +10,7 @@ from xml.sax.saxutils import escape
 from raftviz.experiments.experiment import Points, number_text
 
 WIDTH, HEIGHT = 72, 16
-"""The size of the text chart's plot area, in cells."""
+"""The size of the text chart's plot area, in terminal columns and rows."""
 SIGNS = "0123456789"
 SVG_WIDTH, SVG_HEIGHT, MARGIN, LEGEND = 900, 480, 60, 220
 COLOURS = [
@@ -64,7 +64,7 @@ class Curve:
 
 @dataclass(frozen=True, slots=True)
 class Chart:
-    """Curves over the same two axes."""
+    """A line chart: a title, and the curves that are drawn over one pair of axes."""
 
     title: str
     x: Axis

@@ -27,10 +27,10 @@ MAX_BYTES = 64 * KIB
 MAX_TRIALS = 100_000
 MAX_X = 1e15
 MAX_SERIES = 1000
-"""The most data points in a chart: the number of lines times the number of x values."""
+"""The most data points that an experiment may define: its curves times its values of x."""
 SUFFIX = ".toml"
 STEPS = 100
-"""The number of segments in the curve of a formula."""
+"""The number of straight segments with which the curve of an experiment's formula is drawn."""
 
 Points = list[tuple[float, float]]
 """The (x, y) points of a curve."""
@@ -38,25 +38,28 @@ Points = list[tuple[float, float]]
 
 @dataclass(frozen=True, slots=True)
 class Series:
-    """The trials that run the same commands.
+    """A group of an experiment's trials that run the same commands, each with a different seed.
 
     A series is one curve of the chart or, if the experiment varies ``x``, one point on a curve.
     """
 
     line: str
     x: float | None
-    """The value of ``{x}`` in the commands, or None if the experiment has no x."""
+    """The number that replaces ``{x}`` in this series' commands, or None if no value is varied."""
     settings: str
     scene: tuple[str, ...]
     action: str
     until: str
     """The CEL condition that ends a trial. If empty, the trial ends right after ``action``."""
     counts: str
-    """A CEL condition tested at the end of each trial. If empty, trials measure time instead."""
+    """A CEL condition that is tested at the end of each trial, to count how often it holds.
+
+    If it is empty, the trials measure elapsed time instead.
+    """
     pause: float
-    """The longest random wait, in seconds, between the setup commands and ``action``."""
+    """The longest random wait, in simulated seconds, between a trial's setup and its ``action``."""
     limit: float
-    """Seconds after which a trial times out."""
+    """The simulated seconds that a trial waits for its end condition before it times out."""
     expected: float | None = None
     """The result that the experiment's formula predicts at ``x``, or None without a formula."""
 
@@ -79,7 +82,7 @@ class Series:
 
 @dataclass(frozen=True, slots=True)
 class Experiment:
-    """Measures the simulated time from an action until a condition holds.
+    """A measurement of the simulated time from an action until a condition holds, over many trials.
 
     With ``counts``, it measures instead how often a second condition holds at that moment.
     """
@@ -93,9 +96,9 @@ class Experiment:
     against: str = ""
     """The label of the x axis. If empty, the chart is the cumulative distribution of the times."""
     reference: dict[str, Points] = field(default_factory=dict)
-    """Published or calculated curves to compare with, by line name."""
+    """The published or calculated points to compare with the results, by the name of the curve."""
     assumed: str = ""
-    """The assumptions that a reader of the results should know."""
+    """A note on the experiment's assumptions, written for the reader of its results."""
 
     @property
     def counts(self) -> bool:

@@ -21,7 +21,7 @@ from raftviz.script.text_file import MIB
 
 COLUMNS = ("line", "x", "trial", "value", "commands")
 MAX_BYTES = 64 * MIB
-"""The size limit of a results file: enough for a million trials."""
+"""The maximum size of a CSV results file, in bytes. It is enough for a million trials."""
 MAX_VALUE = 1e15
 
 _COMMANDS = re.compile(r"'?(?:sim([0-9]{1,9})-)?([0-9a-f]{8})")
@@ -31,7 +31,7 @@ _REGROUPED = re.compile(r"[0-9]{1,3}(\.[0-9]{3}){2,}")
 
 
 class ResultsFile:
-    """Loads the trials of earlier runs, and appends new ones."""
+    """An experiment's CSV file, which stores finished trials so that a later run can resume."""
 
     def __init__(self, file: Path, job: TrialJob) -> None:
         """Read the file, or create it. Raises OSError, and CsvError without changing the file."""
@@ -43,7 +43,10 @@ class ResultsFile:
         for series in job.experiment.series:
             self._lines.setdefault(_plain_name(series.line), []).append(series)
         self._matched: dict[tuple[str, str], Series] = {}
-        """A cache of the series that last matched each pair of ``line`` and ``x`` cells."""
+        """A cache of the series (group of trials) to which a CSV row was last found to belong.
+
+        The key is the row's cells in the columns ``line`` and ``x``.
+        """
         self._stored = 0
         self.known: dict[Key, float] = {}
         self.versions: set[int] = set()

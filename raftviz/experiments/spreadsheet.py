@@ -34,7 +34,7 @@ _NUMBERS = {
 
 
 class CsvError(Exception):
-    """A CSV file cannot be used. The message names the line, the cause and the remedy."""
+    """Raised if a CSV file cannot be used. The message names the line, the cause and the remedy."""
 
     def __init__(self, line: int, problem: str) -> None:
         super().__init__(f"line {line}: {problem}")
@@ -58,7 +58,10 @@ class Sheet:
         self._comment = comment
         self._header = self._columns
         self.header_line = 0
-        """The header's line number, or 0 if there is none and the given column order applies."""
+        """The line number of the CSV header row, or 0 if the file has no header.
+
+        Without a header, the columns are assumed to be in the order that the caller listed.
+        """
         self._delimiter = self._find_header() or self._guess_delimiter()
         self._marks = self._decimal_marks()
 

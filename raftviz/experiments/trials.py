@@ -14,26 +14,33 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.model.events import CommandBegun
 
 Key = tuple[str, int]
-"""Identifies a trial: the name of its series, and its number within that series."""
+"""The identity of a trial: the name of its series (group of trials), and its number in it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """One trial of a series."""
+    """The result of one run of an experiment's commands, with its series' name and its number."""
 
     series: str
     number: int
     value: float
-    """The duration in milliseconds, or 1 or 0 in a counting experiment. Infinite on a timeout."""
+    """The trial's measurement: a duration in simulated milliseconds, or infinity on a timeout.
+
+    In an experiment that counts how often a condition holds, it is 1 if it held and 0 if not.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class TrialJob:
-    """Runs one trial per seed of a ``campaign``. Consecutive seeds cycle through the series."""
+    """A job for ``campaign`` (the parallel runner of seeds) that runs an experiment's trials.
+
+    Each seed selects one trial. Consecutive seeds cycle through the experiment's series, so that
+    all of them advance together.
+    """
 
     experiment: Experiment
     known: Mapping[Key, float] = field(default_factory=dict)
-    """The results of earlier runs. These trials are not run again."""
+    """The measured values of the trials that are already done, so that they are not run again."""
     in_process: bool = True
 
     def run(self, seed: int) -> Trial:
@@ -67,11 +74,14 @@ async def _measure(lab: Lab, series: Series, number: int) -> float:
 
 @dataclass(slots=True)
 class Results:
-    """The trials that have run."""
+    """The results of all trials of an experiment that have run so far."""
 
     trials: list[Trial] = field(default_factory=list)
     failures: list[Trial] = field(default_factory=list)
-    """Required by ``campaign``, and always empty: a timeout is a valid result."""
+    """An always empty list, which ``campaign`` (the parallel runner of seeds) requires.
+
+    A trial never counts as failed, because a timeout is a valid result.
+    """
 
     def add(self, outcome: Trial) -> None:
         self.trials.append(outcome)

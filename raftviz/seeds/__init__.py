@@ -1,1 +1,5 @@
-"""Which seed breaks the cluster? ``raftviz seeds`` runs whole labs under random faults."""
+"""Which seed breaks the cluster?
+
+This package implements ``raftviz seeds``, which runs a whole cluster under the random faults of
+each seed and shrinks a failing run to a short script.
+"""

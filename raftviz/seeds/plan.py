@@ -20,14 +20,20 @@ from raftviz.commands.syntax.reader import format_duration
 from raftviz.lab.commands.chaos import Chaos, Fault
 
 SECONDS = 3.0
-"""Seconds of cluster time during which faults start."""
+"""The length, in simulated seconds, of the part of a run during which new faults start."""
 LONGEST_PAUSE_MS = 300
 """The longest interval between two consecutive faults or membership changes, in milliseconds."""
 MEMBERS_SHARE = 0.1
-"""The fraction of a plan's injected actions that are membership changes or leader transfers."""
+"""The fraction of a run's random actions that change members or transfer leadership.
+
+The other actions are faults.
+"""
 MAX_NEW_SERVERS = 2
 PATIENCE = "10s"
-"""How long the cluster may take to recover after all faults are healed."""
+"""The simulated time that a run waits for its first leader, and for each step of recovery.
+
+It is written as a duration in the command language, for use after ``within``.
+"""
 
 # Until all servers follow one leader, a deposed leader may accept the put and leave it undecided.
 _EXPECTED = f"""\
@@ -45,18 +51,24 @@ class PlannedFault:
     fault: Fault
     begin: int
     end: int | None = None
-    """When the fault is healed, in milliseconds. None means at ``Plan.end``."""
+    """The time at which the fault is healed, in milliseconds after the first leader's election.
+
+    None means that it lasts until all remaining faults are healed, at ``Plan.end``.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """All inputs of a run. The same plan gives the same events."""
+    """The inputs of one seed's run: settings, client load and faults. They determine the run."""
 
     options: LabOptions
     load: Load
     faults: tuple[PlannedFault, ...]
     end: int
-    """When the remaining faults are healed, in milliseconds. Every fault starts before then."""
+    """The time at which all remaining faults are healed. Every fault starts before then.
+
+    It is measured in milliseconds after the first leader's election.
+    """
     broken: str | None = None
     """The name of a Raft rule that all servers break on purpose, or None."""
     recovers: bool = True

@@ -16,7 +16,7 @@ from raftviz.seeds.plan import Plan, planned
 
 @dataclass(frozen=True, slots=True)
 class SeedResult:
-    """The result of running one plan."""
+    """The result of one seed's run: its failure, if any, and its statistics."""
 
     plan: Plan
     failure: Failure | None
@@ -26,7 +26,7 @@ class SeedResult:
     undecided: int
     """The number of keys whose history the linearizability checker could not decide."""
     refused: frozenset[int]
-    """The line numbers of the scenario's commands that the lab refused, and that had no effect."""
+    """The line numbers of the commands in the run's script that were refused and had no effect."""
     faults: Counter[str]
     """The number of injected faults of each kind."""
 
@@ -68,7 +68,7 @@ async def _play(plan: Plan, lab: Lab) -> SeedResult:
 
 @dataclass(slots=True)
 class SeedTotals:
-    """The totals of many runs."""
+    """The statistics of many seeds' runs, added up for the report of ``raftviz seeds``."""
 
     seeds: int = 0
     events: int = 0

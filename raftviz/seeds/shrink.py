@@ -15,9 +15,12 @@ from raftviz.seeds.plan import Plan
 from raftviz.seeds.run import SeedResult, run
 
 MAX_RUNS, MAX_EVENTS = 150, 500_000
-"""The total budget of runs and events for shrinking, after which the best plan is returned."""
+"""The limits on the number of runs, and on their total events, spent on shrinking a failure.
+
+When either is reached, the smallest failing run found so far is returned.
+"""
 MIN_STEP_MS = 50
-"""The smallest amount by which a plan is shortened."""
+"""The smallest amount, in milliseconds, by which the shrinker tries to shorten a failing run."""
 
 
 def shrink(outcome: SeedResult, run_plan: Callable[[Plan], SeedResult] = run) -> SeedResult:

@@ -23,7 +23,7 @@ from raft.core.messages import ServerId
 
 NAME = "disks"
 RECORD = 24
-"""The size of a record in bytes."""
+"""The size in bytes of one record in the file ``disks``, which holds one server's disk ID."""
 
 _FIELDS = struct.Struct("<QQI")
 _CHECK = struct.Struct("<I")
@@ -47,9 +47,12 @@ class KnownDisks:
     ) -> None:
         self.mine = mine
         self.others = others if others is not None else {}
-        """The first disk ID that each peer reported."""
+        """The first disk ID that each peer reported, by the peer's server ID.
+
+        It is sent back to the peer, which can then detect that its disk was replaced.
+        """
         self.complete = complete
-        """Whether this disk holds everything that the server's earlier disks held, if any."""
+        """Whether the server has recovered onto this disk whatever it lost with an earlier disk."""
         self._remember = remember
 
     def meet(self, server: ServerId, number: int) -> None:

@@ -92,7 +92,7 @@ _KINDS = {kind.value: kind for kind in EntryKind}
 
 
 class DamagedError(Exception):
-    """The bytes at ``offset`` are not what was written there."""
+    """Raised if the bytes at ``offset`` in a stored file differ from what was written there."""
 
     def __init__(self, offset: int, what: str) -> None:
         super().__init__(f"byte {offset}: {what}")
@@ -126,14 +126,20 @@ class Header:
 
 @value
 class SnapshotMark:
-    """The log's reference to the snapshot at ``index``. ``check`` is its header's checksum."""
+    """A record in the log that refers to the snapshot file whose last entry is ``index``.
+
+    ``check`` is the checksum of that file's header, by which the right file is recognized.
+    """
 
     index: Index
     check: int
 
 
 class Batch(NamedTuple):
-    """The record of one ``save``. A ``first_index`` of 0 leaves the log unchanged."""
+    """A decoded record of the log file, holding all changes of one ``LogStore.save`` call.
+
+    A ``first_index`` of 0 means that the call changed no entries.
+    """
 
     position: int
     hard_state: HardState | None
@@ -143,7 +149,7 @@ class Batch(NamedTuple):
     rows: int
     """The file offset at which the batch's encoded entries begin."""
     size: int
-    """The size of the entries in bytes."""
+    """The total size of the batch's encoded log entries, in bytes."""
     chain: int
     end: int
 
@@ -180,7 +186,10 @@ def seed_of(header: bytes) -> int:
 
 @value
 class Body:
-    """The encoded body of a batch of ``count`` entries: the part that is the same at any offset."""
+    """The encoded payload of one log record (a batch), which holds ``count`` entries.
+
+    Unlike the record's head, the payload does not depend on the record's offset in the file.
+    """
 
     flags: int
     count: int

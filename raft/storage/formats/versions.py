@@ -21,7 +21,7 @@ from __future__ import annotations
 
 
 class VersionError(Exception):
-    """An intact file has a format version that this program does not read."""
+    """Raised if an intact file has a format version that this program cannot read."""
 
     def __init__(self, found: int, supported: int) -> None:
         writer = "A newer" if found > supported else "An older"

@@ -32,7 +32,7 @@ MAGIC = b"raft-vot"
 VERSION = 1
 """The vote file's format version. ``raft.storage.formats.versions`` says when to increment it."""
 SLOT = 4096
-"""The size of each of the two slots, in bytes."""
+"""The size in bytes of each of the vote file's two slots, which each hold a term and a vote."""
 
 _FIXED = struct.Struct("<8sIIQQQQQQ")
 _CHECKSUM = struct.Struct("<II")

@@ -23,17 +23,20 @@ _SECTION = re.compile(r"\(((?:end of |thesis )?§[^)]*|Figure [^)]*|AppendEntrie
 
 @dataclass(frozen=True, slots=True)
 class Breakable:
-    """A mutant's name, its one-line description, and the section that it violates."""
+    """A catalogue entry that describes one mutant (a variant of Raft with one rule broken)."""
 
     name: str
     what: str
     section: str
-    """A section of the paper or the thesis. Store mutants violate Figure 2 (persistent state)."""
+    """The section of the Raft paper or thesis that the mutant violates.
+
+    For a mutant of the log store, it is Figure 2, which defines the persistent state.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class Broken:
-    """The rules and the log store class for a server that runs a set of mutants."""
+    """The Raft rules and the log store class with which a server breaks chosen rules on purpose."""
 
     rules: Rules
     store: type[Wal]

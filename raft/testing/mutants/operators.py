@@ -31,4 +31,4 @@ class OldCopyRestored(Nemesis):
 OPERATOR_MUTANTS: dict[str, type[Nemesis]] = {
     "old-copy-restored": OldCopyRestored,
 }
-"""The mutants by name."""
+"""The simulated operators that make one deliberate mistake each, keyed by the mutant's name."""

@@ -501,10 +501,10 @@ MUTANTS: dict[str, type[Rules]] = {
     "conflict-one-by-one": ConflictOneByOne,
     "hint-not-used": HintNotUsed,
 }
-"""The mutants, by the name that tests and commands use."""
+"""The variants of Raft that each break one rule, keyed by the name that tests and commands use."""
 
 CAUGHT = (AssertionError, SafetyViolation, InvariantViolation, NoProgress)
-"""The exceptions that count as catching a mutant. Any other is a bug in the test."""
+"""The exceptions that show that a test detected a broken rule. Any other is a bug in the test."""
 
 
 def fails_with(*names: str) -> Callable[[Callable[[Rules], None]], Callable[[], None]]:

@@ -43,4 +43,4 @@ SESSION_MUTANTS: dict[str, type[Sessions]] = {
     "expired-reopened": ExpiredReopened,
     "nothing-expires": NothingExpires,
 }
-"""The mutants by name."""
+"""The variants of ``Sessions`` that each have one deliberate bug, keyed by the mutant's name."""

@@ -107,4 +107,4 @@ STORE_MUTANTS: dict[str, type[Wal]] = {
     "old-snapshot-removed-first": OldSnapshotRemovedFirst,
     "vote-kept-once": VoteKeptOnce,
 }
-"""The mutants by name."""
+"""The variants of the write-ahead log that each omit one precaution, keyed by the mutant's name."""

@@ -17,16 +17,17 @@ from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import MAX_SKEW, Scenario
 
 LEADER = ServerId(0)
-"""A placeholder for whichever server is leader when the fault starts."""
+"""A placeholder server ID in a fault, which stands for the leader at the time the fault starts."""
 
 SPARES = 3
-"""The number of spare servers that can become members."""
+"""The number of servers outside the initial cluster that membership changes can add to it."""
 
 CALM = 16
-"""The number of election timeouts without new faults after every ``SHORT`` seconds of faults.
+"""The length of a pause in fault injection, in multiples of the minimum election timeout.
 
-This lets the last faults end and the cluster make progress. Otherwise a long run with many faults
-would never have a leader."""
+A pause follows every ``SHORT`` seconds of faults, so that the last faults end and the cluster makes
+progress. Otherwise a long run with many faults would never have a leader.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +35,7 @@ class Fault:
     """A failure or an operator action that starts at ``at`` and lasts ``lasts`` seconds."""
 
     number: int
-    """The fault's ID, unique within its seed's schedule."""
+    """The fault's ID, unique among the faults that one seed generates."""
     at: float
     kind: str
     lasts: float
@@ -51,7 +52,10 @@ class Fault:
 
 
 Parts = tuple[tuple[ServerId, ...], float, float]
-"""A fault's servers, amount and duration."""
+"""The random parameters of a fault: its target servers, its amount, and its duration in seconds.
+
+The meaning of the amount depends on the kind of fault.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +67,10 @@ class Kind:
     weight: int = 1
     """How often this kind of fault is chosen, relative to other kinds."""
     extra: bool = False
-    """Whether faults of this kind are generated separately, leaving a seed's others unchanged."""
+    """Whether faults of this kind are drawn from a second, separate random schedule.
+
+    Adding such a kind does not change which faults of the ordinary kinds a seed generates.
+    """
 
     @property
     def description(self) -> str:

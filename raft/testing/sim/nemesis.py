@@ -37,7 +37,7 @@ Action = Callable[[Fault, tuple[Node, ...]], None]
 
 
 class NemesisWorld(Protocol):
-    """The part of ``World`` that the nemesis uses."""
+    """The interface through which the fault injector uses the simulation (``World``)."""
 
     now: float
     scenario: Scenario
@@ -57,12 +57,12 @@ class NemesisWorld(Protocol):
 
 
 class Nemesis:
-    """Starts and ends faults. ``counts`` records how often each kind took effect."""
+    """The simulator's fault injector. ``counts`` records how often each kind of fault occurred."""
 
     def __init__(self, world: NemesisWorld) -> None:
         self.counts: Counter[str] = Counter()
         self.enabled = True
-        """Once False, no scheduled action runs: faults neither start nor end."""
+        """Whether the fault injector is active. If not, scheduled faults neither start nor end."""
         self._world = world
         self._actions: Mapping[str, Action] = {
             "crash": self._crash,

@@ -21,12 +21,12 @@ from raft.testing.sim.world import World
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """Everything that determines a run. The same plan gives the same events."""
+    """The inputs of one simulated run: its cluster and its faults. Equal plans give equal runs."""
 
     scenario: Scenario
     faults: tuple[Fault, ...]
     until: float | None = None
-    """The simulated time at which all faults are healed. None means ``scenario.seconds``."""
+    """The simulated second at which all faults are healed. None means ``scenario.seconds``."""
     operations: int | None = None
     """The maximum number of client operations, or None for no limit."""
     kinds: tuple[str, ...] | None = None
@@ -40,7 +40,7 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """What went wrong in a run, and when."""
+    """The invariant that a simulated run violated, with an explanation and the simulated time."""
 
     invariant: str
     text: str
@@ -55,7 +55,7 @@ class Outcome:
     failure: Failure | None
     events: int
     checked: int
-    """The number of core events and messages checked."""
+    """The number of core events and messages that the run checked against the invariants."""
     committed: int
     operations: int
     answered: int
@@ -63,7 +63,7 @@ class Outcome:
     faults: Counter[str] = field(default_factory=Counter)
     """How often each kind of fault took effect."""
     states: Counter[str] = field(default_factory=Counter)
-    """How often the run reached each of the notable situations listed in ``STATES``."""
+    """How often the run reached each notable situation, for the report on test coverage."""
 
     @property
     def seed(self) -> int:

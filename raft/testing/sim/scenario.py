@@ -14,7 +14,10 @@ from raft.testing.sim import SHORT
 from raft.testing.sim.randomness import RandomStreams
 
 MAX_SKEW = 0.05
-"""With leases, clocks run at 1 ± MAX_SKEW. Both extremes are within ``Config.clock_drift``."""
+"""The largest fraction by which a clock runs fast or slow in a simulation with lease reads.
+
+It stays within ``Config.clock_drift``, the drift that leases are designed to tolerate.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,43 +29,55 @@ class Scenario:
     seconds: float
     """How long faults are injected, in simulated seconds. After that, all faults are healed."""
     election_timeout: float
-    """The minimum election timeout. The maximum is twice that, the heartbeat interval a sixth."""
+    """The minimum election timeout, in seconds.
+
+    The maximum election timeout is twice this value, and the heartbeat interval is a sixth of it.
+    """
     delay: float
     jitter: float
-    """A message takes ``delay`` to ``delay + jitter``: more jitter, more reordering."""
+    """The maximum random time, in seconds, that is added to each message's ``delay``.
+
+    The larger it is, the more often messages arrive out of order.
+    """
     disk_delay: float
-    """The maximum duration of a save. With 0, saves complete synchronously."""
+    """The longest time that a write to the log store takes, in seconds. 0 makes it synchronous."""
     pre_vote: bool
     check_quorum: bool
     leases: bool
-    """Whether some reads use leases. Clock faults then stay within what leases assume."""
+    """Whether the leader serves some reads under its lease.
+
+    If so, clock faults stay within the drift that leases tolerate.
+    """
     append_bytes: int
     inflight_messages: int
     uncommitted_bytes: int
     compact_every: int
     """The number of applied entries between snapshots. With 0, only faults trigger snapshots."""
     keep_entries: int
-    """The number of entries that compaction keeps although the snapshot covers them."""
+    """The number of entries that stay in the log after compaction although a snapshot has them."""
     chunk_bytes: int
     clients: int
     think: float
-    """The longest that a client waits between two operations."""
+    """The longest time, in seconds, that a client waits between two operations."""
     keys: int
     codec: bool
     """Whether every message is encoded and decoded, as between real servers."""
     durable: bool
-    """Whether servers use a Wal on a simulated disk, rather than an in-memory store."""
+    """Whether servers use the real write-ahead log on a simulated disk, not an in-memory store."""
     pace: float
-    """The mean time between the starts of two faults."""
+    """The mean time, in seconds, between the starts of two consecutive faults."""
     sessions: int = 0
-    """The maximum number of sessions (``raft.machine.sessions``), within which clients retry
-    unanswered commands. With 0, clients use no sessions and never retry such a command."""
+    """The maximum number of client sessions (``raft.machine.sessions``) that the cluster keeps.
+
+    A client with a session retries an unanswered command. With 0, clients use no sessions and never
+    retry such a command.
+    """
     session_mutant: str | None = None
-    """The name of a session mutant (``raft.testing.mutants.sessions``), if any."""
+    """The name of a deliberate bug in client sessions (see ``mutants.sessions``), or None."""
     operator_mutant: str | None = None
-    """The name of an operator mutant (``raft.testing.mutants.operators``), if any."""
+    """The name of a deliberate operator mistake (see ``mutants.operators``), or None."""
     store: str | None = None
-    """The name of a store mutant (``raft.testing.mutants.store``), if any."""
+    """The name of a deliberate bug in the write-ahead log (see ``mutants.store``), or None."""
 
     def config(self, server: ServerId, members: tuple[ServerId, ...]) -> Config:
         """Return the core's configuration of one server."""

@@ -117,7 +117,7 @@ LIMITS = {
 
 
 class ScriptError(Exception):
-    """A command is malformed or cannot be executed. The message says what was expected."""
+    """Raised if a transcript's command is malformed or cannot be executed."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -34,15 +34,15 @@ from raft.testing.transcripts.script import Script, ScriptError
 PROMPT = "> "
 
 MAX_FILE_BYTES = 1024 * 1024
-"""The size limit of a transcript."""
+"""The maximum size of a transcript file, in bytes."""
 
 
 class TranscriptError(Exception):
-    """A transcript cannot be read or has an invalid command. The message says where."""
+    """Raised if a transcript cannot be read or has an invalid command. The message says where."""
 
 
 class TranscriptMismatch(AssertionError):  # noqa: N818 - a difference, not a mistake
-    """The actual output differs from the expected output. The message says where and how."""
+    """Raised if a command's output differs from the output that the transcript expects."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,7 +9,7 @@ from decimal import Decimal
 from raftviz.model.text.typography import normalize
 
 Units = Mapping[str, Decimal]
-"""The spellings of units in lower case, each with its size in the base unit."""
+"""A table from each lower-case spelling of a unit, such as ``ms``, to its size in the base unit."""
 
 
 def _units(sizes: Mapping[str, str]) -> Units:
@@ -33,7 +33,10 @@ FACTOR = {"": Decimal(1), **_units({"x ×": "1"})}
 
 NUMBER = r"(?:[0-9]{1,9}(?:[.,][0-9]{1,30})?|\.[0-9]{1,30})"
 GROUPED = re.compile(r"[1-9][0-9]{0,2}(?:[, '\u2019_][0-9]{3})+(?![0-9])")
-"""Matches digits grouped in threes. Quantities reject them: ``1,500`` could be 1500 or 1.5."""
+"""A pattern for a number with thousands separators, such as ``1,500``.
+
+Such a number is rejected before a unit, because it could mean either 1500 or 1.5.
+"""
 _QUANTITY = re.compile(rf"({NUMBER})\s*+([^0-9]*)")
 
 

@@ -43,7 +43,7 @@ MAX_BANDWIDTH = 1e8
 
 
 class Selector(enum.Enum):
-    """Selects servers by their current role instead of by id."""
+    """A command argument, such as ``leader``, that selects servers by their current role."""
 
     ALL = "all"
     LEADER = "leader"
@@ -52,9 +52,10 @@ class Selector(enum.Enum):
 
 
 Servers = tuple[ServerId, ...] | Selector
-"""Servers by id, or by a role that is resolved when the command is executed.
+"""A command argument that selects servers, either by id or by a role such as ``leader``.
 
-In commands on links, the ids may include ``CLIENT``.
+A role is resolved when the command is executed. In commands on network links, the ids may include
+``CLIENT``.
 """
 
 ROLES = tuple(who.value for who in Selector)
@@ -72,7 +73,7 @@ MESSAGE = "the number of a message (#12)"
 
 
 MAX_ECHO = 200
-"""An error message quotes at most this many characters of the user's input."""
+"""The maximum number of characters of the user's input that an error message quotes."""
 
 
 class CommandError(Exception):
@@ -101,7 +102,7 @@ class CommandError(Exception):
 
 
 class ReadingError(Exception):
-    """The parser ``expected`` something else at ``column``.
+    """Raised inside the parser if the text at ``column`` is not what ``expected`` describes.
 
     ``words`` are the keywords that are valid there, and ``fixed`` is a corrected command if one is
     known. ``parse`` uses them to suggest the nearest valid command in its CommandError.

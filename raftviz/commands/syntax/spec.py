@@ -21,7 +21,7 @@ Command = TypeVar("Command", covariant=True)
 
 
 class Scope(enum.Enum):
-    """Where a command can be used."""
+    """Where a command can be used: on the cluster, on the screen, or in scripts and lessons."""
 
     LAB = "on the cluster"
     VIEWER = "on the screen"
@@ -29,7 +29,7 @@ class Scope(enum.Enum):
 
 
 class Takes(enum.Enum):
-    """The kind of arguments that a command takes; completion suggests words for it."""
+    """The kind of arguments that a command takes, which decides what completion suggests."""
 
     NOTHING = enum.auto()
     SERVERS = enum.auto()
@@ -68,9 +68,9 @@ class CommandSpec(Generic[Command]):
     scope: Scope = Scope.LAB
     aliases: tuple[str, ...] = ()
     more: tuple[str, ...] = ()
-    """Examples of the command in addition to ``example``."""
+    """Further examples of how to write the command, besides the main one in ``example``."""
     words: tuple[str, ...] = ()
-    """Keywords that completion suggests for this command, besides those implied by ``takes``."""
+    """The keywords specific to this command that completion suggests as its arguments."""
 
     @property
     def examples(self) -> tuple[str, ...]:
@@ -107,7 +107,11 @@ def alone(kind: Callable[[], Command]) -> Callable[[Reader], Command]:
 
 @value
 class Links:
-    """The links from ``a`` to ``b``, or both ways: for all messages, or for one ``kind``."""
+    """A command argument that selects the network links from servers ``a`` to servers ``b``.
+
+    ``both_ways`` includes the reverse direction. If ``kind`` is not empty, only messages of that
+    type are selected.
+    """
 
     a: Servers
     b: Servers

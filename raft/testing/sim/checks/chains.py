@@ -10,13 +10,16 @@ from __future__ import annotations
 from raft.core.messages import Entry, Index, Term
 
 Prefix = int
-"""The ID of a log from its start to one of its entries. The empty log has ID 0."""
+"""An integer that identifies a log prefix: an entry and all entries before it.
+
+Equal prefixes have equal IDs, so logs compare in one step. The empty log has ID 0.
+"""
 
 EMPTY: Prefix = 0
 
 
 class Chains:
-    """The table of all log prefixes that any server has had in a run."""
+    """A table that assigns an integer ID to each log prefix that any server has had in a run."""
 
     __slots__ = ("_numbers", "entries", "terms")
 

@@ -21,7 +21,7 @@ from raft.testing.sim.checks.chains import EMPTY, Prefix
 
 
 class Violation(SafetyViolation):
-    """An invariant is violated. ``invariant`` is its name."""
+    """Raised when a simulated cluster violates an invariant, which ``invariant`` names."""
 
     def __init__(self, invariant: str, what: str) -> None:
         super().__init__(f"{invariant}: {what}")
@@ -30,7 +30,7 @@ class Violation(SafetyViolation):
 
 @value
 class Save:
-    """The arguments of one ``LogStore.save``."""
+    """One write to a server's log store, held as the arguments of ``LogStore.save``."""
 
     hard_state: HardState | None
     first_index: Index
@@ -46,39 +46,53 @@ class Harm(enum.Enum):
     """The kind of damage that a disk has suffered."""
 
     NONE = enum.auto()
-    """No damage, apart from the unsynced writes that crashes and power cuts lose."""
+    """The disk is undamaged, although a crash or a power cut may have lost unsynced writes."""
     NOTICED = enum.auto()
-    """A flipped bit. The store must detect it, or load the correct state."""
+    """The disk has damage that a store can detect, namely a flipped bit.
+
+    The store must report the damage, or else load the correct state.
+    """
     UNNOTICED = enum.auto()
-    """Lost data that may look as if it was never synced. The store may load an older state."""
+    """The disk has lost data in a way that a store may be unable to detect.
+
+    The data can look as if it was never synced, so the store is allowed to load an older state.
+    """
     LOST = enum.auto()
     """The disk was replaced with an empty one."""
 
 
 @dataclass(slots=True)
 class Facts:
-    """The checker's model of one server.
+    """The invariant checker's model of one server, kept independently of the server's own state.
 
-    Each log is a list in which item i is the ID of the log's first i entries (see ``chains``).
+    A log is represented as a list in which item i is an integer that identifies the log's first i
+    entries (see ``chains``).
     """
 
     server: ServerId
     chain: list[Prefix] = field(default_factory=lambda: [EMPTY])
-    """The whole log, including compacted entries."""
+    """The server's current log, including compacted entries. Item i identifies entries 1 to i."""
     durable: list[Prefix] = field(default_factory=lambda: [EMPTY])
-    """The log that would survive a crash."""
+    """The server's log on disk, which would survive a crash. Item i identifies entries 1 to i."""
     hard_state: HardState = field(default_factory=HardState)
-    """The hard state on disk."""
+    """The server's hard state (its term and vote) as stored on its disk."""
     interrupted: tuple[list[Prefix], HardState] | None = None
-    """The disk's content if an interrupted save turns out to have completed."""
+    """The log and hard state that are on disk if a save that was interrupted did complete.
+
+    The server may load either these or the previous ones when it restarts. None means that no save
+    was interrupted.
+    """
     damaged: bool = False
     """Whether the disk has been damaged since the server last started."""
     lost: list[list[Prefix]] = field(default_factory=list)
-    """While the server recovers from disk damage: its durable log before each such incident."""
+    """The logs that the server had on disk before each damage from which it is still recovering.
+
+    Their entries still count as replicas when the checker counts a majority.
+    """
     votes: dict[Term, ServerId] = field(default_factory=dict)
-    """The votes that the server has sent, by term."""
+    """The candidate to which the server has sent its vote in each term."""
     forgotten: bool = False
-    """Whether the server has lost its votes and does not yet count toward quorums again."""
+    """Whether the server lost the record of its votes, and does not count toward quorums yet."""
     forgotten_votes: set[tuple[Term, ServerId]] = field(default_factory=set)
     configurations: list[tuple[Index, Configuration]] = field(default_factory=list)
     term: Term = Term(0)
@@ -87,11 +101,17 @@ class Facts:
     applied: Index = Index(0)
     reads: dict[int, Index] = field(default_factory=dict)
     has_live_leader: bool = False
-    """Whether the server knew of another live leader at its last vote or pre-vote request."""
+    """Whether the server knew of another live leader when it was last asked for a (pre-)vote.
+
+    If so, it must refuse that request (thesis §4.2.3).
+    """
     backed_up: Counter[tuple[ServerId, Term]] = field(default_factory=Counter)
     """How often this server, as leader, lowered a follower's nextIndex, by follower and term."""
     transfer_ended_at: Index | None = None
-    """The server's last log index when its leadership transfer ended; None until then."""
+    """The server's last log index at the moment when its latest leadership transfer ended.
+
+    It is None before any transfer, and while one is in progress.
+    """
 
     @property
     def configuration(self) -> Configuration:

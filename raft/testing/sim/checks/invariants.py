@@ -64,19 +64,19 @@ _CONFIGURATION: Final = EntryKind.CONFIGURATION
 
 
 class Invariants:
-    """Checks all invariants over one run. Its methods raise :class:`Violation`."""
+    """A checker of Raft's invariants over one simulated run. Its methods raise ``Violation``."""
 
     def __init__(self, first: Configuration) -> None:
         self.chains = Chains()
         self.facts: dict[ServerId, Facts] = {}
         self.committed: list[Prefix] = [EMPTY]
-        """The committed log, as prefix IDs by index."""
+        """The cluster's committed log. Item i is an integer that identifies entries 1 to i."""
         self.configurations: list[tuple[Index, Configuration]] = [(Index(0), first)]
-        """The configurations that are committed."""
+        """The committed cluster configurations, oldest first, each paired with its log index."""
         self.coverage: Counter[str] = Counter()
-        """How often the run reached each of the notable situations listed in ``STATES``."""
+        """How often the run reached each notable situation, for the report on test coverage."""
         self.checked = 0
-        """The number of events and messages checked."""
+        """The number of core events and messages checked so far in this run."""
         self._committed_in: list[Term] = [Term(0)]
         self._leader: dict[Term, ServerId] = {}
         self._prefix: dict[tuple[int, int], Prefix] = {}
@@ -84,7 +84,7 @@ class Invariants:
         self._states: dict[Index, bytes] = {}
         self._floor: dict[int, Index] = {}
         self.effects: dict[bytes, Index] = {}
-        """The index at which each command took effect."""
+        """The log index at which each client command changed the state machine, by command."""
         self._on_event: Mapping[type, Callable[[Facts, Core, Any], None]] = {
             RoleChanged: self._role_changed,
             TermChanged: self._term_changed,

@@ -20,7 +20,10 @@ if TYPE_CHECKING:
     from raft.testing.sim.world import World
 
 BOUND = 20
-"""How long a healed cluster may take to meet each liveness condition, in max election timeouts."""
+"""The time allowed for each step of recovery, such as electing a leader, once all faults end.
+
+The unit is the maximum election timeout. Extra time is added for replicating the log.
+"""
 
 QUIET_DELAY = 0.0005
 

@@ -23,17 +23,23 @@ from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 
 CLIENT_TIMEOUT = 12
-"""How many election timeouts a client waits for a response before the outcome is unknown."""
+"""How long a client waits for a response, in multiples of the minimum election timeout.
+
+After that, the client retries the operation or abandons it with an unknown outcome.
+"""
 
 RETRIES = 3
 """How many times a client with a session retries a command that timed out."""
 
 OPERATIONS_PER_KEY = 60
-"""Operations per key before clients move to new keys: checking a history takes superlinear time."""
+"""The number of operations on each key before the clients move on to new keys.
+
+It keeps each key's history short, because checking linearizability takes superlinear time.
+"""
 
 
 class ClientWorld(Protocol):
-    """The part of ``World`` that clients use."""
+    """The interface through which simulated clients use the simulation (``World``)."""
 
     now: float
     scenario: Scenario

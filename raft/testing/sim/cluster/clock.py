@@ -6,7 +6,7 @@ import math
 
 
 class LocalClock:
-    """Maps the simulation's time to a server's own, and back."""
+    """A simulated server's own clock, which converts between simulation time and local time."""
 
     __slots__ = ("_local", "_rate", "_since")
 

@@ -30,7 +30,7 @@ class ServerDisk(Protocol):
     """The disk of one server. It outlives the server's crashes."""
 
     harm: Harm
-    """The worst damage since a server last started from this disk."""
+    """The worst kind of damage that this disk has suffered since a server last started from it."""
     known: KnownDisks
     """The IDs of this disk and the peers' disks, as loaded by the last ``open``."""
 
@@ -102,7 +102,10 @@ class WalDisk:
         self._disk = SimulatedDisk(random)
         self._calls_left: int | None = None
         self._before: dict[Path, bytes] = {}
-        """The files as of the last ``open``, whose old content simulates a lost sector write."""
+        """The content of each file when the store was last opened.
+
+        To simulate a lost write, a sector is reverted to this content.
+        """
 
     def open(self) -> tuple[LogStore, Recovered]:
         disk = self._disk

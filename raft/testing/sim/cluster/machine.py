@@ -16,7 +16,10 @@ class Registers:
         self._values: dict[bytes, bytes] = {}
         self.digest = 0
         self.effects = 0
-        """The number of commands applied since the machine was created."""
+        """The number of commands that this state machine has applied since it was created.
+
+        The simulator compares it before and after a log entry to see whether the entry took effect.
+        """
 
     def check(self, command: bytes) -> str | None:
         return None if command.count(b" ") == 1 else "a command is KEY VALUE"

@@ -19,7 +19,7 @@ from raft.wire.encoding import AppendEncoder, DecodeError, FrameSplitter, decode
 Schedule = Callable[[float, Callable[[Any], None], Any], None]
 
 MAX_QUEUED_BYTES = 16_384
-"""The bytes that can queue on a rate-limited link. Beyond that, the oldest message is dropped."""
+"""The most bytes that may wait on a rate-limited link before its oldest message is dropped."""
 
 MAX_IN_FLIGHT = 100_000
 """The limit on messages in flight. Only a message storm exceeds it.
@@ -30,20 +30,23 @@ on a real connection, a lagging follower is sent the same entries repeatedly.
 
 
 class Link:
-    """One direction between two servers. Cuts and stalls are counters, so faults can overlap."""
+    """The simulated one-way connection from one server to another, with its active faults."""
 
     def __init__(self, streams: RandomStreams, src: ServerId, dst: ServerId) -> None:
         self.cuts = 0
         """The number of faults that cut the link. While it is positive, messages are dropped."""
         self.stalls = 0
-        """The number of faults that stall the link. Messages wait until it is 0, as with TCP."""
+        """The number of active faults that stall the link. Messages wait until none is left."""
         self.held: list[Message] = []
         self.loss = 0.0
         self.duplicate = 0.0
         self.slow = 0.0
-        """The maximum extra delay in seconds. Each message draws its own, so messages reorder."""
+        """The maximum extra delay of a message on this link, in seconds.
+
+        Each message gets a random delay up to this value, so messages can overtake each other.
+        """
         self.corrupt = 0.0
-        """The fraction of messages that are corrupted."""
+        """The probability, from 0 to 1, that a message on this link is corrupted."""
         self.rate = 0
         """The bandwidth in bytes per second, or 0 for unlimited."""
         self.queue: deque[tuple[Message, int]] = deque()
@@ -51,7 +54,10 @@ class Link:
         self.resets = 0
         """How often the connection was reset. A reset loses all messages in flight."""
         self.broken = False
-        """Whether the connection is waiting to be reopened. This counts as one of ``cuts``."""
+        """Whether the connection was reset and has not been reopened yet.
+
+        Meanwhile ``cuts`` is one higher, so the link drops all messages.
+        """
         self._streams = streams
         self._ends = src, dst
 

@@ -47,16 +47,23 @@ from raft.testing.sim.randomness import RandomStreams
 from raft.testing.sim.scenario import Scenario
 
 COMPLETE_TOGETHER = 0.2
-"""The probability that two saves complete together and are reported in reverse order."""
+"""The probability that a server's two oldest pending disk writes complete at the same time.
+
+The core is then notified of them in reverse order.
+"""
 
 _COMMAND: Final = EntryKind.COMMAND  # slow to look up (Python 3.11)
 
 Watch = Callable[[float, ServerId, object], None]
-"""A trace callback: gets the time, the server (0 if none in particular) and the event."""
+"""A callback that traces a simulated run.
+
+Its arguments are the simulated time in seconds, the ID of the server concerned (0 if there is
+none), and the event.
+"""
 
 
 class NodeWorld(Protocol):
-    """The part of ``World`` that a node uses."""
+    """The interface through which a simulated server uses the simulation (``World``)."""
 
     now: float
     scenario: Scenario
@@ -97,7 +104,7 @@ class NodeWorld(Protocol):
 
 @dataclass(slots=True)
 class _Pending:
-    """A Ready whose ``messages_after_persist`` are waiting for the disk."""
+    """A batch of core output (``Ready``) whose messages must wait until a disk write completes."""
 
     ready: Ready
     save: Save | None
@@ -114,14 +121,20 @@ class Node:
         self.clock = LocalClock()
         self.core: Core | None = None
         self.incarnation = 0
-        """Incremented at every start and stop, which invalidates scheduled callbacks."""
+        """A counter that increases each time the server starts or stops.
+
+        Callbacks that were scheduled under an earlier value are ignored.
+        """
         self.paused = False
         """Whether inputs are queued, because the server is suspended or its CPU is busy."""
         self.stopped = False
         self.turn_time = 0.0
-        """Seconds for which the server is busy after it handles input, to simulate a slow CPU."""
+        """The seconds for which the server is busy after handling input, to simulate a slow CPU."""
         self.connected: dict[ServerId, int] = {}
-        """The start counter (``incarnation``) of each peer connected since this server started."""
+        """The peers that have connected since this server started.
+
+        Each maps to its count of starts and stops (``incarnation``) at the time of the connection.
+        """
         self.address = ""
         """The server's listening address; empty until a fault moves the server to a new one."""
         self.announced: dict[ServerId, str] = {}
@@ -134,10 +147,10 @@ class Node:
         self.pending: deque[_Pending] = deque()
         self.wake_due = math.inf
         self.heard: ServerId | None = None
-        """The leader last heard from (at ``heard_at``) since this server started, or None."""
+        """The leader from which this server last heard, or None if it has not since it started."""
         self.heard_at = -math.inf
         self.answered_at: dict[ServerId, float] = {}
-        """When each follower last replied."""
+        """The time, in seconds on this server's clock, of each follower's latest reply."""
         self._election_timeout = world.scenario.election_timeout
         self._world = world
         self._scenario = world.scenario
@@ -146,7 +159,7 @@ class Node:
         self._disk_delays = world.streams.stream("disk", server)
         self.disk_slowness = 0.0
         self.power_fails = False
-        """Whether the power fails during the next save."""
+        """Whether a simulated power cut will interrupt this server's next write to disk."""
         self._store: LogStore | None = None
         self._save_waits = self._catching_up = False
         self._proposals: dict[Index, tuple[Term, Operation]] = {}

@@ -12,20 +12,27 @@ class Operation:
 
     client: int
     number: int
-    """Unique across all clients, from 0. A write stores this number as its value."""
+    """The operation's ID, counted from 0 across all clients. A write stores it as its value."""
     key: bytes
     is_write: bool
     by_lease: bool
-    """Whether a read may be served from the leader's lease."""
+    """Whether the leader may serve this read under its lease, without contacting a majority."""
     invoked: float
     returned: float = math.inf
-    """The time of the response. Infinite if there is none: it may then take effect at any time."""
+    """The simulated time, in seconds, at which the client received the response.
+
+    It is infinite without a response. Such an operation may take effect at any later time.
+    """
     result: bytes = b""
-    """What a read returned."""
+    """The register value that the operation returned, if the operation is a read."""
     position: int = 0
-    """The index at which a write took effect, or the applied index that a read saw."""
+    """The operation's place in the Raft log, which the linearizability check uses to order it.
+
+    For a write, it is the index at which the write took effect. For a read, it is the last index
+    that the server had applied.
+    """
     in_session: bytes = b""
-    """The session request that wraps the command, if the client uses a session."""
+    """The encoded client-session request that wraps the command, or empty without a session."""
 
     @property
     def value(self) -> bytes:

@@ -22,11 +22,11 @@ class Ending(enum.Enum):
     """Why the run of a range of seeds ended."""
 
     DONE = enum.auto()
-    """All seeds ran, or one failed."""
+    """The search ended normally: either all seeds ran, or it stopped at a seed that failed."""
     INTERRUPTED = enum.auto()
-    """The user pressed Ctrl-C."""
+    """The search over the seeds ended early because the user pressed Ctrl-C."""
     WORKER_LOST = enum.auto()
-    """A worker process was killed before it returned a result."""
+    """The search ended early because a worker process was killed before it returned a result."""
 
 
 class Summary(Protocol):
@@ -47,7 +47,7 @@ _Empty = TypeVar("_Empty", bound=Summary, covariant=True)
 
 
 class Order(Protocol[_Empty]):
-    """The work that a campaign does for each seed."""
+    """The interface of a job that runs once for each seed in a range and totals the outcomes."""
 
     def run(self, seed: int) -> Any:
         """Run one seed and return its outcome."""
@@ -63,7 +63,7 @@ class Campaign(Generic[_Summary]):
     summary: _Summary
     ending: Ending = Ending.DONE
     not_run: list[range] = field(default_factory=list)
-    """The seeds without a result, in order, if the campaign was cut short."""
+    """The ranges of seeds, in order, that have no result because the search ended early."""
 
 
 def run_seeds(order: Order[_Summary], seeds: Sequence[int]) -> _Summary:

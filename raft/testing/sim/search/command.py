@@ -19,7 +19,7 @@ from raft.testing.sim.search.report import command, format_replay
 from raft.testing.sim.search.shrink import shrink
 
 ESCAPED = 1
-"""The exit status if a mutant is not caught."""
+"""The exit status of ``raft sim`` if no seed detects a mutant (a deliberately broken rule)."""
 MUTANT_SEEDS = 1000
 
 MUTANTS_HEAD = ("| mutant | what it breaks | caught by | seeds |", "| --- | --- | --- | --- |")

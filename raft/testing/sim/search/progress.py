@@ -9,12 +9,16 @@ from typing import Any, Protocol
 from raft.testing.sim.search.campaign import Campaign, Ending
 
 OK, VIOLATED, CUT_SHORT, INTERRUPTED = 0, 1, 3, 130
-"""Exit statuses. Status 2 is a usage error."""
+"""The exit statuses of a search over seeds. Status 2 is reserved for usage errors.
+
+In order, they mean: all seeds passed, a seed violated an invariant, a worker process was killed,
+and the user pressed Ctrl-C.
+"""
 BAR = 30
 
 
 class Counts(Protocol):
-    """The number of completed seeds, and of their events."""
+    """The totals that the progress bar shows: the seeds completed, and the events in their runs."""
 
     seeds: int
     events: int

@@ -18,7 +18,10 @@ from raft.testing.sim.scenario import scenario
 from raft.testing.transcripts.words import full_message_line, happening_line
 
 REPLAY_LINES = 200
-"""How many of a failed run's last trace lines are printed: enough for most shrunk runs."""
+"""The number of lines that are printed from the end of a failed run's event trace.
+
+It is enough to show most runs in full once they have been shrunk.
+"""
 
 _MASK = (1 << 64) - 1
 
@@ -34,7 +37,10 @@ class Summary:
     operations: int = 0
     answered: int = 0
     trace: int = 0
-    """The sum of the runs' trace hashes, which does not depend on their order."""
+    """A fingerprint of all runs: the sum of the hashes of each run's events.
+
+    A sum is used so that the order in which the runs finish does not matter.
+    """
     faults: Counter[str] = field(default_factory=Counter)
     states: Counter[str] = field(default_factory=Counter)
     failures: list[Outcome] = field(default_factory=list)

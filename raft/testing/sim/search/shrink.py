@@ -15,7 +15,7 @@ from raft.core.rules import Rules
 from raft.testing.sim.run import Outcome, Plan, run
 
 MAX_RUNS = 400
-"""The shrinker's budget of runs. After that it returns the best result so far."""
+"""The most simulations that are run to shrink a failure. The smallest found by then is kept."""
 
 
 _Part = TypeVar("_Part")
