@@ -64,19 +64,19 @@ class Step:
     settings: str = ""
     """The settings of the step's cluster, in the syntax of the ``begin`` command."""
     leader: ServerId | None = None
-    """The server that must lead before the step's commands run.
+    """The id of the server that must be leader before the step's setup commands run.
 
     None accepts any leader. With 0, the commands start at time 0, before any election.
     """
     scene: tuple[str, ...] = ()
-    """The commands that prepare the cluster."""
+    """The commands that put the cluster into the state in which the step begins."""
     question: Question | None = None
     task: str | None = None
     """The instructions for the reader."""
     goal: str | None = None
     """The condition that the reader has to make true."""
     solution: tuple[str, ...] = ()
-    """Commands that reach the goal."""
+    """The commands that make the step's goal condition true: the model answer to its task."""
     hints: tuple[Advice, ...] = ()
     """Hints in order of increasing detail."""
     lost: tuple[Advice, ...] = ()
@@ -116,9 +116,9 @@ class Lesson:
     rate: float
     steps: tuple[Step, ...]
     topic: str = ""
-    """The part of Raft that it belongs to."""
+    """The area of Raft that the lesson covers."""
     minutes: int = 0
-    """The estimated duration, or 0 if the lesson states none."""
+    """The estimated time to complete the lesson, in minutes; 0 if the lesson states none."""
     place: int = 0
     """The position in the recommended order, from 1, or 0 if the lesson has none."""
     seed: int = 1

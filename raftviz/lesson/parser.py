@@ -30,11 +30,17 @@ from raftviz.model.view import ClusterView
 MAX_STEPS = 50
 MAX_COMMANDS = 100
 MAX_TEXT = 20_000
-"""Characters of Markdown in one step."""
+"""The most characters of Markdown that one lesson step may contain."""
 MAX_BLOCKS = 500
-"""Lines, list items and table cells in one step: the screen makes a widget of each."""
+"""The most lines, list items and table cells that one lesson step may contain.
+
+The limit exists because the screen creates a widget for each.
+"""
 MAX_CHOICES = 5
-"""Each choice is a letter key, and the letters after E are bound to other actions."""
+"""The most answers that a multiple-choice question may offer.
+
+Each is chosen with a letter key, and the letters after E are bound to other actions.
+"""
 MAX_SERVERS = 9
 MAX_MINUTES = 240
 MAX_PLACE = 999
@@ -48,7 +54,10 @@ _RULES = (RULE, "\u2014", "\u2014-", "\u2013-")
 """The Markdown separator ``---``, and the forms into which autocorrection turns it."""
 ANY_LEADER = -1
 SHARED = re.compile(r"\s*scene\s+(.*)", re.IGNORECASE | re.DOTALL)
-"""A reference to a shared scene, which can appear in a list of commands."""
+"""The pattern of ``scene NAME``, which stands for a named list of setup commands.
+
+Several steps of a lesson can share such a list.
+"""
 
 _SINCE_START = ("goal", "hints", "lost")
 """The keys whose conditions can use ``start``, the state of the cluster when the step began."""
@@ -268,7 +277,7 @@ def _question(table: Table | None) -> Question | None:
 
 
 _Scenes = Mapping[str, tuple[str, ...]]
-"""The scenes that several steps share, by their names."""
+"""The lists of setup commands that several steps of a lesson share, by name."""
 
 
 def _scenes(table: Table | None, servers: int) -> _Scenes:

@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any
 
 MAX_BYTES = 1024 * 1024
-"""The largest progress file. A lesson takes less than 1 KiB."""
+"""The size limit of the progress file, in bytes. One lesson's entry takes less than 1 KiB."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,10 +26,10 @@ class LessonProgress:
     """The user's progress in one lesson."""
 
     at: str = ""
-    """The current step; empty at the beginning."""
+    """The title of the step that the user is on; empty at the beginning of the lesson."""
     done: frozenset[str] = frozenset()
     answers: Mapping[str, int] = field(default_factory=dict)
-    """The choice that was made in each step, from 0."""
+    """The index, from 0, of the answer that the user chose in each step, by the step's title."""
 
     def mark(self, steps: Sequence[str]) -> str:
         """Return a few characters that show how many of these steps are done."""
@@ -44,7 +44,7 @@ class _Document:
     entries: dict[str, Any] = field(default_factory=dict)
     """The JSON value of each lesson, the most recently saved last."""
     lossy: bool = False
-    """Whether the file has content that ``entries`` lacks."""
+    """Whether the file has content that ``entries`` lacks, and that saving would therefore lose."""
 
     @classmethod
     def parse(cls, raw: bytes) -> _Document:

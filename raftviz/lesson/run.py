@@ -26,14 +26,18 @@ from raftviz.model.text.quoting import on_one_line
 from raftviz.model.view import ClusterView
 
 SETTLE_WITHIN = 10.0
-"""Simulated seconds in which a new cluster must settle, or a solution must reach its goal."""
+"""The default time limit, in simulated seconds, for the automatic parts of a lesson step.
+
+It applies to a new cluster electing a leader and equalizing its logs, and to a step's solution
+reaching its goal.
+"""
 
 
 class SceneError(Exception):
     """A step's scene or solution failed. The message names the command and the reason."""
 
     problem = ""
-    """The message without the step's number."""
+    """The error message without the number of the lesson step that failed."""
 
 
 class LessonRun:
@@ -96,7 +100,7 @@ class LessonRun:
 
     @property
     def ready(self) -> bool:
-        """Whether the scene is set. The goal is evaluated only from then on."""
+        """Whether the cluster is set up for the current step. Only then is the goal evaluated."""
         return self._start is not None
 
     @property

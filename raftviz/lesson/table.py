@@ -17,7 +17,7 @@ from raftviz.lesson.lesson import LessonError
 from raftviz.model.text.typography import CLOSING_QUOTES, visible
 
 MAX_TABLE = 64_000
-"""Characters of the longest table."""
+"""The most characters that one block of TOML may contain."""
 _EXAMPLES = "lessons/README.md has examples"
 _DIGITS = re.compile("[0-9]{1,18}")
 _UNQUOTED_QUANTITY = re.compile(r"^[^=]*=\s*[0-9]++(?:,[0-9]|\s*+(?:[/%]|m?s\b|min))")

@@ -35,7 +35,7 @@ class Program:
     """A user's program that runs as a server. The server's options are appended to ``command``."""
 
     server: ServerId
-    """0 means every server that has no program of its own."""
+    """The id of the server that runs this program; 0 for all servers without their own program."""
     command: str
 
 
@@ -50,21 +50,24 @@ class LabStarted:
     heartbeat_interval: float
     seed: int
     delay: float = 0.0
-    """The initial delay of every link."""
+    """The initial one-way delay of every link, in simulated seconds."""
     rate: Unbounded = 1.0
-    """The initial rate of simulated time."""
+    """The initial speed of the simulation, in simulated seconds per real second."""
     pre_vote: bool = False
     check_quorum: bool = False
     one_entry: bool = False
-    """Each AppendEntries carries at most one entry."""
+    """Whether each AppendEntries carries at most one entry."""
     in_process: bool = False
-    """All servers run in one process, on a deterministic event loop."""
+    """Whether all servers run in one process, on a deterministic event loop."""
     snapshot_entries: int = 0
     """A server takes a snapshot after this many entries; 0 disables snapshots."""
     programs: tuple[Program, ...] = ()
     """The programs that run as servers instead of ``raft serve``."""
     real_time: bool = False
-    """The programs cannot run in lockstep, so the run uses real time and is not reproducible."""
+    """Whether the run uses real time, which makes it irreproducible.
+
+    That is necessary if a user's server program cannot let the lab control its clock.
+    """
     broken: str = ""
     """The space-separated rules of Raft that every server breaks from the start."""
     version: str = ""
@@ -142,7 +145,7 @@ class StepTaught:
     lesson: str
     step: str
     notes: str
-    """The teacher's notes for the step."""
+    """The teacher's notes for the lesson step, which the class does not see."""
 
 
 # --- Processes -------------------------------------------------------------------------------
@@ -196,9 +199,9 @@ class MachineKnown:
     term: Term
     data: bytes
     current: bool = False
-    """Whether ``index`` is the server's lastApplied.
+    """Whether this is the server's current state machine, that is, ``index`` is its lastApplied.
 
-    If so, the viewer also receives the entries, but need not spend time applying them.
+    If so, the viewer also receives the log entries up to ``index``, but need not apply them.
     """
 
 
@@ -330,9 +333,9 @@ class Outcome(enum.IntEnum):
 
     OK = 0
     FAILED = 1
-    """It certainly had no effect."""
+    """The operation failed, and is known to have had no effect."""
     UNKNOWN = 2
-    """It may have had an effect, or may have one later, or never."""
+    """The operation may have taken effect, may take effect later, or may never do so."""
 
 
 @value

@@ -13,7 +13,7 @@ from raft.machine.kv import KeyValue, describe
 from raft.machine.sessions import Sessions
 
 SHARED = 1024
-"""The number of recent entries that ``shared`` interns."""
+"""The size of the cache through which the views of all servers share equal log entries."""
 
 
 class KnownMachine:

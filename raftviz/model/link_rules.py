@@ -15,9 +15,9 @@ from raft.core.messages import Message, ServerId
 from raft.core.value import value
 
 CLIENT = ServerId(0)
-"""The id of the lab's clients as an end of a link."""
+"""The pseudo server id that stands for the clients at one end of a client-server link."""
 LinkId = tuple[ServerId, ServerId]
-"""Source and destination: each direction is a link of its own."""
+"""The key of one direction of a link: (source server, destination server)."""
 MESSAGE_KINDS: tuple[str, ...] = tuple(kind.__name__ for kind in get_args(Message))
 """The types of message between servers, as the paper names them."""
 
@@ -35,17 +35,20 @@ class Distribution(enum.IntEnum):
 
 @value
 class LinkRules:
-    """The rules of one direction. Durations are simulated seconds; probabilities are 0 to 1."""
+    """The delay and faults of one direction of a network link.
+
+    Durations are in simulated seconds, and probabilities range from 0 to 1.
+    """
 
     cut: bool = False
-    """Every message is lost; the connection stays up."""
+    """Whether the link loses every message, while its connection stays up."""
     delay: float = 0.0
     stalled: bool = False
-    """Messages wait until the stall ends and then arrive late, as after a TCP retransmission."""
+    """Whether messages are queued until the stall ends, as during a TCP retransmission."""
     reset: bool = False
-    """The connection is closed, its messages are lost, and reconnecting is refused."""
+    """Whether the connection is closed, which loses its messages, and reconnecting is refused."""
     held: bool = False
-    """Messages wait until the user releases them."""
+    """Whether messages stay in flight until the user releases them."""
     jitter: float = 0.0
     distribution: Distribution = Distribution.UNIFORM
     loss: float = 0.0
@@ -55,7 +58,7 @@ class LinkRules:
     reordering: float = 0.0
     """The probability that later messages may overtake a message."""
     bandwidth: float = 0.0
-    """Bytes per simulated second; 0 means unlimited."""
+    """The link's capacity in bytes per simulated second; 0 means unlimited."""
 
     @property
     def blocked(self) -> bool:

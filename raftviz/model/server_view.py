@@ -60,10 +60,16 @@ PrefixLookup = Callable[[Index, Term], CompactedPrefix | None]
 """Finds the log prefix that ends at an index and term; returns None if no server has it."""
 
 MAX_REAPPLIED = 200
-"""The most entries that a viewer applies on attaching; for more, it receives the state machine."""
+"""The most log entries that a newly attached viewer applies to rebuild a state machine.
+
+If more would be needed, the lab sends the viewer a copy of the state machine instead.
+"""
 
 MAX_SNAPSHOT = MAX_OBSERVATION // 2
-"""The largest state machine, in bytes, that fits in an event. Late viewers lack a larger one."""
+"""The size limit, in bytes, of a state machine that is sent to a viewer that attaches late.
+
+A larger one does not fit in an event and is not sent.
+"""
 
 NO_MEMBERS = core.ConfigurationChanged(Index(0), (), (), ())
 
@@ -97,7 +103,7 @@ class ServerView:
     term: Term = Term(0)
     voted_for: ServerId | None = None
     log: list[Entry] = field(default_factory=list)
-    """``log[0]`` has index ``first_index``."""
+    """The log entries that have not been compacted. ``log[0]`` has the index ``first_index``."""
     first_index: Index = Index(1)
     compacted: CompactedPrefix = field(default_factory=CompactedPrefix)
     """The entries before ``log``, which the snapshot replaced."""
@@ -109,7 +115,7 @@ class ServerView:
     """Whether the server lost persistent state, and so neither votes nor counts in a majority."""
 
     role: core.Role = core.Role.FOLLOWER
-    """A dead server is a follower."""
+    """The server's Raft role. A server without a process counts as a follower."""
     leader: ServerId | None = None
     commit_index: Index = Index(0)
     last_applied: Index = Index(0)
@@ -120,17 +126,20 @@ class ServerView:
     progress: dict[ServerId, FollowerProgress] = field(default_factory=dict)
     """A leader's nextIndex and matchIndex of each follower; empty for others."""
     timer_kind: core.TimerKind | None = None
-    """None for a dead server, and for a new process until it reports its state."""
+    """Which timer the server is running; None if it is dead or has not yet reported its state."""
     timer_deadline: float = 0.0
     timer_interval: float = 0.0
     machine: KnownMachine = field(default_factory=KnownMachine)
     """A copy of the state machine at ``last_applied``."""
     unknown_through: Index = Index(0)
-    """``machine`` lacks the entries up to this index, which the viewer never saw."""
+    """The last index of the applied entries that are missing from ``machine``; 0 if none are.
+
+    Entries are missing if the server compacted them before this viewer could see them.
+    """
     transferee: ServerId | None = None
     """The target of a leadership transfer in progress."""
     refused: core.VoteCast | None = None
-    """The last vote that this process refused."""
+    """The event in which the server's current process last refused a vote; None if it has not."""
 
     disk_busy_until: float = 0.0
     """The simulated time at which a slow disk finishes its current work; 0 if it is idle."""
@@ -190,7 +199,7 @@ class ServerView:
 
     @property
     def known_from(self) -> Index:
-        """The index at which ``known`` starts."""
+        """The index of the oldest entry that the view remembers, including compacted entries."""
         return Index(self.first_index - len(self.compacted.entries))
 
     @property

@@ -7,9 +7,10 @@ They also store this version, so that a release that simulates differently can s
 from __future__ import annotations
 
 SIMULATION_VERSION = 1
-"""Raised when a seed produces other roles, terms or logs, or produces them at other times.
+"""The version of the simulation's behaviour, which is stored with a seed.
 
-The golden traces in ``tests/compatibility`` fail when that happens.
+Increment it when a seed starts to produce other roles, terms or logs, or produces them at other
+times. The golden traces in ``tests/compatibility`` fail when that happens.
 """
 UNSTATED_VERSION = 1
 """The simulation version of a file that has a seed but states no version."""

@@ -17,7 +17,7 @@ from raft.wire.frames import ServerState
 from raftviz.model.events import Event, Payload
 
 RESOLUTION = 1e-6
-"""Times that differ by no more than this many seconds are equal."""
+"""The tolerance, in simulated seconds, within which the times in two traces count as equal."""
 
 
 class TraceEntry(NamedTuple):
@@ -100,7 +100,10 @@ def _checksum(entries: Iterable[Entry]) -> int:
 
 
 class Divergence(NamedTuple):
-    """The first changes that differ between two traces. None: that trace has no more changes."""
+    """The first pair of state changes at which a recorded run and its replay differ.
+
+    A change is None if that run ended before the other.
+    """
 
     recorded: TraceEntry | None
     replayed: TraceEntry | None

@@ -13,7 +13,10 @@ from raft.core.messages import ServerId
 from raftviz.model import events as ev
 
 MAX_MAGNITUDE = 1e15
-"""The bound on times and other real numbers. Sums and products of them stay finite."""
+"""The largest magnitude allowed for a time or other real number in an event.
+
+It is small enough that sums and products of such numbers stay finite.
+"""
 _SMALLEST = 1 / MAX_MAGNITUDE
 MAX_CLUSTER_SIZE = 128
 """The most servers that a stream may have at one time, which is more than a lab allows.

@@ -23,7 +23,7 @@ from raftviz.model.server_view import LAB, NO_MEMBERS, CompactedPrefix
 from raftviz.model.server_view import ServerView as ServerView
 
 FULL_SPEED = 10.0
-"""The approximate rate of simulated time at ``rate max``."""
+"""The simulated seconds per real second that viewers assume while the lab runs at ``rate max``."""
 OPERATIONS_KEPT = 500
 LANDED_KEPT = 100
 
@@ -51,7 +51,7 @@ class LinkView(LinkRules):
     """One direction of a link: its general rules, and overrides for single message types."""
 
     kinds: tuple[tuple[str, LinkRules], ...] = ()
-    """The overrides, sorted by the name of the message type."""
+    """The (message type name, rules) pairs that override the link's general rules, sorted."""
 
 
 @value
@@ -130,7 +130,7 @@ class ClusterView:
     links: dict[tuple[ServerId, ServerId], LinkView] = field(default_factory=dict)
     """Both directions between any two servers, by (source, destination)."""
     client_links: dict[tuple[ServerId, ServerId], LinkView] = field(default_factory=dict)
-    """The directions between clients and servers that have rules."""
+    """The client-server links that have a delay or a fault, by (source, destination)."""
     flights: dict[int, Flight] = field(default_factory=dict)
     """The messages in flight, by id."""
     requests: dict[int, RequestFlight] = field(default_factory=dict)
@@ -141,7 +141,7 @@ class ClusterView:
     load: str = ""
     """The ``load`` command in effect; empty if load is off."""
     measured: ev.LoadMeasured | None = None
-    """The latest measurement of the load."""
+    """The latest throughput and latency of the generated client load; None if there is none."""
     chaos: str = ""
     """The ``chaos`` command in effect; empty if chaos is off."""
     lesson_step: ev.StepTaught | None = None

@@ -94,7 +94,10 @@ class Actions:
         self._open_lesson = open_lesson
         self.lab: Lab | None = None
         self._fork = 0, 0
-        """The sequence numbers at which the last fork began (0 if given a time) and finished."""
+        """The event sequence numbers (from, finished) of the last fork, which ``compare`` needs.
+
+        The first is the event that the user forked from, or 0 if the user gave a time instead.
+        """
         self._keys = {key.name: key for key in (*LESSON_KEYS, *KEYS)}
 
     # --- Commands ----------------------------------------------------------------------------

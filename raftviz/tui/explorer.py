@@ -52,7 +52,10 @@ if TYPE_CHECKING:
     from raftviz.tui.teaching.lesson import LessonPanel
 
 BATCH_SIZE, BATCHES_PER_TICK = 200, 25
-"""The most events applied before yielding to input, and the most such batches in one tick."""
+"""The limits on applying the lab's events: events per batch, and batches per timer tick.
+
+User input is handled between batches.
+"""
 CHOICES = "abcde"
 """The keys that answer a lesson's question. No other shortcut may use them, in either case."""
 LINE_KEYS = ("command", "put", "get", "find")
@@ -145,14 +148,17 @@ class Explorer(ObservedApp):
         self._pace = pace
         self._ticks: Timer | None = None
         self._idle_ticks = 0
-        """Ticks since the last event, input or visible change."""
+        """The number of timer ticks since the last event, input or visible change.
+
+        The timer slows down once this exceeds ``AWAKE``.
+        """
         self._reached = ReachedRate()
         self._before_exit = before_exit
         self._unread: list[Event] = []
         self._has_new_events = False
-        """Whether events were folded since the last frame."""
+        """Whether events from the lab were applied since the last frame was drawn."""
         self._drawn: tuple[object, object] | None = None
-        """The ``user_state`` and ``time_key`` of the last frame."""
+        """The state's (``user_state``, ``time_key``) at the last draw, kept to detect changes."""
         self._drew_past = False
         self._layout_notice = ""
         """The last notice about the keyboard layout, which the next valid key clears."""

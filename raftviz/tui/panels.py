@@ -42,7 +42,10 @@ PAST_TITLE = "cluster · ◀ THE PAST · , . move · f fork here · Esc"
 WATCHED_PAST_TITLE = PAST_TITLE.replace(" · f fork here", "")
 ENDED_TITLE = "cluster · last known"
 TEXTS_PER_FRAME = 3
-"""Text panels that are drawn in one animation frame, so each about ten times a second."""
+"""The most text panels redrawn per animation frame.
+
+They take turns, so each is redrawn about ten times a second.
+"""
 
 
 class Panels:

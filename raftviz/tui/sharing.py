@@ -26,15 +26,21 @@ if TYPE_CHECKING:
     from raftviz.share.server import ShareServer
 
 FRAME_INTERVAL = 1 / 10
-"""Seconds between frames for guests. Two hundred phones may share one network."""
+"""The seconds between screen updates sent to guests (browsers that watch the shared screen).
+
+The rate is low because two hundred phones may share one network.
+"""
 CHAPTER = 1000
-"""Events per chapter. Guests can go back through the current chapter and the previous one."""
+"""The number of events after which a new chapter (a self-contained segment of history) starts.
+
+The last two chapters are kept, so that browsers that join can show the recent past.
+"""
 NO_LAB = Answer(False, "the lab is not running")
 
 
 class _Chapter(NamedTuple):
     snapshot: list[Event]
-    """Events that rebuild the cluster's state at the start of the chapter."""
+    """Events that rebuild the cluster's state at the start of this segment of history."""
     events: list[Event]
 
 
@@ -54,7 +60,10 @@ class Sharing:
         self._files: PageFiles | None = None
         self._unsent: list[Event] = []
         self._chapters: deque[_Chapter] = deque(maxlen=2)
-        """The recent events, which a guest's explorer receives on joining to show the past."""
+        """The last two segments of the event history, each starting with the cluster's state.
+
+        A browser that joins with its own explorer receives them, so that it can show the past.
+        """
         self.server: ShareServer | None = None
         self.lab: Lab | None = None
 

@@ -23,10 +23,13 @@ if TYPE_CHECKING:
 
 MAX_SHOWN = 200
 MAX_ADDRESS = 2 * 1024 * 1024
-"""Characters of a link. Chromium opens none that is longer."""
+"""The maximum length of a link, in characters. Chromium does not open longer URLs."""
 MAX_PARAMETERS = 200
 MAX_LESSON_NAME = 60
-"""Characters. In UTF-8 and with its suffix, the name still fits a file system's limit."""
+"""The maximum length, in characters, of a lesson's name in a link.
+
+A name of this length, in UTF-8 and with its suffix, is still a valid file name.
+"""
 FILE = re.compile(r"\w[\w.-]*")
 STEP = re.compile(r"[0-9]{1,9}")
 
@@ -46,9 +49,9 @@ class PageRequest:
     recording: str = ""
     """The file name of a recording to open."""
     step: int = 0
-    """The position in the lesson, walkthrough or recording, or 0 for the default."""
+    """The lesson step, walkthrough line or recorded event to open at; 0 for the default."""
     unknown: tuple[str, ...] = ()
-    """The parameters that were ignored."""
+    """The names of the link's query parameters that were ignored because they are unknown."""
 
 
 def parse_link(address: str) -> PageRequest:

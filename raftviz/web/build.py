@@ -41,11 +41,14 @@ PARTS = (
     "@xterm/xterm/css/xterm.css",
     "@xterm/addon-fit/lib/addon-fit.mjs",
 )
-"""The files of those packages that the page uses."""
+"""The files that the web page uses from the npm packages in ``PACKAGES``."""
 CHECKSUM = "9142d498822d9495fbbe4a62d35c5e10db068a3f1cc48d2a46aec50b0f6f3b2c"
-"""The SHA-256 of the concatenation of ``PARTS``."""
+"""The expected SHA-256 of the files in ``PARTS``, concatenated, which verifies the download."""
 LOCK = "pyodide/pyodide-lock.json"
-"""Pyodide's version information and package index. The page gets it with an empty index."""
+"""The path of Pyodide's lock file, which holds its version and its package index.
+
+The web page gets a copy in which the package index is empty.
+"""
 
 RECORDING = "run.raftviz"
 """The file name of the recording that an exported page opens."""

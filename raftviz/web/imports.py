@@ -15,7 +15,7 @@ from types import CodeType
 from typing import Any
 
 CODE = "dataclasses.bin"
-"""The file with the code for dataclasses, beside this module."""
+"""The name of the file, beside this module, that holds the precompiled methods of dataclasses."""
 
 
 class DataclassCode(dict[str, CodeType]):

@@ -20,13 +20,16 @@ SLICE = 0.020
 
 
 class PageLoop(asyncio.BaseEventLoop):
-    """Runs only during calls of ``turn``. It calls ``wake`` to request an immediate turn."""
+    """An asyncio event loop that runs only while the browser calls its ``turn`` method.
+
+    The loop calls ``wake`` to ask the browser for such a call at once.
+    """
 
     def __init__(self, wake: Callable[[], object]) -> None:
         super().__init__()
         self._wake = wake
         self.busy = 0.0
-        """The total seconds spent in ``turn``."""
+        """The total seconds that the loop has spent running callbacks, as a measure of CPU load."""
         # The base class blocks in the selector, but a page must never block.
         self._selector = SimpleNamespace(select=lambda timeout: [], close=lambda: None)
 

@@ -19,15 +19,24 @@ from raftviz.web.imports import CODE, DataclassCode
 from raftviz.web.more import ARCHIVE, NAMES
 
 TIMEOUT = 600.0
-"""Seconds after which a trial session counts as stuck. It takes a few on an idle host."""
+"""The time limit, in seconds, for a trial run of the explorer during the build.
+
+The run reveals which modules the page imports, and takes a few seconds on an idle host.
+"""
 BUSY_TURNS = 50
-"""Event loop slices after which a trial session types its next key, even if it is not idle."""
+"""The most event loop time slices for which a trial run of the explorer waits to become idle.
+
+After that, the next scripted key is typed anyway.
+"""
 WALKTHROUGH = "?play=split-vote&seed=7"
 TRIED = ("", "?lesson=elections", WALKTHROUGH)
 KEYS = (":", "help\r", "\x1b", "?", "\x1b", "k", "L", "\x1b")
 ALWAYS = ("encodings/cp437", "zipfile/", "importlib/", "raftviz/web/watched")
-"""Prefixes that belong in the first archive although no trial session imports them: the code that
-reads archives (the build runs from a folder), and the guest's lab (the build has no teacher)."""
+"""The path prefixes of modules that always go into the archive that is loaded at startup.
+
+The build's trial runs do not import them, because those runs neither read archives nor watch a
+shared cluster.
+"""
 NEVER = ("test/", "idlelib/", "tkinter/", "turtledemo/", "ensurepip/")
 """Prefixes of modules that a page never needs."""
 

@@ -27,7 +27,10 @@ if TYPE_CHECKING:
     from raftviz.web.watched import WatchedLab
 
 BUSY = 0.85
-"""The share of a core that the worker may use. Python is three times slower in a browser."""
+"""The CPU usage, as a fraction of one core, above which the web page lowers its frame rate.
+
+It is higher than in a terminal, because Python is three times slower in a browser.
+"""
 WATCH = "?watch"
 """The query string with which a guest watches the cluster of the host that served the page."""
 TO_THE_STEP = "the link leads to this step, without what you have done in it"
@@ -194,7 +197,7 @@ class _Explorer(Explorer):
     say: Callable[[str], object]
     download: Callable[[str, str], object]
     shown: asyncio.Event
-    """Set once the first frame is drawn."""
+    """An asyncio event that is set once the first frame has been drawn."""
     _spoken_caption: object = None
     _spoken: Sequence[str] = ()
     _first_event = 0

@@ -40,9 +40,12 @@ class WatchedLab:
         self._view = ClusterView()
         self._recorder = Recorder()
         self._at, self._since = 0.0, time.monotonic()
-        """The reference point of the playback clock: the lab's time, and ``time.monotonic()``."""
+        """The reference point from which the playback time is extrapolated.
+
+        ``_at`` is the playback time, on the lab's clock, when ``time.monotonic()`` was ``_since``.
+        """
         self._end = math.inf
-        """The time at which the playback clock stops while disconnected."""
+        """The lab time at which playback stops after a disconnection; infinite while connected."""
 
     def receive(self, packed: bytes) -> bool:
         """Buffer a batch of events. Return False if the buffer overflowed. Raises LabError."""

@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 MAX_STEPS = 10_000_000
-"""A step is one token of a macro's body for one element, or one character built or searched."""
+"""The most steps that one evaluation of an expression may take.
+
+Building or searching one character costs one step. A macro such as ``all`` costs one step per token
+of its body for each element that it visits.
+"""
 ELEMENT = 8
 """The cost, in budget steps, of building or comparing one element of a list or map."""
 
@@ -13,7 +17,10 @@ class BudgetError(RuntimeError):
 
 
 class Budget:
-    """The steps that an evaluation has left. Steps, unlike time, are equal on every machine."""
+    """A counter of the work that an evaluation may still do.
+
+    It counts steps rather than time, so that the limit is the same on every machine.
+    """
 
     def __init__(self) -> None:
         self._left = MAX_STEPS

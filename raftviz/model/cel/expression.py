@@ -26,12 +26,15 @@ class Expression:
         parser = Parser(text, tolerant)
         self._evaluate = parser.parse()
         self.variables = list(parser.variables)
-        """The names that it needs values for."""
+        """The names of the variables that the expression reads, and that the caller must supply."""
         self.functions = list(parser.functions)
-        """The functions and methods that it calls."""
+        """The names of the functions and methods that the expression calls."""
 
     def execute(self, values: Mapping[str, Any]) -> Any:
-        """Return its value. Raises one of ``operations.MISSING``, TypeError or RuntimeError."""
+        """Evaluate the expression with these values for its variables, and return the result.
+
+        Raises one of ``operations.MISSING``, TypeError or RuntimeError.
+        """
         return self._evaluate(Activation(values))
 
 

@@ -35,7 +35,7 @@ class UInt(int):
 
 @dataclass(frozen=True)
 class _Type:
-    """The result of ``type``."""
+    """A CEL type as a value, which CEL's ``type()`` function returns."""
 
     python: type
 

@@ -65,7 +65,7 @@ class Parser:
         if len(text) > MAX_LENGTH:
             raise ParseError(MAX_LENGTH + 1, f"an expression has at most {MAX_LENGTH} characters")
         self.variables: dict[str, None] = {}
-        """The names that no macro binds, in the order of their first use."""
+        """The expression's free variables (not bound by a macro), in order of first use."""
         self.functions: dict[str, None] = {}
         self._text = text
         self._tolerant = tolerant
@@ -73,7 +73,10 @@ class Parser:
         self._begin = self._end = self._tokens = self._depth = 0
         self._bound: list[str] = []
         self._fields: dict[Evaluation, tuple[Evaluation, str]] = {}
-        """The owner and name of each ``owner.name``, for ``has``."""
+        """Maps the closure of each field access ``owner.name`` to its owner and name.
+
+        The ``has(owner.name)`` macro needs the two separately.
+        """
         self._next()
 
     def parse(self) -> Evaluation:

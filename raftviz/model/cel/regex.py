@@ -19,7 +19,10 @@ MAX_LENGTH = 1000
 MAX_GROUPS = 20
 """The maximum nesting depth of groups in a pattern."""
 MAX_SIZE = 10_000
-"""The most characters, anchors and alternatives in a pattern with its repetitions expanded."""
+"""The size limit of a pattern, counted in characters, anchors and alternatives.
+
+Repetitions are expanded first, so ``a{100}`` counts its character 100 times.
+"""
 
 _GROUP = re.compile(r"\((?:\?P?<\w+>|\?([imsU]*)(?:-([imsU]+))?([:)]))?")
 _REPETITION = re.compile(r"(?:([*+?])|\{([0-9]+)(,([0-9]*))?\})\??")
@@ -60,7 +63,10 @@ class _State:
 
 
 _Builder = Callable[[_State], _State]
-"""Builds the states for a part of a pattern in front of the given state; returns the first."""
+"""A function that builds the automaton states for one part of a pattern.
+
+It takes the state that follows the part, and returns the part's first state.
+"""
 
 
 def matches(budget: Budget, text: str, pattern: str) -> bool:

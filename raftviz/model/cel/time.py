@@ -18,7 +18,7 @@ _RFC_3339 = re.compile(
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _YEARS_1_TO_9999 = range(-62_135_596_800 * _SECOND, 253_402_300_800 * _SECOND)
 _MAX_DURATION = 315_576_000_001 * _SECOND
-"""10,000 years."""
+"""The exclusive bound on the magnitude of a CEL duration, in nanoseconds: about 10,000 years."""
 
 
 @dataclass(frozen=True, order=True)

@@ -21,13 +21,16 @@ from raftviz.model.text.events import clock_text, describe
 from raftviz.model.view import ClusterView
 
 KEPT_EVENTS = 2000
-"""The number of recent appends and commits that are kept for proofs."""
+"""The number of recent append and commit events kept, to be quoted as evidence of a violation."""
 MAX_QUOTED = 6
-"""The maximum number of lines in a proof."""
+"""The most events that are quoted, one per line, as evidence of a violation."""
 
 
 class Checker:
-    """Reports the first violation of each property. ``LabStarted`` resets it."""
+    """The combination of all checkers, which reports the first violation of each property.
+
+    A ``LabStarted`` event resets it.
+    """
 
     def __init__(self) -> None:
         self._reset()

@@ -31,11 +31,17 @@ from raftviz.model.text.events import clock_text
 
 LINEARIZABILITY = ClientProperty.LINEARIZABILITY.value
 MAX_KEPT = 100_000
-"""The limit on keys plus unacknowledged or unchecked operations. At the limit, checking stops."""
+"""The checker's memory limit, counted in keys plus unacknowledged or unchecked operations.
+
+At the limit, checking stops.
+"""
 LIVE_STEPS = 100_000
-"""The search budget for one response. Beyond it, the key is undecided until its next write."""
+"""The most search steps spent on checking one response in an interactive run.
+
+If the search needs more, the key's linearizability is undecided until its next write.
+"""
 BATCH_STEPS = 2_000_000
-"""The search budget for one response in a run without a screen; see ``LIVE_STEPS``."""
+"""The most search steps spent on checking one response in a run without a screen."""
 CONTENDED = 2000
 """A key is contended once checking one of its responses takes more search steps than this.
 
@@ -46,12 +52,15 @@ MAX_BACKLOG = 5000
 PROOF_LENGTH = 6
 """How many of a key's latest operations are kept, to be quoted with a violation."""
 NOTHING = b""
-"""The value of an absent key; every stored value has a prefix."""
+"""The value that represents an absent key.
+
+Stored values are prefixed with ``=``, so even an empty one differs from it.
+"""
 
 
 @dataclass(slots=True, eq=False)
 class ClientOperation:
-    """A put, get or delete."""
+    """One put, get or delete by a client, as the linearizability checker records it."""
 
     key: bytes
     is_write: bool
@@ -72,7 +81,7 @@ class ClientOperation:
 
     @property
     def failed(self) -> bool:
-        """Whether it certainly had no effect."""
+        """Whether the operation is known to have had no effect."""
         return self.outcome is Outcome.FAILED
 
     def __str__(self) -> str:
@@ -84,16 +93,19 @@ class ClientOperation:
 
 
 class _Key:
-    """The operations on one key."""
+    """The linearizability checker's state for the client operations on one key."""
 
     def __init__(self, budget: int) -> None:
         self.checker = RegisterChecker(NOTHING, budget)
         self.backlog: list[tuple[ClientOperation, int]] = []
-        """The unchecked invocations and responses, with their positions."""
+        """The operations whose invocation or response has not been checked yet.
+
+        Each is paired with the position of that invocation or response in the history.
+        """
         self.checked = 0
         """The position of the latest invocation or response that was checked."""
         self.recent: list[ClientOperation] = []
-        """The latest writes and answered reads."""
+        """The key's latest writes and answered reads, kept to be quoted with a violation."""
         self._alone: ClientOperation | None = None
         """The pending operation, if no other operation on this key has overlapped it."""
         self._is_contended = False
@@ -166,14 +178,14 @@ class _Key:
 
 
 class Histories:
-    """The puts, gets and deletes of one lab."""
+    """The linearizability checker for a lab's puts, gets and deletes, with one history per key."""
 
     def __init__(self, *, keeps_long: bool = False) -> None:
         """Set the search budget: ``BATCH_STEPS`` if ``keeps_long``, else ``LIVE_STEPS``."""
         self._budget = BATCH_STEPS if keeps_long else LIVE_STEPS
         self.begun = self.answered = 0
         self.undecided = 0
-        """How often a budget was exceeded."""
+        """The number of times that checking gave up because it reached a search or memory limit."""
         self.proof: list[str] = []
         """The operations that led to the latest violation, as text."""
         self._reset()

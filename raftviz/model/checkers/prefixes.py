@@ -20,23 +20,23 @@ from raftviz.model.key_value import command_text
 SHORT = 24
 
 Prefix = int
-"""The number of a log prefix; 0 is the empty log's."""
+"""An integer that identifies a log prefix (a log up to some index). 0 is the empty log."""
 FORGOTTEN: Prefix = -1
 
 
 @dataclass(slots=True)
 class PrefixNode:
-    """The end of a log prefix, linked to the prefix before it."""
+    """The record of one log prefix: its last entry, and a link to the prefix before that entry."""
 
     index: Index
-    """The index of the last entry."""
+    """The log index of the prefix's last entry."""
     term: Term
     server: ServerId
-    """The first server that had this prefix."""
+    """The first server whose log was seen to contain this prefix."""
     before: Prefix = FORGOTTEN
-    """The prefix without its last entry."""
+    """The number of the prefix that is one entry shorter, or ``FORGOTTEN`` if that is unknown."""
     entry: Entry | None = None
-    """The last entry; None if the prefix is known only from a snapshot."""
+    """The prefix's last entry, or None if the prefix is known only from a snapshot."""
 
 
 class Prefixes:
@@ -46,9 +46,12 @@ class Prefixes:
         no_server = ServerId(0)
         self._known = {0: PrefixNode(Index(0), Term(0), no_server)}
         self._first: dict[tuple[Index, Term], Prefix] = {}
-        """The first prefix seen that ends at each index and term."""
+        """Maps an (index, term) pair to the first log prefix seen that ends with such an entry."""
         self._others: dict[tuple[Prefix, Entry], Prefix] = {}
-        """Different prefixes that end at the same index and term. They violate Log Matching."""
+        """The prefixes that violate Log Matching, by (preceding prefix, last entry).
+
+        Each ends at the same index and term as a different prefix that was seen earlier.
+        """
         self._newest = 0
 
     def __len__(self) -> int:
@@ -122,10 +125,10 @@ class Prefixes:
 
 @dataclass(slots=True)
 class KnownLog:
-    """A server's log: the prefix that ends at each index, from ``start`` on."""
+    """The checker's copy of a server's log, stored as the number of the prefix at each index."""
 
     start: Index = Index(0)
-    """The index before its first entry."""
+    """The index just before the log's first entry; 0 unless the log was compacted."""
     prefixes: list[Prefix] = field(default_factory=lambda: [0])
 
     @property
@@ -134,7 +137,7 @@ class KnownLog:
 
     @property
     def tip(self) -> Prefix:
-        """The prefix that is the whole log."""
+        """The number of the prefix that ends at the log's last entry."""
         return self.prefixes[-1]
 
     def up_to(self, index: int) -> Prefix:

@@ -31,7 +31,7 @@ class ProtocolViolation:
 
     property: ProtocolProperty
     text: str
-    """A description that is safe to print."""
+    """A description of the violation, without terminal control characters."""
     proof: tuple[ev.Event, ...] = ()
     """The earlier events that demonstrate the violation."""
 
@@ -62,7 +62,10 @@ class _Record:
     entered: _Observed | None = None
     """The latest term that the server's current process entered."""
     damaged_in_term: int = 0
-    """The cluster's term at the last damage to the disk. Votes up to that term may be forgotten."""
+    """The cluster's term when the server's disk was last damaged; 0 if it never was.
+
+    The checker excuses the server for forgetting its votes up to that term.
+    """
     vote_requests: dict[ServerId, msg.RequestVote] = field(default_factory=dict)
     """The latest RequestVote that the server received from each candidate."""
     last_leader: _Observed | None = None
@@ -366,9 +369,9 @@ class ProtocolChecker:
 
 
 _SEVERAL = 0
-"""Stands for the candidate when a server voted for several in one term."""
+"""The placeholder recorded instead of a candidate's id if a server voted for several in a term."""
 _MARGIN = 1e-6
-"""Seconds by which two clocks may differ through rounding."""
+"""The tolerance, in seconds, for rounding errors when two times are compared."""
 
 
 def _keep(by_term: dict[int, _Observed], term: int, observed: _Observed) -> None:

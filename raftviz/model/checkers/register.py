@@ -25,18 +25,27 @@ from raft.testing.linearizability import Undecided
 
 _K = TypeVar("_K")
 Debt = tuple[bytes, int]
-"""A (value, time) claim: an unacknowledged write of the value, invoked by then, took effect."""
+"""An assumption that some unacknowledged write has taken effect, as a (value, time) pair.
+
+The write stored that value and was invoked no later than that position in the history.
+"""
 
 
 class _State(NamedTuple):
-    """The end of a linearization. Times are rounded down to invocations, so that states merge."""
+    """The state of the register at the end of one possible linearization of the history.
+
+    Its times are rounded down to those of invocations, so that equivalent states compare equal.
+    """
 
     value: bytes | None
     """The register's value. None stands for any value, after the search budget was exceeded."""
     written: int
-    """When the latest write took effect."""
+    """The position in the history at which the latest write took effect."""
     overwritten: dict[bytes | None, int]
-    """For each earlier value that a pending read may return, the last time the register held it."""
+    """Maps each overwritten value to the last position in the history at which it was current.
+
+    A value is kept only while a pending read that overlaps it may still return it.
+    """
     debts: tuple[Debt, ...]
     """The unacknowledged writes that this state assumes to have taken effect, sorted."""
 
@@ -75,13 +84,16 @@ class RegisterChecker:
         self._reads: list[int] = []
         """The invocation times of the pending reads."""
         self._readers: dict[bytes | None, list[int]] = {}
-        """The pending reads, by the result that ``foresee`` announced; under None if it has not."""
+        """The invocation times of the pending reads, grouped by the value that each will return.
+
+        Reads whose result has not been announced through ``foresee`` are under the key None.
+        """
         self._writes: dict[bytes, list[int]] = {}
-        """The unacknowledged writes by value: pending, or with an unknown outcome."""
+        """The invocation times of writes that are pending or of unknown outcome, by value."""
         self._open: list[int] = []
         """The invocation times of all pending reads and unacknowledged writes."""
         self._lost: set[int] = set()
-        """The writes with an unknown outcome."""
+        """The invocation times of the writes that will never get a response."""
 
     @property
     def is_linearizable(self) -> bool:

@@ -25,15 +25,15 @@ class Violation:
 
     property: SafetyProperty
     time: float
-    """In simulated seconds."""
+    """The simulated time of the violation, in seconds."""
     servers: tuple[ServerId, ...]
     index: Index
     text: str
-    """A description that is safe to print."""
+    """A description of the violation, without terminal control characters."""
 
 
 KEPT_PREFIXES = 10_000
-"""The checker discards nothing until it knows more prefixes than this."""
+"""The number of log prefixes that the checker stores before it starts to discard unused ones."""
 KEPT_TERMS = 1000
 """The number of terms for which the leader and the committed prefix are kept."""
 _LAB_EVENTS = LabStarted, ServerRemoved
@@ -59,7 +59,7 @@ class SafetyChecker:
         """For each index, the first server that applied it, and that server's prefix up to it."""
         self._last_applied: dict[ServerId, Index] = {}
         self._prefix_limit = KEPT_PREFIXES
-        """``_forget`` runs when there are more prefixes than this."""
+        """The number of stored log prefixes above which ``_forget`` next discards unused ones."""
         self._found: list[Violation] = []
         self._time = 0.0
 

@@ -35,7 +35,7 @@ from raftviz.model.text.typography import normalize
 from raftviz.model.view import ClusterView, ServerView
 
 SHOWN = 160
-"""The maximum length of a value in the result of ``explain``."""
+"""The most characters of one value that ``Condition.explain`` prints."""
 
 
 class ConditionError(Exception):

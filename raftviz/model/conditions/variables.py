@@ -14,7 +14,7 @@ from raftviz.model.text.events import kind_of
 from raftviz.model.view import ClusterView, Flight, OperationView, ServerView
 
 SERVER_NAME = re.compile(r"s[1-9][0-9]{0,3}")
-"""``s1`` is the server with the id 1."""
+"""The pattern of the variable that names a server in a condition: ``s1`` is server 1."""
 
 NAMES = {
     "leader": "the id of the live leader of the highest term, 0 if there is none",

@@ -23,12 +23,12 @@ from raftviz.model.key_value import command_text
 from raftviz.model.view import ClusterView
 
 KEPT = 10_000
-"""The minimum number of events that are kept."""
+"""The number of recent events whose causes are always kept. Older ones are dropped in batches."""
 KEPT_MESSAGES = 3000
 KEPT_STEPS = 300
 KEPT_REQUESTS = 500
 REAL_TIME_SLACK = 0.002
-"""In real time, a server's events within this many seconds of a delivery count as its effects."""
+"""In a run on real time, the most seconds between a delivery and a server event that it caused."""
 
 
 @dataclass(slots=True)
@@ -46,7 +46,7 @@ class CausalEvent:
 
 @dataclass(slots=True)
 class Transmission:
-    """A message from the time it was sent until it was delivered or ``lost``."""
+    """The record of one message, from when it was sent until it was delivered or ``lost``."""
 
     message_id: int
     message: Message
@@ -60,13 +60,16 @@ class Transmission:
     ended: int = 0
     """The sequence number of the delivery or drop; 0 while the message is in flight."""
     at: float = 0.0
-    """The simulated time of the delivery or drop."""
+    """The simulated time, in seconds, at which the message was delivered or dropped."""
     lost: ev.DropReason | None = None
 
 
 @dataclass(slots=True)
 class _Instant:
-    """The messages that ``arrived`` at a server at time ``at``, and its next event's cause."""
+    """The messages that ``arrived`` at one server at the simulated time ``at``.
+
+    ``latest_cause`` is the sequence number of the presumed cause of the server's next event.
+    """
 
     at: float = -1.0
     arrived: list[Transmission] = field(default_factory=list)
@@ -85,7 +88,10 @@ _TRIGGERS: dict[type, tuple[str, tuple[type, ...]]] = {
     core.SnapshotInstalled: ("", _FROM_LEADER),
     core.CommitAdvanced: ("", _FROM_LEADER),
 }
-"""For each event type, the field that names the sender, and the messages that can cause it."""
+"""Maps a type of server event to the message types that can cause it.
+
+Each value is (the event's field that names the message's sender, the message types).
+"""
 _CHAINED = (
     core.RoleChanged,
     core.EntriesAppended,
@@ -94,14 +100,17 @@ _CHAINED = (
     core.VoteReceived,
     core.PreVoteReceived,
 )
-"""Events that cause the server's next event at the same instant: win, append, then send."""
+"""The event types that count as the cause of the same server's next event at the same instant.
+
+For example, winning an election causes an append, which causes messages to be sent.
+"""
 _ANSWERED = (
     core.VoteCast,
     core.PreVoteCast,
     core.EntriesAppended,
     core.SnapshotInstalled,
 )
-"""Events that a request causes and that in turn cause the reply."""
+"""The event types that a server emits while handling a request, and that cause its reply."""
 _REPLIES = (
     msg.RequestVoteReply,
     msg.RequestPreVoteReply,
@@ -137,7 +146,7 @@ _SPONTANEOUS = (
 
 @dataclass(slots=True)
 class Causes:
-    """The latest events with their causes, oldest first."""
+    """A record of the latest events, oldest first, each linked to the event that caused it."""
 
     events: list[CausalEvent] = field(default_factory=list)
     messages: list[Transmission] = field(default_factory=list)

@@ -15,7 +15,7 @@ from raftviz.model.text.events import LONG, describe
 from raftviz.model.view import ClusterView
 
 MAX_DECISIONS = 500
-"""The number of decisions that are kept."""
+"""The number of recent decisions (applications of a Raft rule by a server) kept for display."""
 
 
 @dataclass(slots=True)
@@ -50,7 +50,10 @@ class _Rule:
     leads_to: tuple[type, ...]
     """The events that can report the outcome."""
     otherwise: str = ""
-    """The outcome if no such event follows. If empty, the decision is then omitted."""
+    """The text that describes the outcome if no event of a type in ``leads_to`` follows.
+
+    If this text is empty, such a decision is not shown.
+    """
 
 
 _VOTES = (core.VoteCast, core.PreVoteCast)
@@ -125,7 +128,7 @@ def _leads_to(rule: str) -> tuple[type, ...]:
 
 @dataclass(slots=True)
 class Decisions:
-    """The latest decisions, oldest first."""
+    """A record of the Raft rules that servers recently applied, with outcomes, oldest first."""
 
     all: deque[Decision] = field(default_factory=lambda: deque(maxlen=MAX_DECISIONS))
     _open: dict[ServerId, Decision] = field(default_factory=dict)

@@ -8,12 +8,18 @@ from raftviz.model.text.events import Weight, describe, weight_of
 from raftviz.model.view import ClusterView
 
 WORDS_PER_SECOND = 4.0
-"""The assumed speed of a screen reader."""
+"""The assumed speaking rate of a screen reader, in words per second."""
 MAX_WAITING = 6
-"""The length of the queue of sentences. On overflow the least important is dropped and counted."""
+"""The most sentences that may wait to be spoken.
+
+Beyond that, the least important sentence is dropped, and counted as skipped.
+"""
 SPOKEN = str.maketrans({"→": "to", "↔": "and", "»": "command", "×": "times ", "§": "section "})
 _WEIGHTS: dict[type, int] = {CommandGiven: Weight.TURN, Verdict: Weight.TURN + 1}
-"""Raised priorities for commands and verdicts, which have their own places on the screen."""
+"""The narration priorities of commands and verdicts, which override ``weight_of``.
+
+The screen shows these events in places of their own, but a listener has only the narration.
+"""
 
 
 @value

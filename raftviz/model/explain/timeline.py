@@ -1,4 +1,4 @@
-"""The marks on the timeline, between which a viewer can jump."""
+"""Selects the notable events that the timeline marks, and between which the user can jump."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ from raftviz.model.events import (
 
 
 class MarkKind(enum.IntEnum):
-    """The kind of a mark. Where marks overlap, the timeline shows the highest kind."""
+    """The kind of event that a timeline mark stands for.
+
+    Where marks overlap, the timeline shows the kind with the highest value.
+    """
 
     COMMAND = 1
     FAULT = 2
@@ -35,7 +38,7 @@ class Mark:
     event: int
     """The event's sequence number."""
     time: float
-    """In simulated seconds."""
+    """The simulated time of the event, in seconds."""
     kind: MarkKind
     term: int = 0
     """The new leader's term, for ``MarkKind.LEADER``."""
@@ -60,4 +63,4 @@ def mark_of(event: Event) -> Mark | None:
 
 
 MAX_MARKS = 5000
-"""A viewer receives at most this many of the latest marks."""
+"""The most timeline marks (notable events) that a lab sends to a viewer. The latest are sent."""

@@ -119,15 +119,15 @@ class Weight(enum.IntEnum):
     """The importance of an event. Where only one of several fits, the heaviest is shown."""
 
     ROUTINE = 0
-    """Constant background activity: heartbeats, their replies, timers."""
+    """The weight of constant background activity: heartbeats, their replies, and timers."""
     DETAIL = 1
-    """Of interest in the full feed: messages with entries, commands."""
+    """The weight of minor events, such as commands and messages that carry entries."""
     EVENT = 2
-    """A server voted, or appended or committed an entry."""
+    """The weight of an event in which a server voted, or appended or committed an entry."""
     NEWS = 3
-    """An event that shapes the run: an election, a refusal, a leader's commit, a restart."""
+    """The weight of an election, a refusal, a leader's commit or a restart."""
     TURN = 4
-    """A leader was elected or stepped down, a server exited, or a property was violated."""
+    """The weight of a turning point: a leader change, a server's exit, or a violated property."""
 
 
 def noteworthy(event: ev.Event, view: ClusterView | None = None) -> bool:

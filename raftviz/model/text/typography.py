@@ -7,9 +7,12 @@ import re
 INVISIBLE = (
     "\u00ad\u061c\u200b\u200e\u200f\u202a\u202b\u202c\u202d\u2060\u2066\u2067\u2068\u2069\ufeff"
 )
-"""Layout hints that come along with copied text: soft hyphen, zero-width space, bidi marks."""
+"""The invisible characters that copied text may contain, such as soft hyphens and bidi marks."""
 JOINERS = "\u200c\u200d"
-"""Zero-width too, but part of the spelling of emoji and of Persian and Indic words."""
+"""The zero-width non-joiner and joiner.
+
+They are invisible, but belong to the spelling of emoji and of Persian and Indic words.
+"""
 SPACES = "\u00a0\u1680\u202f\u205f\u3000" + "".join(map(chr, range(0x2000, 0x200B)))
 DASHES = "\u2010\u2011\u2012\u2013\u2014\u2015\u2212"
 
@@ -26,7 +29,7 @@ CLOSING_QUOTES = {
 }
 """The typographic marks that open a string, each with the marks that can close it."""
 _HALF_CURLED = {"\u201c": '"', '"': "\u201d", "\u2018": "'", "'": "\u2019"}
-"""Autocorrection may curl only one of the two marks."""
+"""The (opening, closing) quotation marks of strings in which autocorrection curled only one."""
 
 STRING = re.compile(
     "|".join(
@@ -40,7 +43,7 @@ STRING = re.compile(
     ),
     re.DOTALL,
 )
-"""A string with its quotation marks, straight or typographic."""
+"""The pattern of a quoted string, including its straight or typographic quotation marks."""
 
 # Quotation marks count only in pairs, and a value may begin with a full-width # or @.
 _FULL_WIDTH = {ord(c) + 0xFEE0: c for c in map(chr, range(0x21, 0x7F)) if c not in "\"'#@"}

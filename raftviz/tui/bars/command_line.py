@@ -38,7 +38,10 @@ class CommandLine(Input):
         self._history_index = 0
         self._draft = ""
         self._queued: list[str] = []
-        """Pasted lines that follow the current one. The last is unterminated and needs Enter."""
+        """The lines of a multi-line paste that wait behind the line in the input.
+
+        The last one has no line break, so it runs only when the user presses Enter.
+        """
 
     async def caught_up(self) -> None:
         """Wait until the line has read every key that was pressed before."""

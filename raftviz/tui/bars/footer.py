@@ -18,12 +18,12 @@ STEPPING = ("event", "messages")
 
 
 class KeysLine(Panel):
-    """Shows as many keys as fit, chosen by rank and listed in table order."""
+    """The footer row, which shows as many of the most important keyboard shortcuts as fit."""
 
     ALLOW_SELECT = False
 
     lesson = False
-    """Whether a lesson is open, which adds its own keys."""
+    """Whether a lesson is open, in which case the footer also offers the lesson's keys."""
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)

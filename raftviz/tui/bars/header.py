@@ -16,15 +16,21 @@ Span = tuple[str, Style]
 GAP = 2
 FIGURE_3 = [one.value for one in SafetyProperty]
 WIDE = 120
-"""The minimum width for unabbreviated labels."""
+"""The minimum width, in columns, at which the header shows its labels unabbreviated."""
 
 
 class Header(Panel):
-    """One row, or two where there is room for the names of the safety properties."""
+    """The bar at the top of the screen, which shows the term, the leader and the time.
+
+    It has a second row if there is room for the names of the safety properties.
+    """
 
     MOVES = True
     lesson = False
-    """Whether a lesson is open. It may ask which rule is broken, so the header must not say."""
+    """Whether a lesson is open.
+
+    If so, the header does not name broken rules, because the lesson may ask for them.
+    """
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the items that fit, in order of priority."""

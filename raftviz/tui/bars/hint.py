@@ -18,7 +18,7 @@ MAX_COMPLETIONS = 40
 
 
 class Hint(Panel):
-    """The rows above the command line. The last one may point at the column of an error."""
+    """The panel above the command line that shows a command's syntax, or an error in it."""
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)

@@ -29,9 +29,10 @@ KINDS = {
 
 
 class Status(Panel):
-    """One row, which the command line covers while it is open.
+    """The status line, which shows the last command and its answer, or a prompt.
 
-    Enter or a click opens a text that does not fit in a dialog.
+    The command line covers it while open. If the text is truncated, Enter or a click shows all of
+    it in a dialog.
     """
 
     def __init__(self, state: ScreenState, *, id: str) -> None:

@@ -1,1 +1,4 @@
-"""Which primitives do panels draw with? The canvas, geometry, layout and colours."""
+"""Which primitives do panels draw with?
+
+This package contains the character canvas, the geometry, the screen layout and the colours.
+"""

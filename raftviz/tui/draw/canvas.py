@@ -20,7 +20,7 @@ from textual.strip import Strip
 from raft.printable import printable
 
 _BRAILLE = [chr(0x2800 + mask) for mask in range(256)]
-"""The character for each set of dots."""
+"""The 256 braille characters, indexed by the bit mask of their dots."""
 _MASKS = {" ": 0} | {char: mask for mask, char in enumerate(_BRAILLE)}
 """The dot mask of each character to which dots can be added."""
 _DOT = ((0x01, 0x08), (0x02, 0x10), (0x04, 0x20), (0x40, 0x80))
@@ -109,7 +109,10 @@ def dots_at(points: Iterable[tuple[int, int]]) -> Dots:
 
 
 class Canvas:
-    """Cells of one character and one style each. Drawing outside the canvas is clipped."""
+    """A grid of terminal cells, each with a character and a style.
+
+    Drawing outside the grid is clipped.
+    """
 
     __slots__ = ("ground", "height", "rows", "width")
 

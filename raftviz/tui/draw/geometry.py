@@ -14,17 +14,20 @@ from raft.core.value import value
 
 DOTS_X, DOTS_Y = 2, 4
 LANE = 3.0
-"""Messages keep to the right of their link by this many dots, as on a road."""
+"""The distance, in braille dots, by which messages travel to the right of their link.
+
+It separates the two directions, like the lanes of a road.
+"""
 CARD_WIDTH, CARD_ROWS = 10, 2
-"""The size of a card: the two lines of text that replace a circle when space is short."""
+"""The width and height, in cells, of a server that is drawn as text for lack of space."""
 
 Box = tuple[int, int, int, int]
-"""(left, top, width, height) in cells."""
+"""A rectangle on the screen: (left, top, width, height), in cells."""
 
 
 @value
 class Point:
-    """A position, in dots."""
+    """A position on the canvas, in braille dots (two per column and four per row)."""
 
     x: float
     y: float
@@ -35,13 +38,16 @@ class Point:
 
     @property
     def cell(self) -> tuple[int, int]:
-        """The (column, row) of the cell it lies in."""
+        """The (column, row) of the terminal cell that contains this point."""
         return math.floor(self.x / DOTS_X), math.floor(self.y / DOTS_Y)
 
 
 @value
 class RingLayout:
-    """Servers on an ellipse. Each is a circle ``rows`` cells high, or a card."""
+    """The positions of the servers, which are arranged on an ellipse.
+
+    Each server is a circle ``rows`` cells high or, if space is short, two lines of text (a card).
+    """
 
     centres: tuple[Point, ...]
     rows: int
@@ -137,8 +143,11 @@ def _xy(point: Point) -> tuple[float, float]:
 SIZES = (11, 9, 7, 5)
 """Heights of a server's circle in cells. The largest that fits is used."""
 SHAPES = ((1.25, 1.0), (1.6, 1.0), (2.0, 1.0), (2.8, 1.3), (4.0, 1.6), (6.0, 1.6))
-"""Ring shapes: the greatest ratio of width to height, and an exponent that narrows the top and
-the bottom. The roundest shape whose links are all long enough is used."""
+"""The candidate shapes for the ring of servers, roundest first.
+
+Each is (the greatest ratio of width to height, an exponent that narrows the top and the bottom).
+The first shape whose links are all long enough is used.
+"""
 GOOD_LINK, MIN_LINK = 30.0, 12.0
 """The preferred and the minimum length of the shortest link, in dots."""
 

@@ -11,21 +11,30 @@ from textual.geometry import Region
 from raft.core.value import value
 
 TABS = ("lesson", "logs", "feed", "server")
-"""The panels that share one region when they do not all fit."""
+"""The names of the panels that become tabs of one region on a small terminal."""
 WHY = "why"
-"""The panel that explains decisions. While open, it replaces another panel."""
+"""The name of the panel that explains a server's decisions. It replaces another while open."""
 DIAGRAM = "diagram"
-"""The message diagram. It replaces the cluster and, on a small terminal, the tabs too."""
+"""The name of the panel with the sequence diagram of messages.
+
+It replaces the cluster panel and, on a small terminal, the tabbed panels too.
+"""
 WHY_ROWS = 12
-"""The rows needed to show a broken rule above the correct one."""
+"""The rows that the panel for decisions needs to show a broken rule above the correct rule."""
 MIN_WIDTH, MIN_HEIGHT = 40, 12
 WIDE, HIGH = 120, 34
 LESSON_BESIDE_WIDTH = 72
-"""The minimum width for a lesson beside the cluster. Below it, the lesson is a tab."""
+"""The minimum terminal width, in columns, at which a lesson is shown beside the cluster.
+
+On a narrower terminal, the lesson is a tab.
+"""
 TIMELINE_HEIGHT, PAST_TIMELINE_HEIGHT = 40, 20
-"""The terminal rows needed to give the timeline its own row: in the present, and in the past."""
+"""The minimum terminal heights, in rows, at which the timeline gets a row of its own.
+
+The first applies while the live cluster is shown, and the second while the past is.
+"""
 SIDE_BY_SIDE_WIDTH = 100
-"""The minimum width at which class mode shows cluster and logs side by side."""
+"""The minimum width, in columns, for cluster and logs side by side when presenting to a class."""
 MIN_CLUSTER_ROWS = 8
 """The fewest rows in which five servers and their messages are distinguishable."""
 SERVER_ROWS, FEED_ROWS, TALL = 8, 7, 30

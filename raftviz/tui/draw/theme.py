@@ -115,117 +115,117 @@ class Palette:
 
     @cached_property
     def text(self) -> Style:
-        """Ordinary text."""
+        """The style of ordinary text."""
         return self._ink("foreground")
 
     @cached_property
     def strong(self) -> Style:
-        """Emphasized text."""
+        """The style of emphasized text."""
         return self._ink("foreground", bold=True)
 
     @cached_property
     def marked(self) -> Style:
-        """Text selected with the mouse."""
+        """The style of text that is selected with the mouse."""
         return self._ink("background", on="foreground")
 
     @cached_property
     def dim(self) -> Style:
-        """Labels."""
+        """The style of labels."""
         return self._ink("rv-dim")
 
     @cached_property
     def faint(self) -> Style:
-        """Secondary remarks."""
+        """The style of secondary remarks."""
         return self._ink("rv-faint")
 
     @cached_property
     def line(self) -> Style:
-        """Borders and rulers, never text."""
+        """The style of borders and rulers. It is not meant for text."""
         return self._ink("rv-line")
 
     @cached_property
     def link(self) -> Style:
-        """Links between servers, never text."""
+        """The style of the lines between servers. It is not meant for text."""
         return self._ink("rv-link")
 
     @cached_property
     def key(self) -> Style:
-        """A key to press."""
+        """The style of the name of a key that the user can press."""
         return self._ink("primary", bold=True)
 
     @cached_property
     def good(self) -> Style:
-        """Success: granted, stored, holds."""
+        """The style of text that reports success, such as a granted vote."""
         return self._ink("success")
 
     @cached_property
     def bad(self) -> Style:
-        """Failure: refused, lost, dead, violated."""
+        """The style of text that reports a failure, such as a lost message or a dead server."""
         return self._ink("error")
 
     @cached_property
     def bad_bold(self) -> Style:
-        """A failure that must stand out."""
+        """The style of text that reports a failure and must stand out."""
         return self._ink("error", bold=True)
 
     @cached_property
     def warn(self) -> Style:
-        """Attention: paused, unknown."""
+        """The style of warnings, such as a paused server or an unknown outcome."""
         return self._ink("warning")
 
     @cached_property
     def frozen(self) -> Style:
-        """Frozen time."""
+        """The style of text that indicates that simulated time is frozen."""
         return self._ink("rv-frozen")
 
     @cached_property
     def fill_good(self) -> Style:
-        """A badge for success."""
+        """The style of a badge (text on a coloured background) that reports success."""
         return self._ink("rv-ink", bold=True, on="success")
 
     @cached_property
     def fill_bad(self) -> Style:
-        """A badge for failure."""
+        """The style of a badge (text on a coloured background) that reports a failure."""
         return self._ink("rv-ink", bold=True, on="error")
 
     @cached_property
     def fill_ask(self) -> Style:
-        """A badge for a request."""
+        """The style of a badge (text on a coloured background) that stands for a request."""
         return self._ink("rv-ink", bold=True, on="foreground")
 
     @cached_property
     def fill_frozen(self) -> Style:
-        """A badge for frozen time."""
+        """The style of the badge (text on a coloured background) shown while time is frozen."""
         return self._ink("rv-ink", bold=True, on="rv-frozen")
 
     @cached_property
     def fill_accent(self) -> Style:
-        """A badge for running time."""
+        """The style of the badge (text on a coloured background) shown while time runs."""
         return self._ink("rv-ink", bold=True, on="primary")
 
     @cached_property
     def fill_panel(self) -> Style:
-        """A raised surface: buttons."""
+        """The style of ordinary text on the background colour of buttons."""
         return self._ink("foreground", on="panel")
 
     @cached_property
     def fill_faint(self) -> Style:
-        """Dimmed text on a raised surface."""
+        """The style of dimmed text on the background colour of buttons."""
         return self._ink("rv-dim", on="panel")
 
     @cached_property
     def panel_good(self) -> Style:
-        """Success on a raised surface."""
+        """The style of a success message on the background colour of buttons."""
         return self._ink("success", bold=True, on="panel")
 
     @cached_property
     def fill_error(self) -> Style:
-        """An error on a raised surface."""
+        """The style of an error message on the background colour of buttons."""
         return self._ink("error", on="panel")
 
     @cached_property
     def fill_key(self) -> Style:
-        """A key to press, on a raised surface."""
+        """The style of a key's name on the background colour of buttons."""
         return self._ink("primary", bold=True, on="panel")
 
     @cached_property

@@ -9,20 +9,23 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 TICK = 1 / 30
-"""Seconds between ticks. At most one frame is drawn per tick."""
+"""The seconds between ticks of the screen's timer. At most one frame is drawn per tick."""
 AWAKE, DOZE = 30, 0.25
-"""After ``AWAKE`` idle ticks, ticks are ``DOZE`` seconds apart."""
+"""The number of idle ticks after which the screen's timer slows, and its new period in seconds."""
 SLOWEST = 8
-"""The most ticks between two frames."""
+"""The most timer ticks between two frames, which sets the lowest frame rate."""
 BUSY = 0.5
-"""Above this share of one core, the frame rate falls."""
+"""The CPU usage, as a fraction of one core, above which the frame rate is lowered."""
 IDLE = 0.6
-"""Below this fraction of ``BUSY``, the frame rate rises."""
+"""The fraction of the CPU limit (``BUSY`` by default) below which the frame rate is raised."""
 WINDOW = 1.0
 NEARLY = 0.8
-"""The measured rate is shown when it is below this fraction of the requested rate."""
+"""The fraction of the requested simulation speed below which the measured speed is displayed."""
 SWEEPS = 9000
-"""Garbage collections of young generations per full one: about five minutes of animation."""
+"""The number of young-generation garbage collections between two full collections.
+
+At one per timer tick, that is about five minutes of animation.
+"""
 
 
 def sweep() -> None:
@@ -41,7 +44,7 @@ class FrameRate:
     clock: Callable[[], float] = time.monotonic
     cost: Callable[[], float] = time.process_time
     every: int = 1
-    """Ticks from one frame to the next."""
+    """The current number of timer ticks from one frame to the next; 1 is the full frame rate."""
     busy: float = BUSY
     _ticks: int = 0
     _since: float = field(init=False)

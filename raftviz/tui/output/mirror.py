@@ -21,7 +21,10 @@ MAX_STYLES = 4096
 """The size at which the cache of canonical styles is cleared."""
 
 Look = tuple[str, str, int]
-"""Foreground and background as CSS colours, and flags: 1 is bold, 2 italic, 4 underlined."""
+"""A cell's style as it is sent to browsers: (foreground, background, flags).
+
+The colours are CSS colours. In the flags, 1 is bold, 2 italic and 4 underlined.
+"""
 
 
 class Part(NamedTuple):
@@ -35,7 +38,10 @@ class Part(NamedTuple):
 
 
 class Mirror:
-    """Encodes the screen as whole frames or as differences. ``ground`` is the style of a blank."""
+    """A copy of the screen, which is encoded as whole frames or differences for browsers.
+
+    ``ground`` is the style of an empty cell.
+    """
 
     def __init__(self, width: int, height: int, ground: Style) -> None:
         self._now = Canvas(width, height, ground)

@@ -1,1 +1,4 @@
-"""How are servers, links and messages drawn? Pure functions from a view to a canvas."""
+"""How are servers, links and messages drawn?
+
+This package contains the functions that draw a cluster's state on a character canvas.
+"""

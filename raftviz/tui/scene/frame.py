@@ -12,7 +12,10 @@ from raftviz.tui.state.messages import SLOW, MessageLooks
 
 @value
 class Frame:
-    """A view and its layout. ``now`` is the lab's monotonic time; ``virtual`` the cluster's."""
+    """The inputs for drawing the cluster once: its state and the positions of its servers.
+
+    ``now`` is the lab's monotonic time, and ``virtual`` is the cluster's simulated time.
+    """
 
     view: ClusterView
     traffic: MessageLooks
@@ -28,7 +31,7 @@ class Frame:
 
     @property
     def rate(self) -> float:
-        """How fast the cluster's time runs; 0 is frozen."""
+        """The speed of the simulation, in simulated seconds per real second; 0 while frozen."""
         return self.view.clock.rate
 
     @property

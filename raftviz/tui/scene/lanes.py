@@ -26,13 +26,16 @@ from raftviz.tui.draw.canvas import Canvas, clip, dots_at, width_of
 from raftviz.tui.draw.theme import Palette
 
 TIMES = 11
-"""The width of the time column."""
+"""The width, in cells, of the sequence diagram's column of timestamps."""
 NAME = 4
-"""The width of a server's name. If lanes are closer than this, only some are labelled."""
+"""The cells needed for a server's name above its lane (its vertical line in the diagram).
+
+If the lanes are closer together than this, only some are labelled.
+"""
 FALL = 10
-"""The most columns over which an arrow slopes."""
+"""The maximum width, in columns, of the sloping part of a message's arrow."""
 LONG_WAIT = 0.02
-"""Gaps longer than this many seconds are labelled."""
+"""The gap between rows, in simulated seconds, above which the diagram prints the gap's length."""
 
 LABELS = {
     MessageKind.REQUEST_VOTE: "vote?",
@@ -78,12 +81,12 @@ class Lanes:
     pitch: int
     """The number of rows from one instant in ``moments`` to the next."""
     bottom: int
-    """The row below the last one."""
+    """The canvas row just below the diagram. Nothing is drawn in or below it."""
     now: float
     selected: int
     bright: Container[int] | None = None
     events: dict[Cell, int] = field(default_factory=dict)
-    """Which event is drawn at a cell."""
+    """Maps a (column, row) cell to the sequence number of the event drawn there, for clicks."""
 
     @property
     def width(self) -> int:

@@ -19,13 +19,19 @@ from raftviz.tui.scene.groups import Groups, ring_order
 ARROWS = "→↘↓↙←↖↑↗"
 SPACING = 2
 CUT, RESET, STALLED, HELD, SHAPED = "✕↯‖≡~"
-"""The marks on a link: messages are lost, the connection is reset, messages wait until it heals,
-messages wait for ``release``, or the link's delay, loss or the like differs from most others."""
+"""The symbols drawn on a faulty link.
+
+In order, they mean that messages are lost, the connection is reset, messages wait until the link
+heals, messages wait for ``release``, and the link's delay or loss differs from that of most links.
+"""
 BLOCKED = {CUT, RESET, STALLED, HELD}
 STUMP = 0.16
 """The fraction of a blocked link that is drawn at each end."""
 MOST_SERVERS = 12
-"""With more servers the links would merge into a grey disc, so only faulty ones are drawn."""
+"""The largest cluster for which healthy links are drawn.
+
+With more servers the lines would merge into a grey disc, so only faulty links are drawn.
+"""
 
 
 def draw_links(

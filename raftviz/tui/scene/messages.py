@@ -17,7 +17,7 @@ from raftviz.tui.scene.links import STALLED, draw_line, middle
 from raftviz.tui.state.messages import Ended, Look, LookKind, progress
 
 TRAIL = 0.22
-"""A trail's length as a fraction of the path."""
+"""The length of the trail behind a moving message, as a fraction of the message's path."""
 FADES = 32
 """The number of steps in which a trail fades. Few distinct lines keep the line cache effective."""
 MAX_LABELS = 14
@@ -38,7 +38,7 @@ _QUIET = (LookKind.BEAT, LookKind.BEAT_ANSWER)
 _NO = (LookKind.REFUSE, LookKind.MISMATCH)
 
 Cell = tuple[int, int]
-"""(column, row)."""
+"""The position of a terminal cell: (column, row)."""
 Line = tuple[Point, Point, Style, int]
 """The arguments of ``draw_line``: start, end, style and spacing."""
 

@@ -1,1 +1,4 @@
-"""Which screens are there? The main one, and dialogs for help, messages and sharing."""
+"""Which screens are there?
+
+This package contains the main screen and the dialogs for help, messages and sharing.
+"""

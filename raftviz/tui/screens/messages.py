@@ -22,7 +22,7 @@ BUTTONS = (
     "[@click=screen.send('duplicate')]c copies[/] · [@click=screen.hold]h holds or releases[/] · "
     "[@click=screen.close]Esc[/]"
 )
-"""The clickable keys for the highlighted message."""
+"""The buttons below the list of messages, each of which acts on the highlighted message."""
 
 TITLE, NOTHING = "messages in flight", "no message is in flight"
 

@@ -19,9 +19,9 @@ if TYPE_CHECKING:
     from raftviz.share.server import ShareServer
 
 MARGIN = 2
-"""The QR code's quiet zone, in modules."""
+"""The width of the blank border around the QR code, in modules (the code's squares)."""
 INK = "#000000 on #ffffff"
-"""Independent of the theme: cameras expect a dark code on a light background."""
+"""The QR code's colours: black on white in every theme, because cameras expect dark on light."""
 
 
 class ShareScreen(ModalScreen[None]):

@@ -1,4 +1,4 @@
-"""The event feed and the caption: events as lines of text."""
+"""Turns events into lines of text for the event list ("feed") and the headline ("caption")."""
 
 from __future__ import annotations
 
@@ -46,20 +46,30 @@ from raftviz.model.view import ClockView, ClusterView
 
 MAX_LINES = 2000
 TOGETHER = 0.005
-"""Equal messages from one server within this many simulated seconds share one feed line."""
-READING, GLANCE = 2.5, 1.0
-"""Real seconds that a caption stays before a line of at most its importance replaces it.
+"""The window, in simulated seconds, within which a broadcast is merged into one line.
 
-``GLANCE`` applies if the new line has the weight ``Weight.TURN``, and ``READING`` otherwise.
+A broadcast is a set of equal messages from one server to different receivers.
+"""
+READING, GLANCE = 2.5, 1.0
+"""The real seconds for which the headline above the cluster stays, so that it can be read.
+
+``GLANCE`` applies if the next headline has the weight ``Weight.TURN``, and ``READING`` otherwise. A
+more important event replaces the headline at once.
 """
 LONG_AGO = 0.3
-"""Simulated seconds after which a newer line wins the caption over a more important one."""
+"""The age difference, in simulated seconds, beyond which recency decides the headline.
+
+An event that is this much newer is preferred even to a more important one.
+"""
 LOOK_BACK = 12
 """The number of recent lines searched for a broadcast into which a message can be merged."""
 
 
 class Tone(enum.Enum):
-    """A line's colour. The value is a glyph that conveys the same without colour."""
+    """The colour category of a line in the event list.
+
+    Its value is a glyph that conveys the same without colour.
+    """
 
     PLAIN = "·"
     LEADS = "★"
@@ -69,12 +79,15 @@ class Tone(enum.Enum):
     GIVEN = " "
     CHANGED = "~"
     QUOTED = ""
-    """Evidence for the verdict above it. The text includes its own timestamp."""
+    """The tone of a line that quotes an earlier event as evidence of a violation.
+
+    The line's text includes that event's own timestamp.
+    """
 
 
 @value
 class Round:
-    """Messages from one server that differ only in their receiver."""
+    """A broadcast: messages from one server that differ only in their receiver."""
 
     message: Message
     """The message to the first receiver."""
@@ -98,7 +111,10 @@ class Round:
 
 @value
 class FeedLine:
-    """An event as text. ``at`` is its simulated time, and ``term`` selects its colour."""
+    """One line of the event list on screen.
+
+    ``at`` is the event's simulated time, and ``term`` selects the line's colour.
+    """
 
     sequence: int
     """The line's number, in display order."""
@@ -109,7 +125,10 @@ class FeedLine:
     weight: Weight
     round: Round | None = None
     step: int = 0
-    """The number of commands executed before it. Lines with equal ``step`` share a cause."""
+    """The number of commands executed before this line's event.
+
+    While time is frozen, lines with the same number result from the same command.
+    """
     event: int = 0
     """The event's sequence number in the stream."""
 
@@ -131,7 +150,10 @@ class FeedLine:
 
 @dataclass(slots=True)
 class History:
-    """The feed's lines, in two lists: notable and all. Call ``flush`` after each batch."""
+    """The lines of the on-screen event list, kept twice: all lines, and only the notable ones.
+
+    Call ``flush`` after applying each batch of events.
+    """
 
     notable: deque[FeedLine] = field(default_factory=lambda: deque(maxlen=MAX_LINES))
     everything: deque[FeedLine] = field(default_factory=lambda: deque(maxlen=MAX_LINES))
@@ -141,7 +163,10 @@ class History:
     _start_sequence: int = 0
     """The sequence number of ``LabStarted``, shared by all events that restate earlier state."""
     _last_lines: dict[tuple[type, ServerId, ServerId], str] = field(default_factory=dict)
-    """The last line for each event type (sent or dropped), sender and receiver."""
+    """The text of the latest line about a message, by (event type, sender, receiver).
+
+    It is kept to recognize a message that is sent or dropped repeatedly.
+    """
 
     def apply(self, event: Event, view: ClusterView) -> str:
         """Add an event to the batch and return its text. Call this before ``view`` applies it."""

@@ -32,7 +32,7 @@ _LAYOUTS = (
 _US_KEYS = {
     character: latin for layout in _LAYOUTS for character, latin in zip(*layout, strict=True)
 }
-"""The character that the same key sends with a US layout."""
+"""Maps a character of another keyboard layout to the one that its key sends in the US layout."""
 _NAMES = {
     " ": "space",
     ",": "comma",
@@ -49,7 +49,7 @@ _NAMES = {
     "=": "equals_sign",
 }
 _CAPITALS = {name for key in (*KEYS, *LESSON_KEYS) for name in key.keys if name.isupper()}
-"""The upper-case letters that have a meaning of their own."""
+"""The upper-case letters that are shortcuts themselves, distinct from their lower-case forms."""
 
 
 def shortcut_of(event: Key) -> Key:

@@ -37,7 +37,7 @@ class Key:
 
 
 PROMPTING = ("lessons", "cut", "cut_one_way", "messages", "put", "get", "command")
-"""Keys without a ``command`` that lead to one after further input."""
+"""The names of the shortcuts that run a lab command only after asking for further input."""
 
 
 def offered(*, lesson: bool, watching: bool) -> tuple[Key, ...]:

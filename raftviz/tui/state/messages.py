@@ -47,10 +47,10 @@ BLINK, GLANCE, LOOK = 0.15, 0.35, 0.8
 The three values are for a heartbeat, a message in slow motion, and any other message.
 """
 SLOW = 0.2
-"""The highest rate of time at which the user can follow single messages."""
+"""The highest speed, in simulated seconds per real second, at which messages can be followed."""
 MAX_ENDED = 400
 FACE_LIMIT = 14
-"""The most characters of a command that are drawn on its message."""
+"""The most characters of a log entry's command that are drawn on the message that carries it."""
 
 
 class LookKind(enum.Enum):
@@ -162,7 +162,7 @@ class Ended:
 
 @dataclass(slots=True)
 class MessageLooks:
-    """How to draw the messages in flight, and those just delivered or dropped."""
+    """The appearance of each message in flight, and of those just delivered or dropped."""
 
     looks: dict[int, Look] = field(default_factory=dict)
     ended: list[Ended] = field(default_factory=list)

@@ -25,7 +25,7 @@ class Committed:
     """The terms of all entries known to be committed, stored as the first index of each term."""
 
     last: int = 0
-    """The index of the last of these entries."""
+    """The highest log index that is known to be committed; 0 if there is none."""
     _firsts: list[int] = field(default_factory=list)
     _terms: list[Term] = field(default_factory=list)
 

@@ -20,7 +20,7 @@ from raftviz.tui.state.messages import MessageLooks
 from raftviz.tui.state.moment import Committed, Moment
 
 LATE = 1.0
-"""The screen is lagging if it draws an event this many real seconds after it happened."""
+"""The delay, in real seconds, between an event and its display that counts as lagging."""
 
 
 @value
@@ -33,7 +33,10 @@ class CommandStatus:
 
 @value
 class PendingCut:
-    """A cut that waits for the user to pick the other end. One-way cuts what ``server`` sends."""
+    """A ``cut`` command that waits for the user to pick the other end of the link.
+
+    Unless ``both_ways`` is set, only the messages that ``server`` sends are cut.
+    """
 
     server: ServerId
     both_ways: bool
@@ -48,13 +51,13 @@ class ScreenState:
     """The state of the screen. ``now`` is the lab's monotonic time in the current frame."""
 
     live: Moment = field(default_factory=Moment)
-    """The present."""
+    """The cluster's current state and history, kept up to date even while the past is shown."""
     initial_settings: LabStarted | None = None
     """The settings of the lab's first cluster, before any ``begin`` or lesson replaced it."""
     recorded_bytes: int = 0
     """The size of the lab's recording when the screen last fetched past events from it."""
     past: Moment | None = None
-    """The past moment that is shown instead of the present."""
+    """The earlier cluster state that the user went back to; None while the present is shown."""
     palette: Palette = field(default_factory=lambda: Palette.of(DARK))
     now: float = 0.0
     chosen: ServerId | None = None
@@ -63,9 +66,9 @@ class ScreenState:
     last_command: CommandStatus | None = None
     typing: bool = False
     verbose: bool = False
-    """Whether routine messages are shown too."""
+    """Whether the panels also show routine messages, such as heartbeats."""
     search: str = ""
-    """Only events whose text contains all of these words are shown."""
+    """The user's search text. Only events whose description contains all its words are shown."""
     notice: str = ""
     """A status message from the screen itself. The next command clears it."""
     selection_hint: str = ""
@@ -83,7 +86,7 @@ class ScreenState:
     guests_command: bool = False
     """Whether guests may run commands."""
     votes: tuple[int, ...] = ()
-    """The guests' votes for each answer to the lesson's question."""
+    """For each answer to the lesson's question, the number of votes from watching browsers."""
     warning: str = ""
     """The lab's last warning."""
     ended: str | None = None

@@ -25,36 +25,43 @@ from raftviz.tui.state.screen import ScreenState
 
 NO_PAST = "nothing earlier is recorded"
 RUN_UP = 1000
-"""A past moment's feed is built from between one and two times this many preceding events."""
+"""The minimum number of preceding events that are replayed to display a past state.
+
+They fill the event list on screen. Up to twice as many are replayed, so that nearby seeks can start
+from the same cached state.
+"""
 _COMMANDS = CommandBegun, CommandGiven
 _STOPS = MarkKind.FAULT, MarkKind.LEADER, MarkKind.VIOLATION
 
 
 class _Chapter:
-    """A chapter fetched from the recording: the cluster's full state as events, then later events.
+    """A self-contained segment of the recording: the cluster's full state, then later events.
 
-    The events of that initial state (the "snapshot") all share one sequence number. A large state
-    takes thousands of them.
+    The initial state (the "snapshot") is itself encoded as events, which all share one sequence
+    number. A large state takes thousands of them.
     """
 
     def __init__(self, events: tuple[Event, ...]) -> None:
         self.events = events
         self._snapshot: list[Event] = []
-        """The cluster's state, as events, from which the last seek started; cached for reuse."""
+        """The cluster state from which the last seek started to replay, encoded as events.
+
+        It is cached because a seek to a nearby event starts from the same state.
+        """
 
     @cached_property
     def stops(self) -> list[int]:
-        """The sequence numbers at which stepping stops."""
+        """The sequence numbers of the notable events that stepping through the past visits."""
         return _stops(self.events)
 
     @property
     def first(self) -> int:
-        """The sequence number of the chapter's opening snapshot."""
+        """The sequence number at which this segment of the recording starts."""
         return self.events[0].sequence
 
     @property
     def is_continuation(self) -> bool:
-        """Whether the chapter's cluster started in an earlier chapter."""
+        """Whether this segment of the recording continues a cluster that started before it."""
         return self._index_after(self.first) > 1
 
     def joined_to(self, earlier: _Chapter) -> _Chapter:
@@ -91,11 +98,17 @@ class TimeTravel:
         self._state = state
         self._past: _Chapter | None = None
         self._lab_marks: tuple[Mark, ...] = ()
-        """The lab's own marks, which also cover clusters in which nothing happened."""
+        """The timeline marks (notable events) as last fetched from the lab.
+
+        Unlike ``marks``, they also cover clusters in which nothing happened.
+        """
         self._last_sequence = 0
         """The sequence number of the last event received."""
         self.has_missed = False
-        """Whether a snapshot arrived in place of events, so that ``catch_up`` is needed."""
+        """Whether the lab skipped events and sent the cluster's full state instead.
+
+        If so, ``catch_up`` must fetch the missed history.
+        """
 
     @property
     def in_past(self) -> bool:

@@ -1,1 +1,4 @@
-"""How are lessons and walkthroughs shown?"""
+"""How are lessons and walkthroughs shown?
+
+This package contains the panels and dialogs for lessons and for scripts played line by line.
+"""

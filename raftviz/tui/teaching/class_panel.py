@@ -11,13 +11,13 @@ from raftviz.tui.teaching.lesson import ROOMY, LessonPanel
 
 
 class Slide(enum.Enum):
-    """The slides of one step, in order."""
+    """The slides in which one lesson step is presented to a class, in order."""
 
     TEXT = enum.auto()
     QUESTION = enum.auto()
     CHOICES = enum.auto()
     VOTES = enum.auto()
-    """Skipped if there are no votes."""
+    """The slide that shows how the class voted. It is skipped if there are no votes."""
     VERDICT = enum.auto()
     TASK = enum.auto()
 

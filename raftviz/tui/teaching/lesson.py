@@ -26,9 +26,9 @@ from raftviz.tui.teaching.question import LessonBody, Prompt, Quiz
 from raftviz.tui.teaching.steps import StepsScreen
 
 MAX_TITLE, MAX_NOTES = 100, 1200
-"""The most characters of a title and of the notes in a ``teach`` command."""
+"""The most characters of a title, and of the teacher's notes, that are sent to other viewers."""
 ROOMY = 16
-"""The minimum height at which the panel leaves blank rows."""
+"""The minimum height, in rows, at which the lesson panel leaves a blank row above its text."""
 
 
 class LessonPanel(Vertical):
@@ -36,19 +36,19 @@ class LessonPanel(Vertical):
 
     BORDER_TITLE = "lesson"
     MOVES = True
-    """Redraw as time passes, because a step's setup can finish without an event."""
+    """The panel is redrawn as time passes, because a step's setup can finish without an event."""
     opens_at = 0
     """The step to open at, counted from 1. With 0, the saved progress decides."""
 
     class Failed(Message):
-        """A step's scene could not be set, and why."""
+        """A Textual message that reports why the cluster could not be set up for a lesson step."""
 
         def __init__(self, text: str) -> None:
             super().__init__()
             self.text = text
 
     class Followed(Message):
-        """The reader asked for the next lesson."""
+        """A Textual message that reports that the reader asked for the next lesson."""
 
         def __init__(self, name: str) -> None:
             super().__init__()
@@ -66,19 +66,19 @@ class LessonPanel(Vertical):
         self._hint: str | None = None
         """The hint that is shown."""
         self._error = ""
-        """Why the scene could not be set."""
+        """Why the cluster could not be set up for the current step; empty if there was no error."""
         self._next: Outline | None = None
-        """The lesson that comes after this one, once this is finished."""
+        """The lesson to offer next, which is set once the reader finishes the current lesson."""
         self._finished = False
         """Whether the reader has advanced past the last step."""
         self._shown: object = None
-        """The ``_content_key`` for which the widgets were last updated."""
+        """The value of ``_content_key`` at the last update, kept to detect changes."""
         self._loaded_step: Step | None = None
-        """The step whose text is loaded."""
+        """The lesson step whose text the panel currently holds; None before the first."""
         self._explained = False
         """Whether the panel has scrolled to this step's explanation."""
         self._verdict_shown = False
-        """Whether the panel has shown the verdict on this step's answer."""
+        """Whether the panel has already marked the reader's answer as right or wrong."""
         self._head = LessonHead(state, id="lesson-head")
         self._narrative, self._explanation = Markdown(open_links=False), Markdown(open_links=False)
         self._answered = Quiz()

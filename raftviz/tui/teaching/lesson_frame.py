@@ -20,9 +20,9 @@ class LessonHead(Panel):
 
     run: LessonRun | None = None
     quiet = False
-    """Whether to hide the goal's state, as class mode does before the task's slide."""
+    """Whether to hide the status of the step's goal, because the class has not seen the task."""
     failed = False
-    """Whether the step's scene could not be set."""
+    """Whether setting up the cluster for the current lesson step failed."""
 
     def clicked(self, at: Offset) -> None:
         """Restart a failed step."""

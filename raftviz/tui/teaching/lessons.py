@@ -17,7 +17,10 @@ from raftviz.lesson.progress import ProgressStore
 
 
 class LessonsScreen(ModalScreen[str | None]):
-    """Returns the chosen lesson's name, ``off`` to close the open lesson, or None."""
+    """The dialog for choosing a lesson.
+
+    Its result is the lesson's name, ``off`` to close the open lesson, or None if cancelled.
+    """
 
     AUTO_FOCUS = "OptionList"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,q,L", "dismiss", "close")]

@@ -15,7 +15,10 @@ from raftviz.lesson import LessonRun
 
 
 class StepsScreen(ModalScreen[int | None]):
-    """Returns the index of the chosen step, or None."""
+    """The dialog for choosing a lesson step.
+
+    Its result is the step's index, or None if cancelled.
+    """
 
     AUTO_FOCUS = "OptionList"
     BINDINGS: ClassVar[list[BindingType]] = [

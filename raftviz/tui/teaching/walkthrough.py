@@ -30,12 +30,12 @@ class WalkthroughPanel(Panel):
 
     BORDER_TITLE = "walkthrough"
     MOVES = True
-    """Redraw as time passes, because a script line can finish without an event."""
+    """The panel is redrawn as time passes, because a script line can finish without an event."""
 
     poll = None
-    """A walkthrough has no questions."""
+    """Always None, because a walkthrough has no question for the audience to vote on."""
     opens_at = 0
-    """The number of lines to play immediately at the start."""
+    """The number of script lines that are played at once when the walkthrough opens."""
 
     def __init__(self, state: ScreenState, walkthrough: Walkthrough, *, id: str) -> None:
         super().__init__(state, id=id)

@@ -1,1 +1,5 @@
-"""Which panels are there? One per module."""
+"""Which panels are there?
+
+This package contains the panels of the main screen, such as the cluster, the logs and the event
+list, and their base class.
+"""

@@ -10,11 +10,14 @@ from raftviz.tui.widgets.feed import mark_style
 from raftviz.tui.widgets.panel import Panel
 
 PAST_KEYS = " , . move · f fork here · Esc "
-"""The keys for the past, shown here when the cluster panel has no title."""
+"""The hint on the keys for navigating the past, shown if the cluster panel has no title for it."""
 
 
 class CaptionLine(Panel):
-    """Shows ``state.caption``, which changes slowly enough to be read from across a room."""
+    """The row above the cluster that shows the most important recent event as a headline.
+
+    It changes slowly enough to be read from across a room.
+    """
 
     FADES = True
     MOVES = True

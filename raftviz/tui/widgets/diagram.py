@@ -28,18 +28,28 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 CLOSE, FAR = 2, 3
-"""Rows per instant: on a panel of fewer than ``HIGH`` rows, and on a taller one."""
+"""The rows between two consecutive timestamps in the sequence diagram.
+
+``CLOSE`` applies to a panel of fewer than ``HIGH`` rows, and ``FAR`` to a taller one.
+"""
 HIGH = 24
 NEAR = 100
-"""The number of messages considered on each side of the selected event."""
+"""The most messages before the selected event, and the most after it, that the diagram lays out."""
 MAX_DETAILS, RESERVED_EFFECTS = 14, 3
-"""The most lines that describe the selected event, and those reserved for events it caused."""
+"""The limits on the text that describes the selected event, in lines.
+
+``MAX_DETAILS`` is the total, of which ``RESERVED_EFFECTS`` are reserved for the events that it
+caused.
+"""
 TEXT = 12
-"""The column at which the details' text starts."""
+"""The column at which the description of the selected event starts."""
 
 
 class Diagram(Panel):
-    """Follows the newest messages until an event is selected."""
+    """The panel that shows messages as a sequence diagram.
+
+    It scrolls with the newest messages until the user selects an event.
+    """
 
     BORDER_TITLE = "over time · ↑ ↓ message · ← cause · → effect · Esc"
     MOVES = True
@@ -49,7 +59,7 @@ class Diagram(Panel):
         self._selected = 0
         """The sequence number of the selected event, or 0."""
         self._event_at: dict[tuple[int, int], int] = {}
-        """Which event is drawn at a cell."""
+        """Maps a (column, row) cell to the sequence number of the event drawn there, for clicks."""
         self._cache_key: object = None
         self._found: list[Transmission] = []
         """The visible messages, cached for the events and filters in ``_cache_key``."""

@@ -22,7 +22,7 @@ TEXT = 13
 
 
 class Feed(Panel):
-    """Shows the feed's lines, and follows the newest until the user scrolls back."""
+    """The panel that lists events as text. It follows the newest until the user scrolls back."""
 
     BORDER_TITLE = "what happened"
 
@@ -31,7 +31,7 @@ class Feed(Panel):
         self._pinned: int | None = None
         """The sequence number of the bottom line while the feed is scrolled back."""
         self._row_lines: list[FeedLine] = []
-        """The line of each row."""
+        """The event line that is drawn in each row of the panel, kept to resolve clicks."""
 
     def scroll(self, lines: int) -> None:
         """Move back (positive) or towards the newest line, which is then followed."""

@@ -31,17 +31,21 @@ from raftviz.tui.widgets.panel import Panel
 NAME, NUMBERS, FEW_NUMBERS = 6, 17, 11
 SPACIOUS = 60
 WIDEST, NARROWEST, TERM_ONLY = 10, 7, 4
-"""Column widths: the maximum, the minimum that shows a command, and one for the term alone."""
+"""The widths, in cells, at which a log entry can be drawn.
+
+They are the maximum, the minimum that still shows the command, and the width that shows only the
+term.
+"""
 FEW = 6
-"""If fewer wide columns than this fit, narrow ones are used."""
+"""The fewest log entries that must fit at full width. If fewer fit, entries are drawn narrow."""
 COMMIT, APPLIED, MATCH, NEXT = "◆", "◇", "▲", "▷"
 COMPACTED = "·"
 OPEN = "▒"
-"""The edge of an uncommitted entry."""
+"""The hatched character that is drawn at the edge of an uncommitted log entry."""
 
 
 class Columns(NamedTuple):
-    """The visible entries: ``shown`` indexes, starting at ``first``."""
+    """The layout of the logs panel: ``shown`` columns, one per log index from ``first`` on."""
 
     first: int
     shown: int

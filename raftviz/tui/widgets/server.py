@@ -22,7 +22,7 @@ from raftviz.tui.widgets.panel import Panel, draw_note
 LABEL = 13
 BAR = 16
 TIMER = 30
-"""The width of the text beside the timer's bar."""
+"""The cells reserved for the text beside the bar that shows the server's timer."""
 MAX_PAIR = 24
 
 Span = tuple[str, Style]
@@ -32,7 +32,7 @@ Row = list[tuple[int, str, Style]]
 
 
 class ServerPanel(Panel):
-    """Everything that is known of one server."""
+    """The panel that shows the selected server's Raft state, timer and faults."""
 
     BORDER_TITLE = "selected server"
     FADES = True

@@ -22,12 +22,12 @@ SIGNS = {
 
 
 class Timeline(Panel):
-    """Shows the current position in the run. A click seeks."""
+    """The one-row panel that shows the current position in the run. A click jumps to that time."""
 
     ALLOW_SELECT = False
 
     class Chosen(Message):
-        """A moment was clicked."""
+        """A Textual message that reports which point on the timeline the user clicked."""
 
         def __init__(self, event: int) -> None:
             super().__init__()

@@ -8,7 +8,7 @@ from raftviz.tui.widgets.panel import Panel
 
 
 class TooSmall(Panel):
-    """Shows the required and the actual size. The lab keeps running."""
+    """The notice on a terminal that is too small. It shows the required and the actual size."""
 
     ALLOW_SELECT = False
 

@@ -25,7 +25,11 @@ Row = tuple[tuple[str, Style], ...]
 
 
 class WhyPanel(Panel):
-    """Shows the latest decision of the chosen server, or of any, until the user scrolls back."""
+    """The panel that explains how a server applied a Raft rule.
+
+    It shows the latest decision of the chosen server (of any, if none is chosen) until the user
+    scrolls back.
+    """
 
     BORDER_TITLE = "why · ↑ ↓ other decisions"
 
