@@ -1,5 +1,5 @@
-"""How does a viewer talk to a lab?
+"""How does a viewer (a client such as the explorer or ``raftviz do``) talk to a lab?
 
-A viewer is any client of a lab: the explorer, the script runner, ``raftviz do``. Start with the
-``Lab`` protocol in ``lab``.
+This package contains the ``Lab`` protocol, a socket client that implements it, and the lab's
+options.
 """

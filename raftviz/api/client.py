@@ -45,7 +45,7 @@ MAX_UNREAD_EVENTS = 100_000
 """The client stops reading from the socket when its caller leaves this many events unread."""
 START_SECONDS = 90.0
 STOP_SECONDS = 4.0
-"""Real seconds to wait for a lab to exit."""
+"""The real seconds that the client waits for a lab process to exit."""
 
 
 @dataclass(slots=True)
@@ -96,7 +96,7 @@ class _LabProcess:
 
 @dataclass(slots=True, eq=False)
 class _Connection(asyncio.Protocol):
-    """The viewer's end of the socket. It queues events and matches answers to requests."""
+    """The client's end of the lab's socket. It queues events and matches answers to requests."""
 
     events: list[Event] = field(default_factory=list)
     arrived: asyncio.Event = field(default_factory=asyncio.Event)
@@ -104,7 +104,8 @@ class _Connection(asyncio.Protocol):
     """The requests in flight, by id. A future resolves to None if the lab ends first."""
     sequence: int = 0
     clock: MachineClock = MachineClock(0.0, 0.0, 1.0)
-    """The clock of the events' ``monotonic_time``."""
+    """The mapping from real time to the lab's simulated time, which is the time base of
+    ``Event.monotonic_time``."""
     forking: float = NOT_FORKING
     ended: bool = False
     transport: asyncio.Transport | None = None
@@ -178,7 +179,7 @@ class LabClient:
         watching: bool = False,
     ) -> None:
         self.socket = socket
-        """The path at which other viewers can attach."""
+        """The path of the lab's Unix socket, to which other clients can also connect."""
         self.watching = watching
         self._connection = connection
         self._process = process

@@ -2,8 +2,8 @@
 
 PASSED = 0
 FAILED = 1
-"""An expectation did not hold, a command was refused, or two runs differ."""
+"""The exit status when an expectation did not hold, a command was refused, or two runs differ."""
 UNUSABLE = 2
-"""The arguments or a file cannot be used, so nothing ran."""
+"""The exit status when the arguments or a file cannot be used, so that nothing ran."""
 ENDED_BY_SIGNAL = 128
-"""Plus the number of the signal that ended the program, as in a shell."""
+"""The base of the exit status after a signal. As in a shell, the signal's number is added to it."""

@@ -95,7 +95,7 @@ program_option = partial(
     callback=_read_programs,
     metavar="SERVER=COMMAND",
 )
-"""Creates the option ``--program``. The caller supplies ``help``."""
+"""A factory for the click option ``--program``. The caller supplies the ``help`` text."""
 
 _EFFECTS = {
     "--record": click.option(
@@ -131,11 +131,14 @@ def lab_options(command: _Command) -> _Command:
 
 
 class SettingsError(Exception):
-    """The options in a script or a link are invalid. The message says why."""
+    """The error raised for invalid lab options in a script or a URL. The message says why."""
 
 
 class EffectError(SettingsError):
-    """A script or a link has an option that only the command line accepts."""
+    """The error raised when a script or a URL has an option that starts a program or writes a file.
+
+    Only the user's own command line accepts such options.
+    """
 
     def __init__(self, flag: str) -> None:
         effect = "chooses a path to write" if flag == "--record" else "starts other programs"

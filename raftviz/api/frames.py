@@ -21,19 +21,21 @@ from raftviz.model.events import Event
 from raftviz.model.explain.timeline import Mark
 
 MAX_LAG = 0.1
-"""The real seconds that a lab may fall behind schedule and still catch up. Beyond this, it
-restarts its schedule from the current time."""
+"""The real seconds by which a lab's simulated time may fall behind the wall clock and still be made
+up. If the lab is later than this, it paces itself from the current time instead."""
 FRAME_SECONDS = 0.030
-"""Real seconds between clock updates to viewers while time runs as fast as possible."""
+"""The real seconds between the clock updates that a lab sends to its clients at full speed."""
 MAX_CHAPTER = 256 * 1024 * 1024
-"""The largest uncompressed size of a chapter, in bytes."""
+"""The largest uncompressed size, in bytes, of a chapter (a self-contained segment of a
+recording)."""
 
 
 @value
 class Attach:
-    """A viewer's first frame. The lab exits when its last ``owner`` disconnects.
+    """The first frame that a client sends to a lab, which states the client's role.
 
-    The lab refuses the commands of a viewer that is ``watching``.
+    The lab exits when the last client that set ``owner`` disconnects. It refuses the commands of a
+    client that set ``watching``.
     """
 
     owner: bool
@@ -42,7 +44,7 @@ class Attach:
 
 @value
 class CommandRequest:
-    """A command as text. The answer has the same ``id``."""
+    """A client's request to execute a command. The lab's ``CommandAnswer`` has the same ``id``."""
 
     id: int
     text: str
@@ -59,17 +61,17 @@ class CommandAnswer:
 
 @dataclass(frozen=True, slots=True)
 class MachineClock:
-    """Maps real time to the time of the lab's event loop, until the next such frame.
+    """A mapping from real time to a lab's simulated time, valid until the lab sends a new one.
 
-    If ``speed`` is infinite, the lab sends a new clock every ``FRAME_SECONDS``.
+    If ``speed`` is infinite, the lab sends a new mapping every ``FRAME_SECONDS``.
     """
 
     machine: float
-    """The time of the lab's event loop when this clock was set, in seconds."""
+    """The lab's simulated time, in seconds, at the moment when this mapping was made."""
     monotonic: float
-    """``time.monotonic()`` when this clock was set."""
+    """The value of ``time.monotonic()``, in seconds, at the moment when this mapping was made."""
     speed: Unbounded
-    """Seconds of loop time per real second."""
+    """The simulated seconds that pass per real second. Infinity means as fast as possible."""
 
     def now(self) -> float:
         """Return the time that the loop has now if it is on schedule."""
@@ -92,7 +94,11 @@ class MachineClock:
 
 @value
 class Recall:
-    """A request for the recording's chapter that contains the event with the number ``event``."""
+    """A client's request for past events.
+
+    The lab answers with the chapter (a self-contained segment of its recording) that contains the
+    event with the sequence number ``event``.
+    """
 
     id: int
     event: int
@@ -100,38 +106,45 @@ class Recall:
 
 @value
 class LogPart:
-    """A range of log entries that ``servers`` have in common at the start of a chapter."""
+    """A range of Raft log entries that is identical on all of ``servers``, and so is stored once.
+
+    It belongs to the cluster state at the start of a chapter (a self-contained segment of a
+    recording).
+    """
 
     servers: tuple[ServerId, ...]
     packed: bytes
-    """One frame with an ``EntriesAppended`` event, compressed with zlib."""
+    """The log entries, encoded as one frame with an ``EntriesAppended`` event and
+    zlib-compressed."""
     same_as: int = 0
-    """If not 0, ``packed`` is omitted: it equals that of the previous chapter's part with this
-    number (from 1). Only files use this."""
+    """A reference that avoids storing the same log entries twice in a recording file. If it is not
+    0, ``packed`` is empty, and this is the position (from 1) of the ``LogPart`` that has the
+    entries in the previous chapter (segment) of the file."""
 
 
 @value
 class Recalled:
-    """The answer to the Recall with the same ``id``."""
+    """The lab's answer to the ``Recall`` with the same ``id``: one segment of its recording."""
 
     id: int
     oldest: int
     """The sequence number of the oldest event that the lab still has."""
     chapter: bytes
-    """Event frames, compressed with zlib: first the full state, then the events after it."""
+    """The requested segment of the recording, as event frames compressed with zlib. The first
+    events describe the cluster's full state at the segment's start; the rest happened after it."""
     marks: tuple[Mark, ...] = ()
     size: int = 0
     logs: tuple[LogPart, ...] = ()
-    """The long server logs of the chapter's initial state, lowest indexes first. The events in
-    ``chapter`` omit them."""
+    """The servers' long Raft logs at the start of the requested segment of the recording, lowest
+    indexes first. They are stored here instead of in the events in ``chapter``."""
 
 
 @value
 class Forking:
-    """The progress of a fork."""
+    """A frame that tells clients how far the lab has replayed the run for a ``fork`` command."""
 
     share: float
-    """From 0 to 1, or ``NOT_FORKING`` if no fork is in progress."""
+    """The completed fraction of the fork, from 0 to 1; ``NOT_FORKING`` if none is in progress."""
 
 
 ViewerFrame = (

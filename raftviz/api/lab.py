@@ -13,7 +13,7 @@ NOT_STARTED = "the lab did not start: "
 
 
 class LabError(Exception):
-    """The lab could not be started or reached. The message is written for the user."""
+    """The error raised when a lab cannot be started or reached. Its message is for the user."""
 
 
 @value
@@ -30,12 +30,13 @@ class Answer:
 
 @value
 class Past:
-    """One chapter of a lab's recording, and facts about the whole recording."""
+    """One chapter (self-contained segment) of a lab's recording, with facts about the whole."""
 
     oldest: int
     """The sequence number of the oldest event that the lab still has."""
     events: tuple[Event, ...]
-    """The events that describe the state at the chapter's start, then the chapter's own."""
+    """The events of this segment of the recording. The first ones describe the cluster's full state
+    at the segment's start; the rest happened after it."""
     marks: tuple[Mark, ...] = ()
     """The notable events of the whole recording, for the timeline, oldest first."""
     size: int = 0
@@ -43,7 +44,7 @@ class Past:
 
 
 class Lab(Protocol):
-    """A lab as its viewers see it."""
+    """The interface through which a client, such as the explorer, commands and observes a lab."""
 
     @property
     def name(self) -> str:
@@ -82,4 +83,4 @@ class Lab(Protocol):
 
 
 class RecordingError(Exception):
-    """A recording cannot be read or used. The message is written for the user."""
+    """The error raised when a recording cannot be read or used. Its message is for the user."""

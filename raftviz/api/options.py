@@ -23,7 +23,8 @@ from raftviz.model.simulation import SIMULATION_VERSION, UNSTATED_VERSION
 MAX_SERVERS = 25
 MAX_SERVERS_IN_PROCESS = settings.MAX_SERVERS
 SLOW_MOTION = 1 / 10
-"""The default rate on a screen: in real time an election is over before it can be seen."""
+"""The default speed in the explorer, in simulated seconds per real second. At real-time speed an
+election would be over before the user could see it."""
 MIN_HEARTBEAT = 0.001
 
 
@@ -33,7 +34,7 @@ def max_servers(*, in_process: bool) -> int:
 
 _PATHS = ("directory", "record")
 _EFFECTS = (*_PATHS, "programs")
-"""The options that write to a path or start a program."""
+"""The names of the ``LabOptions`` fields that make a lab write to a path or start a program."""
 
 
 @value
@@ -51,29 +52,33 @@ class LabOptions:
     election_timeout: tuple[float, float] = (0.150, 0.300)
     heartbeat: float = 0.050
     seed: int | None = None
-    """If None, ``with_seed`` draws one at random."""
+    """The seed of all randomness in the run. If it is None, ``with_seed`` draws one at random."""
     directory: Trusted[Path] | None = None
-    """Where the servers keep their data."""
+    """The directory in which the servers keep their data. If it is None, the data is temporary."""
     pre_vote: bool = False
-    """Servers check that they could win an election before they start one (thesis §9.6)."""
+    """Whether servers check that they could win an election before starting one (thesis §9.6)."""
     check_quorum: bool = False
-    """A leader without a majority steps down, and followers of a live leader refuse to vote."""
+    """Whether CheckQuorum is on: a leader that cannot reach a majority steps down, and followers of
+    a live leader refuse to vote."""
     one_entry: bool = False
-    """An AppendEntries carries at most one entry, as in the paper's figures."""
+    """Whether each AppendEntries carries at most one entry, as in the paper's figures."""
     in_process: bool = False
-    """All servers run in the lab's process, on simulated hosts."""
+    """Whether all servers run inside the lab's process, instead of in a process each."""
     record: Trusted[Path] | None = None
     """The file to record the run in. If None, only recent events are kept, in memory."""
     snapshot_entries: int = 10_000
-    """A server takes a snapshot after this many entries. 0 disables snapshots."""
+    """The number of log entries after which a server takes a snapshot. 0 disables snapshots."""
     programs: Trusted[tuple[Program, ...]] | None = None
-    """Programs that run as servers instead of ``raft serve`` (``schemas/README.md``)."""
+    """The user's own server programs, which run instead of ``raft serve``. They must implement the
+    protocol in ``schemas/README.md``."""
     broken: tuple[str, ...] = ()
-    """The rules of Raft that all servers break from the start."""
+    """The names of the Raft rules that all servers violate on purpose from the start."""
     real_time: bool = False
-    """The ``programs`` cannot run in lockstep, so the whole lab uses the wall clock."""
+    """Whether the lab runs on the wall clock instead of in simulated time. This is for server
+    ``programs`` that cannot take their time and network from the lab."""
     simulation: int = SIMULATION_VERSION
-    """The simulation version for which the seed was chosen."""
+    """The version of the simulator's behaviour for which ``seed`` was chosen. The same seed may
+    give a different run in another version."""
 
     def __post_init__(self) -> None:
         for name in _EFFECTS:

@@ -27,11 +27,12 @@ class Child(Protocol):
 
 
 _WHEN = re.compile(rb"^\S+ \S+ (ERROR|CRITICAL) ")
-"""The timestamp and level that the logger puts before an error."""
+"""A pattern for the timestamp and level at the start of a logged error. They are removed before the
+error is shown to the user."""
 
 
 class StderrTail:
-    """The end of what a process writes to its standard error.
+    """A buffer for the last bytes that a child process wrote to its standard error.
 
     It is kept in memory only, because the process's last message may be that the disk is full.
     """

@@ -17,6 +17,9 @@ T_co = TypeVar("T_co", covariant=True)
 
 @dataclass(frozen=True)
 class Trusted(Generic[T_co]):
-    """A value that the user typed on their own command line."""
+    """A wrapper that marks a value as typed by the user, rather than read from a file or a link.
+
+    Only such a value may start a program, choose a path to write, or open a port.
+    """
 
     value: T_co

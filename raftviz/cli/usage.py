@@ -16,7 +16,8 @@ from raftviz.commands.settings import whole_number
 from raftviz.commands.syntax.reader import MAX_ECHO
 
 POSITIVE = ValueType(replace(whole_number(1, sys.maxsize), expected="a positive whole number"))
-"""Like ``click.IntRange(1)``, but without its "x>=1" in the help."""
+"""The click type of a positive integer. Unlike ``click.IntRange(1)``, it adds no "x>=1" to the help
+text."""
 
 _MAX_TERM_WIDTH = 22
 """In ``--help``, an option wider than this many columns has its description on the next line."""

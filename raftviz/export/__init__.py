@@ -1,1 +1,4 @@
-"""How is a recording exported to other formats, or compared with another?"""
+"""How is a recording exported to other formats, or compared with another?
+
+This package contains a module for each export format, and the comparison of two runs.
+"""

@@ -24,35 +24,39 @@ TOLERANCE = 5e-9
 _ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured | ev.Verdict) | (
     ev.CommandBegun | ev.CommandGiven | ev.StepTaught | ev.RuleBroken | RuleApplied
 )
-"""Events that describe or explain a run, but are not actions of the cluster."""
+"""The event types that a comparison skips, because they describe or explain a run and are not
+actions of the cluster."""
 _WORDING = {ev.ServerExited: "how", ev.OperationReturned: "detail", MessageIgnored: "reason"}
-"""The field of an event that holds prose."""
+"""For each event type that has one, the name of its free-text field. A comparison ignores these
+fields."""
 _NOT_CHOSEN = {"cluster", "rate", "in_process", "version", "simulation", *HOST_FIELDS}
-"""The fields of ``LabStarted`` that do not affect the run."""
+"""The fields of ``LabStarted`` that do not affect a run, and so are not compared."""
 
 
 class ComparedRun:
-    """One side of a comparison: a cursor over its events, and a summary of those consumed."""
+    """One of two runs being compared: a cursor over its events, and a summary of those passed."""
 
     def __init__(self, name: str, events: Iterable[ev.Event]) -> None:
         self.name = name
         self.summary = RunSummary()
         self.commands: list[str] = []
         self.began: ev.LabStarted | None = None
-        """The run's settings."""
+        """The event that started the run, which holds its settings; None until it has been read."""
         self.event: ev.Event | None = None
-        """The current event. It is not in the summary yet."""
+        """The event at the cursor, which is being compared. ``summary`` does not include it yet."""
         events = iter(events)
         opening = list(islice(events, 2))
         self.skip_until = max((event.sequence for event in opening[:1]), default=0)
         """Events up to this sequence number describe the initial state and are not compared."""
         self.starts_late = len({event.sequence for event in opening}) < len(opening)
-        """Whether the events start with a description of the state instead of the run's start."""
+        """Whether the run's beginning is missing, so that its events open with a description of the
+        cluster's state at a later moment."""
         starts = (event.what for event in opening if isinstance(event.what, ev.LabStarted))
         self.release = next((start.version for start in starts), "")
         """The version of raftviz that recorded the run."""
         self.trace_only = False
-        """Whether only the events of the trace are compared."""
+        """Whether only changes of roles, terms and logs are compared, instead of all events. This
+        is the case when different releases recorded the two runs."""
         self._events = chain(opening, events)
 
     def next(self) -> ev.Event | None:

@@ -14,11 +14,13 @@ from raftviz.model.text.json_reader import event_of
 from raftviz.model.validation import EventValidator
 
 MAX_FILE = 1024 * 1024 * 1024
-"""The most bytes in a file: about five million events. It is read one line at a time."""
+"""The largest size of a file of JSON events, in bytes: about five million events."""
 MAX_LINE = 64 * 1024 * 1024
-"""The most characters in a line. One event can hold a whole log or a snapshot."""
+"""The most characters in one line of a file of JSON events. The limit is high because one event can
+hold a whole log or a snapshot."""
 MAX_CONTAINERS = 1_000_000
-"""The most JSON objects and arrays in a line. Each takes far more memory than its text."""
+"""The most JSON objects and arrays in one line of input. They are limited because each takes far
+more memory when parsed than as text."""
 MAX_LINES = 20_000_000
 _SNIFFED = 4096
 

@@ -18,7 +18,7 @@ from raftviz.model.text.events import describe, message_name
 from raftviz.model.view import ClusterView, ServerView
 
 ROLES, MESSAGES = 1, 2
-"""The Perfetto thread ids of each server's two tracks."""
+"""The Perfetto thread ids of each server's two tracks: one for its roles, one for its messages."""
 MESSAGE_SLICE = 1.0
 """The length in microseconds of the slice for a send or a delivery. A flow arrow must start and end
 at a slice, and slices must not overlap."""
@@ -40,9 +40,10 @@ class _Trace:
     def __init__(self) -> None:
         self._view = ClusterView()
         self._roles: dict[ServerId, tuple[str, float]] = {}
-        """The label of each server's open role slice, and its start time."""
+        """For each server, the label and start time of the Perfetto slice for its current role."""
         self._free: dict[ServerId, float] = {}
-        """The earliest start of each server's next message slice."""
+        """For each server, the earliest time at which its next message slice may start without
+        overlapping the previous one."""
 
     def records(self, events: Iterable[ev.Event]) -> Iterator[Record]:
         for event in events:

@@ -25,7 +25,8 @@ from raftviz.recording.legacy_commands import with_current_commands
 from raftviz.script.parser import MAX_BYTES
 
 NANOSECOND = 9
-"""Times are rounded to this many decimals: timers that are closer together fire together."""
+"""The number of decimal places to which times in seconds are rounded in the script. Timers less
+than a nanosecond apart fire together, so more digits would not matter."""
 
 
 def scenario(events: Iterable[ev.Event]) -> Iterator[str]:
@@ -73,16 +74,20 @@ def _opening(began: ev.LabStarted) -> Iterator[str]:
 
 
 class _Steps:
-    """Collects the commands and their times. Commands run in frozen time need no ``wait``."""
+    """A builder that collects a run's commands and their times, and yields them as script lines.
+
+    A command that ran while time was frozen needs no ``wait`` line before it.
+    """
 
     def __init__(self) -> None:
         self._steps: list[tuple[int, float, str]] = []
         """The number, start time (0 if time was frozen) and text of each command."""
         self._in_flight: set[int] = set()
-        """The numbers of unfinished time commands. Any clock change is attributed to them."""
+        """The numbers of the unfinished commands that control time, such as ``step``. While there
+        is one, a freeze or thaw is taken to be its effect and gets no script line of its own."""
         self._long: dict[int, str] = {}
-        """For each unfinished command that advances time by several steps, by number: the line
-        that replaces it if the recording ends first."""
+        """The fallback script line for each unfinished multi-step command such as ``advance``, by
+        command number. If the recording ends before the command does, that line replaces it."""
         self._runs = True
 
     def command(self, number: int, text: str, now: float) -> None:

@@ -29,7 +29,7 @@ def shiviz_log(events: Iterable[ev.Event]) -> Iterator[str]:
     view = ClusterView()
     clocks: dict[ServerId, Clock] = {}
     sent: dict[int, Clock] = {}
-    """The sender's vector clock for each message in flight."""
+    """The sender's vector clock at the time of sending, for each message in flight."""
     for event in events:
         server = _server_of(event, view)
         if server:

@@ -1,4 +1,5 @@
 """How does a cluster run, deterministically and under faults?
 
-A lab supervises the servers and owns their network and clock. It has no user interface.
+This package contains the lab, which supervises the servers, owns their network and clock, and has
+no user interface.
 """

@@ -34,19 +34,23 @@ NO_FORK = "no fork is in progress"
 
 @dataclass(frozen=True, slots=True)
 class LabHandle:
-    """The parts of a running lab that are needed to serve viewers."""
+    """The parts of a running lab that are needed to serve its clients, such as the explorer."""
 
     execute: Callable[[str], Coroutine[Any, Any, Answer]]
-    """Executes a command or a script."""
+    """A function that executes the text of a command or a script, and returns the lab's answer."""
     stream: Stream
     tasks: asyncio.TaskGroup
-    """Tasks in this group end with the lab."""
+    """A task group whose tasks end when the lab ends."""
     slow_down: Callable[[], None]
-    """Limits the cluster to real-time speed, for a viewer that is seconds behind the stream."""
+    """A function that limits the cluster to real-time speed, so that a client that is seconds
+    behind the event stream can catch up."""
 
 
 class Forker(Protocol):
-    """Builds a fork in a second lab. The first lab stays intact until the fork is complete."""
+    """The interface for forking: continuing a run from a past moment in a second lab.
+
+    The first lab stays intact until the fork is complete.
+    """
 
     async def fork(self, plan: ReplayPlan, script: str) -> Answer:
         """Replay ``plan`` in a second lab, switch the viewers to it, and run ``script`` there."""
@@ -73,7 +77,8 @@ class Laboratory:
         The first event gets the sequence number ``after + 1``.
         """
         self.on_advance: Callable[[], object] = lambda: None
-        """Called after every ``MARK_EVENTS`` events, and when a new cluster has started."""
+        """A callback that is called after every ``MARK_EVENTS`` events, and when a new cluster has
+        started."""
         self._options = options
         self._secret = secret
         self._backend = backend
@@ -85,15 +90,15 @@ class Laboratory:
         self._events = EventCounter(self._stream)
         backend.warn = self.warn
         self._run: ClusterRun | None = None
-        """The current cluster, once all its servers are up."""
+        """The current cluster; None until all its servers are up."""
         self._run_task: asyncio.Task[None] | None = None
         self._replayer: Replayer | None = None
         self._replacing = asyncio.Lock()
-        """Held while ``begin`` or ``fork`` replaces the cluster."""
+        """A lock that is held while a ``begin`` or ``fork`` command replaces the cluster."""
         self._is_forking = False
         self._is_closing = False
         self._failed: asyncio.Future[None]
-        """Gets the exception of a cluster that crashes after its start."""
+        """A future that receives the exception if a cluster crashes after it has started."""
 
     async def run(self, options: LabOptions, on_ready: Callable[[LabHandle], object]) -> None:
         """Start a cluster with ``options``, call ``on_ready``, and run until cancelled.

@@ -18,9 +18,10 @@ from raftviz.recording.replay_plan import ReplayPlan, forked_message, too_late_m
 from raftviz.recording.verification import Verifier
 
 MARK_EVENTS = 500
-"""A replayer notes the simulated time (a *progress mark*) after every this many events."""
+"""The number of events between two progress marks. A progress mark is a simulated time that the
+replayer notes, so that a background replay of the run can pause there."""
 PROGRESS_EVENTS = 250
-"""Events between two calls of a replay's ``on_progress``."""
+"""The number of events that a replay emits between two reports of its progress."""
 
 
 class Replayer:
@@ -32,7 +33,8 @@ class Replayer:
 
     def __init__(self, run: ClusterRun, on_mark: Callable[[], object]) -> None:
         self.progress_marks: list[float] = []
-        """The simulated time after every ``MARK_EVENTS`` events. Checkpoints stop at these."""
+        """The simulated time, in seconds, after every ``MARK_EVENTS`` events. The background
+        replays that speed up forks pause at these times."""
         self._run = run
         self._on_mark = on_mark
         self._verifier = Verifier()

@@ -40,7 +40,8 @@ class EventCounter:
 
     def __init__(self, stream: Stream) -> None:
         self.start = stream.sequence
-        """The sequence number of the last event before this cluster."""
+        """The sequence number of the last event that the lab emitted before this cluster
+        started."""
         self._stream = stream
         self._excluded: list[int] = []
         self._excluding_after: int | None = None
@@ -86,16 +87,17 @@ class ClusterRun:
         """``set_speed`` sets the speed of simulated time, as a multiple of real time."""
         assert options.seed is not None, "the seed is chosen before a cluster starts"
         self.dispatcher: asyncio.Future[Dispatcher] = asyncio.get_running_loop().create_future()
-        """Resolved when all servers are up."""
+        """A future for the cluster's command dispatcher, resolved when all servers are up."""
         self.options = options
         self.stream = stream
         self.events = events
         self.submissions: list[LoggedCommand] = []
-        """Every command and script, as it was submitted."""
+        """The log of everything submitted to this cluster, for replay. A script is one item."""
         self.lines: list[LoggedCommand] = []
-        """Every single command, including the lines of scripts."""
+        """The log of the individual commands run on this cluster. Each script line is one item."""
         self.in_flight: set[asyncio.Task[Answer]] = set()
-        """The tasks of unfinished commands and replays. The lab cancels them with the cluster."""
+        """The tasks of unfinished commands and replays, which are cancelled if the cluster
+        stops."""
         self._secret = secret
         self._backend = backend
         self._servers = tuple(map(ServerId, range(1, options.servers + 1)))

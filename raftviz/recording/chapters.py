@@ -56,30 +56,40 @@ NAME = b"raftviz recording "
 VERSION = 2
 MAGIC, WITHOUT_CHECKSUMS = NAME + b"%d\n" % VERSION, NAME + b"1\n"
 HEAD = struct.Struct("<BIQd")
-"""A record's header: its kind, payload size, and its chapter's ``first`` and ``time``."""
+"""The binary layout of a record's header in a recording file. It holds the record's kind, the
+payload size in bytes, and the sequence number and time at which the record's ``Chapter`` starts."""
 CHECKSUMS = struct.Struct("<II")
-"""The CRC-32 of the header, and that of the payload."""
+"""The binary layout of a record's two CRC-32 checksums: one of its header, one of its payload."""
 BEGINS, CONTINUES, MARKS, LOGS = 1, 2, 3, 4
-"""The kinds of record: a chapter's first batch of events, a later batch, its timeline marks, and
-its long server logs."""
+"""The kinds of record in a recording file. In order, they hold the first batch of events of a
+chapter (a self-contained segment of the recording), a later batch, the chapter's notable events for
+the timeline, and the servers' long Raft logs at the chapter's start."""
 CHAPTER_EVENTS = 2000
-"""A chapter normally has at least this many events after its initial state."""
+"""The number of events that the recorder normally writes, at least, before it starts a new chapter
+(a segment of the recording that begins with the cluster's full state)."""
 CHAPTER_SHARE = 4
-"""A chapter's events normally take at least this many times the bytes of its initial state, so
-that repeating the state in each chapter costs little."""
+"""The minimum ratio of event bytes to state bytes in a chapter (a segment of the recording that
+begins with the cluster's full state). The recorder normally waits for this ratio before it starts a
+new chapter, so that repeating the state costs little."""
 PIECE_BYTES = 64 * 1024
 PIECE_SECONDS = 0.5
 MAX_BYTES = 32 * 1024 * 1024
-"""Bytes of history that a lab keeps in memory. The oldest chapters are dropped first."""
+"""The most compressed bytes of its recording that a lab keeps in memory. The oldest events are
+dropped first."""
 MAX_FILE = 512 * 1024 * 1024
-"""The most bytes in a recording, which is read into memory whole: over 20 million events."""
+"""The largest size of a recording file, in bytes, which allows over 20 million events. There is a
+limit because the whole file is read into memory."""
 MAX_RECORDS = 2_000_000
-"""The most records in a file. An idle lab writes two a second."""
+"""The most records (checksummed blocks) in a recording file. An idle lab writes two a second."""
 
 
 @dataclass(slots=True)
 class Chapter:
-    """The state right after event ``first`` (0 before the first event), and the events after it."""
+    """A self-contained segment of a recording: the cluster's full state, and the events after it.
+
+    The state is the one right after the event with the sequence number ``first``, which is 0 at the
+    start of the recording.
+    """
 
     first: int
     time: float
@@ -88,11 +98,14 @@ class Chapter:
     """The chapter's compressed event frames, as consecutive chunks of one zlib stream."""
     marks: list[Mark] = field(default_factory=list)
     logs: tuple[LogPart, ...] = ()
-    """The servers' long logs in the initial state, which are stored apart from the events."""
+    """The servers' long Raft logs as they were at the start of this segment of the recording. They
+    are kept apart from the events, so that identical ranges are stored only once."""
     logs_size: int = 0
-    """The compressed bytes of ``logs``, excluding those shared with the previous chapter."""
+    """The compressed size of ``logs`` in bytes, without the ranges of entries that the previous
+    segment of the recording already stores."""
     from_file: bool = False
-    """The chapter was read from a file, so it is untrusted and is validated when unpacked."""
+    """Whether this data was read from a file. If so, it is untrusted and is validated when it is
+    unpacked."""
 
     @property
     def size(self) -> int:
@@ -116,7 +129,7 @@ class Chapter:
 
 
 class Recorder:
-    """Records a lab's stream: all of it in ``file``, and the newest chapters in memory.
+    """The writer of a lab's recording: all events go to ``file``, and the newest stay in memory.
 
     If a write fails, for example on a full disk, the file ends there and the lab keeps running.
     """
@@ -133,7 +146,7 @@ class Recorder:
         """
         self.chapters = deque(chapters)
         self.warn: Callable[[str], object] = lambda text: None
-        """Called with the reason if the file ends early."""
+        """A callback that receives a warning for the user if writing to the file has to stop."""
         self._file = file
         self._limit = limit
         self._size = sum(chapter.size for chapter in self.chapters)
@@ -308,7 +321,7 @@ def _renumbered(chapter: Chapter, by: int) -> Chapter:
 
 _NUMBER = struct.Struct("<Q")
 _OFFSET = encode_frame(Event(2**64 - 1, 0.0, 0.0, ServerId(0), Warned(""))).index(b"\xff" * 8)
-"""The offset of the sequence number in an event's frame."""
+"""The byte offset of the sequence number within an encoded event."""
 
 
 def recorder_for(options: LabOptions, chapters: Iterable[Chapter] = ()) -> Recorder:

@@ -18,14 +18,17 @@ from raftviz.model.validation import MAX_CLUSTER_SIZE, EventValidator, InvalidEv
 from raftviz.recording.log_parts import PART_ENTRIES
 
 MAX_CHAPTER_EVENTS = 1_000_000
-"""The most events that a chapter may have. A usual one has 2,000."""
+"""The most events that one chapter (a self-contained segment of a recording) may have. A typical
+chapter has 2,000."""
 MAX_CHAPTER_ENTRIES = 5_000_000
-"""The most log entries in a chapter's events. Its separately stored logs may have as many again."""
+"""The most Raft log entries in the events of one chapter (a self-contained segment of a recording).
+The same limit applies, separately, to the server logs stored with the chapter."""
 MAX_LOG_PARTS = MAX_CHAPTER_ENTRIES // PART_ENTRIES
 SMALL_LOGS = 16 * 1024 * 1024
-"""Logs of at most this many unpacked bytes cannot exceed the entry limit, so are not counted."""
+"""The uncompressed size, in bytes, up to which stored Raft logs are accepted without counting their
+entries. Logs this small cannot exceed ``MAX_CHAPTER_ENTRIES``."""
 STEP = 4096
-"""Compressed bytes that are unpacked at once."""
+"""The number of compressed bytes that are decompressed at a time, which bounds memory use."""
 
 
 def checked_events(pieces: Sequence[bytes]) -> Iterator[Event]:

@@ -18,7 +18,8 @@ from raftviz.api.lab import RecordingError
 from raftviz.model.events import Event
 
 PART_ENTRIES = 250
-"""Long server logs are split into parts of at most this many entries. Shorter logs stay inline."""
+"""The most entries in each of the ranges into which a recording splits a long Raft log. A log with
+fewer entries is not split, and stays in the event that describes its server's state."""
 
 
 @dataclass(slots=True)
@@ -29,11 +30,16 @@ class _Part:
 
 
 _Parts = dict[Index, list[_Part]]
-"""Parts by their first index. An index has several parts where the servers' logs differ."""
+"""The type of a map from a log index to the ranges of entries that start at that index. An index
+has several ranges where the servers' logs differ."""
 
 
 class LogPacker:
-    """Splits the long server logs of each chapter's state into parts, and compresses new ones."""
+    """A compressor for the servers' long Raft logs in successive recorded cluster states.
+
+    It splits the logs into ranges of entries, and compresses only the ranges that the previous
+    state did not have.
+    """
 
     def __init__(self) -> None:
         self._before: _Parts = {}

@@ -44,14 +44,15 @@ class LoggedCommand(NamedTuple):
 
     simulated_time: float
     time: float
-    """The cluster time, in seconds."""
+    """The cluster time, in seconds, at which the command was submitted."""
     after: int
     """The number of events between the cluster's start and this command."""
     number: int
-    """The command's position among all commands, from 1; 0 in a live run's ``submissions``."""
+    """The command's position among all commands of the run, counted from 1. It is 0 in
+    ``ClusterRun.submissions``, whose items can be whole scripts."""
     text: str
     leader: int = 0
-    """The most recent leader at that moment; 0 before the first election."""
+    """The id of the most recent leader when the command was submitted; 0 if there had been none."""
 
     def matches(self, wanted: str) -> bool:
         """Return whether ``wanted`` is this command's number or text.
@@ -66,26 +67,30 @@ class LoggedCommand(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class ReplayPlan:
-    """The inputs that reproduce a cluster up to a target moment."""
+    """The options and timed commands that reproduce a cluster's run up to a chosen moment."""
 
     options: LabOptions
     submissions: tuple[LoggedCommand, ...]
-    """Commands and whole scripts. Submitting them at the same times reproduces every event."""
+    """The commands and whole scripts that were submitted to the cluster. Submitting them again at
+    the same times reproduces every event."""
     lines: tuple[LoggedCommand, ...]
-    """The single commands, including the lines of scripts."""
+    """The individual commands of the run, with each line of a script as a separate item."""
     time: float
-    """The target, in cluster time."""
+    """The cluster time, in seconds, at which the replay stops."""
     event: int | None = None
-    """If set, the replay stops right after this many events, instead of at ``time``."""
+    """The number of events after which the replay stops. If it is None, ``time`` decides
+    instead."""
     added: tuple[float, str] | None = None
     """A command that the original run did not have, with the cluster time at which to add it."""
     trace: RecordedTrace | None = None
-    """What the replay must reproduce, if the plan comes unchanged from a recording."""
+    """The recorded changes of roles, terms and logs that the replay must reproduce. It is None
+    unless the plan comes unchanged from a recording."""
     baseline: ReplayPlan | None = None
-    """The unchanged plan, if this one changes a recorded run. Unless the baseline reproduces its
-    trace, a difference from the recording cannot be attributed to the change."""
+    """The original plan, if this plan is a what-if variant of a recorded run; otherwise None. The
+    original must reproduce the recording before any difference can be attributed to the change."""
     programs: tuple[ev.Program, ...] = ()
-    """The ``--program`` arguments that the recording names. They are never started from here."""
+    """The server programs (``--program``) that the recorded run used. They are informational: a
+    recording never causes a program to start."""
 
     @classmethod
     def of(cls, events: Iterable[ev.Event]) -> ReplayPlan:

@@ -15,11 +15,11 @@ from raftviz.model.trace import RESOLUTION, Divergence, TraceCheck, TraceEntry, 
 
 @dataclass(frozen=True, slots=True)
 class RecordedTrace:
-    """The trace that a replay must reproduce."""
+    """The changes of roles, terms and logs in a recording, which a replay must reproduce."""
 
     changes: tuple[TraceEntry, ...]
     end: float
-    """The cluster time before which ``changes`` is complete."""
+    """The cluster time, in seconds, up to which ``changes`` lists every change (exclusive)."""
     release: str
     """The version of raftviz that made the recording; empty in the earliest recordings."""
 
@@ -38,10 +38,10 @@ class RecordedTrace:
 
 
 class Verifier:
-    """Follows the trace of one cluster from its start.
+    """A checker that compares a cluster's changes of roles, terms and logs with recorded ones.
 
-    A checkpoint cluster runs before a fork says which trace to expect. The verifier therefore keeps
-    a digest of the trace so far, which takes constant memory.
+    A cluster can start replaying in the background before a fork says which recording to expect.
+    The verifier therefore keeps a digest of the changes so far, which takes constant memory.
     """
 
     def __init__(self) -> None:

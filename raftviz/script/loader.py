@@ -19,7 +19,10 @@ from raftviz.script.text_file import text_of
 
 @dataclass(frozen=True, slots=True)
 class Script:
-    """A checked script. ``text`` includes the comments, which a walkthrough shows as captions."""
+    """A script that has been parsed and validated.
+
+    ``text`` is its source with the comments, which ``raftviz play`` shows as captions.
+    """
 
     options: LabOptions
     lines: list[Line]

@@ -31,9 +31,9 @@ from raftviz.script.text_file import MIB, TextError, text_of
 MAX_BYTES = MIB
 MAX_FIRST_LINE = 1000
 MAX_PROBLEMS = 10
-"""At most this many problems of a script are printed."""
+"""The most errors that are printed for one script."""
 MAX_CHECKED = 100
-"""Checking stops at this many problems: such a file is probably not a script."""
+"""The number of errors at which validation stops, because the file is probably not a script."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,9 +54,9 @@ class Problem:
     column: int
     reason: str
     nearest: str = ""
-    """The most similar valid command, if there is one."""
+    """The valid command most similar to the faulty one, as a suggestion; empty if there is none."""
     text: str = ""
-    """The line itself."""
+    """The text of the script line that has the error."""
 
     def format(self, name: str) -> str:
         """Return the error as printable text, with a caret under its column."""
@@ -78,7 +78,7 @@ class Problem:
 
 
 class ScriptError(Exception):
-    """A script is invalid. None of it was run."""
+    """The error raised when a script is invalid. None of its commands has been run."""
 
     def __init__(self, problems: list[Problem]) -> None:
         super().__init__(problems)

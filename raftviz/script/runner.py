@@ -63,18 +63,18 @@ class Transcript:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """Why a run failed."""
+    """A report of why the run of a script failed."""
 
     what: str
     """The violated invariant, or the line of the script that failed."""
     text: str
-    """A description that is safe to print."""
+    """A description of the failure for the user, which is safe to print on a terminal."""
     time: float
-    """The cluster's time, in seconds."""
+    """The cluster time, in seconds, at which the failure occurred."""
 
 
 class ScriptRunner:
-    """One run of one script. ``view`` is the fold of the events received so far.
+    """One run of one script. ``view`` is the cluster's state after the events received so far.
 
     A runner that is ``searching`` for failures continues after a refused command, and stops at
     the first failure of any other kind.
@@ -85,12 +85,13 @@ class ScriptRunner:
     ) -> None:
         self.view = ClusterView()
         self.histories = Histories(keeps_long=True)
-        """The client operations. Histories too long to check live are checked at the end."""
+        """The histories of client operations, kept to check linearizability. A history that is too
+        long to check during the run is checked at the end."""
         self.failure: Failure | None = None
-        """The first failure."""
+        """The first failure of the run; None as long as nothing has failed."""
         self.refused: list[Line] = []
         self.at: Line | None = None
-        """The line that is running, or that ran last."""
+        """The script line that is running or ran last; None before the first line."""
         self._outcomes: Counter[Outcome] = Counter()
         self._searching = searching
         self._lab = lab

@@ -19,7 +19,10 @@ _WINDOWS_CODE_PAGES = ("cp1250", "cp1251", "cp1252", "cp1253", "cp1254", "cp1257
 
 
 class TextError(Exception):
-    """A file cannot be read as text. The message names the cause; ``line`` counts from 1."""
+    """The error raised when a file cannot be read as text.
+
+    The message names the cause, and ``line`` is the line number, counted from 1.
+    """
 
     def __init__(self, line: int, reason: str, remedy: str) -> None:
         super().__init__(line, reason, remedy)
@@ -32,11 +35,11 @@ class TextError(Exception):
 
 
 class EncodingError(TextError):
-    """The encoding of a file is unknown, or the file violates it."""
+    """The error raised when a file's encoding is unknown, or its bytes are invalid in it."""
 
 
 class TooLargeError(TextError):
-    """A file exceeds the size limit of its kind."""
+    """The error raised when a file is larger than the limit that its reader has set."""
 
 
 def read_text(path: Traversable, limit: int) -> str:

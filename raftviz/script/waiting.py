@@ -21,7 +21,10 @@ from raftviz.model.view import ClusterView
 
 @dataclass(slots=True)
 class Expectation:
-    """The state of one ``expect``. Once ``held`` or ``error`` is set, it is final."""
+    """The state of one ``expect`` command, which waits for ``condition`` to become true.
+
+    The outcome is final once the condition has been true (``held``) or has raised ``error``.
+    """
 
     condition: Condition
     held: bool = False

@@ -17,7 +17,7 @@ SHEBANG = "#!"
 
 @dataclass(frozen=True, slots=True)
 class Scene:
-    """A caption and the lines that follow it."""
+    """A section of a script: one comment, shown as a caption, and the commands that follow it."""
 
     caption: str
     lines: tuple[Line, ...]
@@ -25,7 +25,10 @@ class Scene:
 
 @dataclass(frozen=True, slots=True)
 class Walkthrough:
-    """A script divided into scenes. ``title`` is its first caption."""
+    """A script to step through in the explorer, divided into sections at its comments.
+
+    Each comment is shown as a caption, and ``title`` is the first one.
+    """
 
     title: str
     scenes: tuple[Scene, ...]
@@ -75,15 +78,18 @@ def _is_comment(row: str) -> bool:
 
 
 class WalkthroughRun:
-    """Plays a walkthrough on a lab. ``position`` is the number of lines played."""
+    """The playback of a script on a lab, one line at a time.
+
+    ``position`` is the number of lines played so far.
+    """
 
     def __init__(self, walkthrough: Walkthrough, lab: Lab) -> None:
         self.walkthrough = walkthrough
         self.position = 0
         self.answer: Answer | None = None
-        """The answer to the last line."""
+        """The lab's answer to the script line that was played last, if there is one."""
         self.failed = False
-        """The last line was refused, or its expectation did not hold."""
+        """Whether the line played last was refused, or was an ``expect`` that failed."""
         self._lab = lab
         self._playing: asyncio.Task[Answer] | None = None
 

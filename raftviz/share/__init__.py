@@ -1,1 +1,4 @@
-"""How does a class watch? A web server sends the teacher's screen to guests and counts votes."""
+"""How do students watch the teacher's screen?
+
+This package contains the web server that sends the screen to their browsers and counts their votes.
+"""

@@ -6,17 +6,19 @@ import time
 from collections import OrderedDict
 
 BURST, PER_SECOND = 1000, 100
-"""The capacity and the refill rate of each address's token bucket."""
+"""The rate limit on new connections from one IP address, as a token bucket: the most connections in
+a burst, and the sustained connections per second."""
 MAX_ADDRESSES = 4096
-"""The most addresses that have a token bucket. The least recently used one is evicted."""
+"""The most IP addresses whose connection rate is tracked. The least recently seen is forgotten."""
 
 
 class ConnectionLimiter:
-    """A token bucket for each remote address."""
+    """A rate limiter for new connections, with a token bucket for each remote IP address."""
 
     def __init__(self) -> None:
         self._left: OrderedDict[str, tuple[float, float]] = OrderedDict()
-        """The tokens left for each address, and the time at which they were counted."""
+        """For each IP address, the tokens left in its bucket and the time at which they were
+        counted. Each new connection takes one token."""
 
     def allow(self, address: str) -> bool:
         """Return whether the address may open a connection, and if so consume a token."""

@@ -9,19 +9,23 @@ from raftviz.api.lab import Answer
 from raftviz.commands import language as cmd
 
 MAX_COMMAND = 200
-"""The most bytes in a guest's command."""
+"""The longest command, in bytes, that a guest (a browser watching the screen) may send."""
 PAUSE = 0.5
-"""The least real seconds between any two guest commands, so that the class can follow each one."""
+"""The minimum interval, in real seconds, between commands from the browsers that watch the screen.
+It applies to all of them together, so that the audience can follow each command."""
 MAX_IN_FLIGHT = 8
 NOT_HANDED_OVER = "the teacher has not handed the cluster over"
 
 ALLOWED = cmd.ServerCommand | cmd.NetworkCommand | cmd.MessageCommand | cmd.ClientCommand
-"""The commands open to guests. None touches the teacher's files, screen or lesson, or keeps the
-host busy."""
+"""The command types that a guest (a browser watching the screen) may send. None of them touches the
+teacher's files, screen or lesson, or keeps the computer busy."""
 
 
 class GuestCommands:
-    """Passes allowed commands to ``handler``. Refuses all commands while that is None."""
+    """A filter for the commands of guests (browsers watching the screen).
+
+    It passes allowed commands to ``handler``, and refuses all commands while ``handler`` is None.
+    """
 
     def __init__(self) -> None:
         self.handler: Callable[[str], Awaitable[Answer]] | None = None

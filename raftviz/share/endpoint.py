@@ -13,24 +13,26 @@ from raft.transport.addresses import format_address, is_unspecified, parse_addre
 
 LOOPBACK = "127.0.0.1"
 LETTERS = "23456789abcdefghjkmnpqrstuvwxyz"
-"""The alphabet of a secret. It omits characters that are easily confused when typed."""
+"""The alphabet of the secret in a shared screen's URL. It omits easily confused characters."""
 LENGTH = 12
-"""Characters in the link's secret: 59 bits, against 100 guesses per second and address."""
+"""The number of characters in the secret of a shared screen's URL. That gives 59 bits, while an
+attacker can try only 100 secrets per second from each IP address."""
 ELSEWHERE = ("192.0.2.1", 9)
-"""An address that is reserved for documentation (RFC 5737), used only to look up a route."""
+"""An IP address and port used only to look up this computer's default route. The address is
+reserved for documentation (RFC 5737)."""
 
 
 class ShareError(Exception):
-    """The screen cannot be shared. The message gives the reason and a remedy."""
+    """The error raised when the screen cannot be shared, with the reason and a remedy."""
 
 
 @dataclass(frozen=True, slots=True)
 class ShareEndpoint:
-    """Listening sockets, and the link that reaches them."""
+    """The listening sockets of a shared screen, and the secret URL by which browsers reach them."""
 
     sockets: tuple[socket.socket, ...]
     address: str
-    """The host and port as they appear in the link."""
+    """The host and port as they appear in the URL of the shared screen."""
     secret: str
     tls: SSLContext | None = None
     """The TLS context for all connections, or None for plain HTTP."""

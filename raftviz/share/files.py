@@ -28,13 +28,17 @@ POLICY = (
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 )
 CHUNK = 64 * 1024
-"""Bytes per write."""
+"""The number of bytes of a file that are written to a browser's connection at a time."""
 CHUNK_TIMEOUT, FILE_TIMEOUT = 20.0, 300.0
-"""Seconds that a guest has to read one chunk, and to queue for a file and read all of it."""
+"""The download timeouts, in seconds. The first is for a browser to read one chunk. The second is
+for a whole file, including the wait for a free download slot."""
 
 
 class PageFiles:
-    """The output of ``raftviz page``. Each file is compressed and cached on its first request."""
+    """The files of the web explorer, as built by ``raftviz page``, for browsers to download.
+
+    Each file is compressed and cached on its first request.
+    """
 
     def __init__(self, folder: Path) -> None:
         """List the folder. Raises ShareError if it does not hold the page."""

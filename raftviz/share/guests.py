@@ -13,9 +13,10 @@ from typing import Any, Protocol, cast
 from websockets.asyncio.server import ServerConnection, broadcast
 
 MAX_RECEIVED = 32 * 1024
-"""The most bytes that one connection may send. This allows for hours of keepalive replies."""
+"""The most bytes that a browser may send over the lifetime of one connection. This is enough for
+hours of keepalive replies."""
 SEND_BUFFER = 64 * 1024
-"""The kernel's send buffer per guest, in bytes: a few screen updates."""
+"""The size in bytes of the kernel's send buffer for each browser. It holds a few screen updates."""
 REQUEST_TIMEOUT = 10.0
 """Seconds in which a new connection must send its request and read the response."""
 
@@ -31,12 +32,17 @@ class ConnectionRegistry(Protocol):
 
 
 class GuestConnection(ServerConnection):
-    """A WebSocket connection with a limit on received bytes, and a deadline."""
+    """The WebSocket connection of a guest (a browser that watches the shared screen).
+
+    It is aborted if the guest sends too many bytes or misses a deadline.
+    """
 
     guest = ""
-    """The guest's id from a cookie. It survives a reconnect, so that each browser votes once."""
+    """The id of the browser, taken from a cookie. It survives a reconnect, so that each browser has
+    only one vote."""
     wants_events = False
-    """Whether the guest runs its own explorer, and so needs events instead of the screen."""
+    """Whether the browser runs its own copy of the explorer, and so needs the cluster's events
+    instead of the teacher's screen."""
 
     def __init__(
         self, registry: ConnectionRegistry, tls: SSLContext | None, *arguments: Any, **options: Any
@@ -46,7 +52,8 @@ class GuestConnection(ServerConnection):
         self._tls = tls
         self._securing: asyncio.Task[None] | None = None
         self._early: list[bytes] | None = []
-        """Data received before the WebSocket protocol was started. None once it has started."""
+        """The data that arrived before the WebSocket protocol was started, kept to be passed to it.
+        It is None once the protocol has started."""
         self._received = 0
         self._deadline: asyncio.TimerHandle | None = None
 
@@ -112,7 +119,7 @@ class GuestConnection(ServerConnection):
 
 
 class Audience:
-    """Guests that receive the same stream: the full state once, and then deltas.
+    """A group of browsers (guests) that get the same updates: the full state once, then deltas.
 
     A guest whose write buffer is not empty skips the update, and gets the full state once it has
     caught up. Each update is compressed once, for all guests.
@@ -120,7 +127,8 @@ class Audience:
 
     def __init__(self) -> None:
         self._guests: dict[GuestConnection, bool] = {}
-        """For each guest, whether it has received every delta since its last full state."""
+        """For each browser in the group, whether it has received every delta since it was last sent
+        the full state. If not, it needs the full state again."""
         self._status = ""
 
     def __len__(self) -> int:

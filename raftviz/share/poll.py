@@ -10,22 +10,23 @@ MAX_GUESTS = 400
 
 @dataclass(frozen=True, slots=True)
 class Poll:
-    """A multiple-choice question for the guests."""
+    """A multiple-choice question on which the browsers that watch the screen can vote."""
 
     question: str
     choices: tuple[str, ...]
     answer: int | None = None
-    """The index of the correct choice once it is revealed, which closes the vote."""
+    """The index of the correct choice, or None until it is revealed. Revealing it ends the vote."""
 
 
 @dataclass(slots=True)
 class Ballot:
-    """Counts the votes. A guest's new vote replaces their previous one."""
+    """The current question and the votes on it. A browser's new vote replaces its previous one."""
 
     poll: Poll | None = None
-    """The current question."""
+    """The question that the audience is being asked; None if no question is shown."""
     number: int = 0
-    """Incremented for each new question, so that late votes can be recognized."""
+    """The serial number of the current question. Each vote carries it, so that a late vote on an
+    earlier question can be ignored."""
     _asked: object = None
     _votes: dict[str, int] = field(default_factory=dict)
 

@@ -40,13 +40,14 @@ from raftviz.share.guests import Audience, GuestConnection
 from raftviz.share.poll import MAX_GUESTS, Ballot
 
 MAX_CONNECTIONS = 1000
-"""The most open connections, including those that have not presented the secret."""
+"""The most open connections, including those that have not yet presented the URL's secret."""
 MAX_ANSWER = 500
-"""The most characters in the answer to a guest's command."""
+"""The most characters of the lab's answer that are sent to a browser that issued a command."""
 EXPLORER_PATH = "explorer/"
-"""The path of the web explorer, after the secret."""
+"""The URL path of the browser version of the explorer, relative to the secret URL of the screen."""
 NO_LINK = 'id="alone" hidden'
-"""The placeholder in ``page.html`` for the link to the web explorer."""
+"""The attributes of the hidden link to the web explorer in ``page.html``. The server replaces them
+to show the link when it can serve the web explorer."""
 
 _VOTE = re.compile(r"([0-9]{1,9}) ([0-9])")
 _COOKIE = re.compile(r"(?:^|; ?)guest=([0-9a-f]{16})(?:;|$)")
@@ -56,7 +57,7 @@ _SILENT.propagate = False  # log output would corrupt the explorer's screen
 
 
 class ShareServer:
-    """Serves one shared screen. Create it with ``open``."""
+    """The web server that shows one explorer's screen to browsers. Create it with ``open``."""
 
     def __init__(self, endpoint: ShareEndpoint, files: PageFiles | None = None) -> None:
         self.endpoint = endpoint
@@ -64,16 +65,17 @@ class ShareServer:
         self.commands = GuestCommands()
         self._command_tasks: dict[GuestConnection, asyncio.Task[None]] = {}
         self.screen_audience, self.event_audience = Audience(), Audience()
-        """The guests that receive the screen, and those that run their own explorer."""
+        """The two groups of connected browsers: those that receive the teacher's screen, and those
+        that receive events because they run their own explorer."""
         self._present = Counter[str]()
-        """The number of connections of each guest id."""
+        """The number of open connections of each browser, by the id in its cookie."""
         self._files = files
         self._server: Server
         self._limiter = ConnectionLimiter()
         self._unauthenticated: dict[GuestConnection, None] = {}
-        """The connections that have not presented the secret, oldest first."""
+        """The connections that have not yet presented the secret of the URL, oldest first."""
         self._authenticated: set[GuestConnection] = set()
-        """The connections that have presented the secret, including plain HTTP requests."""
+        """The connections that have presented the secret of the URL, including plain HTTP ones."""
 
     @classmethod
     async def open(cls, endpoint: ShareEndpoint, files: PageFiles | None = None) -> ShareServer:

@@ -22,9 +22,10 @@ class ProcessExit:
     status: int
     """The exit status, or the negated number of the signal."""
     text: str
-    """A description for the user."""
+    """A description of how the process ended, written for the user."""
     misbehaved: bool = False
-    """The lab killed the process because it violated the lockstep protocol."""
+    """Whether the lab killed the process for violating the lockstep protocol, by which the lab
+    grants a server its turns to run."""
 
     @property
     def was_killed(self) -> bool:
@@ -36,7 +37,10 @@ KILLED = ProcessExit(_SIGKILL_STATUS, "killed (SIGKILL)")
 
 
 class ServerStartError(Exception):
-    """A server did not start. ``how`` describes the cause; ``status`` is 0 if no process ran."""
+    """The error raised when a server does not start.
+
+    ``how`` describes the cause. ``status`` is the exit status, or 0 if no process ran.
+    """
 
     def __init__(self, server: ServerId, how: object, status: int = 0) -> None:
         super().__init__(f"S{server} did not start: {how}")
@@ -51,14 +55,14 @@ def first_error(error: BaseException) -> BaseException:
 
 
 class Process(Protocol):
-    """One process of one server. A restart creates a new one."""
+    """The lab's handle on one process of a Raft server. Each restart creates a new handle."""
 
     server: ServerId
     address: str
     """The address at which the process listens."""
     paused: bool
     killed: bool
-    """The lab ended the process, so its exit is expected."""
+    """Whether the lab itself ended the process, in which case the exit is expected."""
 
     @property
     def pid(self) -> int:
@@ -84,7 +88,7 @@ class Backend(Protocol):
     """Runs the servers of a lab, as operating-system processes or inside this process."""
 
     warn: Callable[[str], None]
-    """Called with each warning for the user."""
+    """A callback that the backend calls with the text of each warning for the user."""
 
     @property
     def joining(self) -> set[ServerId]:

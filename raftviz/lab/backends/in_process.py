@@ -41,11 +41,12 @@ FIRST_PID = 1001
 _NULL_HANDLER = logging.NullHandler()
 """Discards the servers' log records, which would otherwise be printed."""
 SEGMENT_BYTES = 16 * 1024
-"""The size of a log segment. It is small so that a full disk takes effect soon."""
+"""The size in bytes of a segment file of the Raft log. It is small so that a server soon needs a
+new segment, and notices a simulated full disk."""
 
 
 class HostDisk(SimulatedDisk):
-    """The disk of one host. It survives restarts of the server."""
+    """The simulated disk of one server. Its files survive restarts of the server."""
 
     def __init__(self, seed: int) -> None:
         super().__init__(seed)
@@ -53,9 +54,10 @@ class HostDisk(SimulatedDisk):
         self._delay = 0.0
         self._full = self._tears = False
         self._before: dict[Path, bytes] | None = None
-        """During a slow sync, the files as a power cut would leave them; None at other times."""
+        """The file contents, by path, that would survive a power cut during the slow sync in
+        progress. It is None while no such sync is in progress."""
         self.user: SimulatedServer | None = None
-        """The running server, which a power cut kills."""
+        """The server that is running on this disk, if any. A power cut kills that server."""
         self.loop: ServerLoop | None = None
         """The event loop of the server that uses this disk."""
 

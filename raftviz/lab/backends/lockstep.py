@@ -20,7 +20,7 @@ from raftviz.lab.clock.scheduler import Scheduler
 
 
 class LockstepServer(ABC):
-    """A server that works only in the turns that the scheduler gives it, in either backend."""
+    """The base class of servers that run in lockstep: only when the scheduler grants a turn."""
 
     def __init__(self, server: ServerId, port: int, scheduler: Scheduler) -> None:
         self.server = server
@@ -29,7 +29,8 @@ class LockstepServer(ABC):
         self.paused = False
         self.killed = False
         self.up: asyncio.Future[bool] = scheduler.inner_loop.create_future()
-        """Resolves to True after the first turn, or to False if the server exited during it."""
+        """A future for the outcome of the server's start. Its result is True once the server has
+        completed its first turn of work, or False if it exited during that turn."""
         self._port = port
         self._scheduler = scheduler
         self._multiplexer = Multiplexer(scheduler.inner_loop, first=2)

@@ -29,19 +29,23 @@ from raftviz.lab.clock.scheduler import Scheduler
 START_SECONDS = 60.0
 """Real seconds that a server may take to start."""
 PROGRAM_SECONDS = 10.0
-"""Real seconds that a user's ``--program`` may take to start. It may not implement lockstep."""
+"""The real seconds that a server program given with ``--program`` may take to start. The limit is
+short because such a program might not implement the lockstep protocol, and never answer."""
 HANG_SECONDS = 10.0
-"""Real seconds that a turn may take. After that, time advances without the server."""
+"""The real seconds that the lab waits for a server to finish one turn of work. After that,
+simulated time advances without the server."""
 MAX_TURNS = 2000
-"""The most consecutive turns that a user's program may cause without time advancing."""
+"""The most turns of work that a server given with ``--program`` may take in a row without letting
+simulated time advance. The lab kills a server that takes more."""
 MAX_QUOTED = 40
 """The most bytes of malformed output that an error message quotes."""
 CLOSE_SECONDS = 1.0
-"""Real seconds after the exit of a process at which its connection is aborted."""
+"""The real seconds that the lab waits after a server process has exited before it aborts the
+connection to that process."""
 
 
 class MisbehavedError(Exception):
-    """A server violated the lockstep protocol in ``schemas/README.md``."""
+    """The error raised when a server violates the lockstep protocol in ``schemas/README.md``."""
 
 
 class ServerProcess(LockstepServer, asyncio.Protocol):
@@ -57,22 +61,25 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
     ) -> None:
         super().__init__(server, port, scheduler)
         self._home = home
-        """The run directory. It differs between runs, so it is removed from exit messages."""
+        """The path of the run's directory. It differs between runs, so it is removed from the
+        messages that describe a server's exit."""
         self._warn = warn
         self._decoder = ItemDecoder()
         self._violation: str | None = None
-        """The protocol violation for which the lab killed the process."""
+        """A description of the protocol violation for which the lab killed the process, if any."""
         self._now = 0.0
-        """The simulated time of the last turn."""
+        """The simulated time, in seconds, at which the server was last given a turn to run."""
         self._round = self._turns = 0
-        """``Scheduler.rounds`` at the server's last turn, and its number of turns in that round."""
+        """``_turns`` counts the server's turns since the scheduler last finished all due work, to
+        detect a livelock. ``_round`` is the value of ``Scheduler.rounds`` for that count."""
         self._signals = 0
-        """The number of POSIX signals not yet delivered. The next turn waits for all of them."""
+        """The number of POSIX signals requested for this process but not yet delivered. The server
+        does not get another turn to run until this is 0."""
         self._in_turn = self._hangs = self._lost = self._ending = False
         self._transport: asyncio.Transport | None = None
         self._process: ForkedProcess | None = None
         self._is_foreign = False
-        """The process runs a user's ``--program``."""
+        """Whether the process runs a program given with ``--program`` instead of ``raft serve``."""
         self._reaping: asyncio.Task[None] | None = None
         self._alarm: asyncio.TimerHandle | None = None
 

@@ -53,7 +53,7 @@ class BridgedLoop(DeterministicLoop):
 
 
 class RealTimeScheduler(Scheduler):
-    """Advances simulated time with the wall clock, whatever speed is requested."""
+    """A scheduler that advances simulated time with the wall clock, at any requested speed."""
 
     def __init__(self, loop: BridgedLoop) -> None:
         super().__init__(loop)
@@ -144,7 +144,7 @@ class RealTimeServer(ServerProcess):
 
     _output = b""
     _endpoint: tuple[str, int] | None = None
-    """The real address at which the process listens."""
+    """The host and TCP port at which the process listens; None until it has announced them."""
 
     def data_received(self, data: bytes) -> None:
         """Read the server's address from its first line of output, and ignore the rest."""

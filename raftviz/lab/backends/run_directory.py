@@ -23,7 +23,8 @@ from raftviz.api.trust import Trusted
 MAX_SOCKET_PATH = 103
 """The longest socket path, in bytes, that every system supports."""
 MIN_FREE_BYTES = 2_000_000
-"""The free bytes needed to start a run: the logs of 25 servers allocate this much at once."""
+"""The free disk space, in bytes, needed to start a run. The logs of 25 servers allocate this much
+as soon as they start."""
 _PREFIX = "raftviz-"
 _LOCK = "lock"
 _SOCKET = "viewers.sock"
@@ -73,7 +74,7 @@ class RunDirectory:
 
     @property
     def home(self) -> Path:
-        """The prefix of the servers' paths that differs between runs."""
+        """The leading part of the servers' data paths, which differs from one run to the next."""
         return self.data if self.data.is_relative_to(self.path) else self.path
 
     def with_new_data(self) -> RunDirectory:

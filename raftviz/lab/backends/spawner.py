@@ -30,7 +30,8 @@ class ProcessBackend:
     ) -> None:
         self.warn: Callable[[str], None] = lambda text: None
         self.zygote = zygote or Zygote.start()
-        """The process that forks the servers. If it was killed, the next ``start`` replaces it."""
+        """The helper process from which server processes are forked. If it was killed, the next
+        call of ``start`` replaces it."""
         self.joining: set[ServerId] = set()
         self._options = options
         self._run = run

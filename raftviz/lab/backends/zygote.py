@@ -40,11 +40,14 @@ GONE = "the process that starts servers is gone"
 CANNOT_RUN = 127
 """The exit status when a program cannot be executed, as in shells."""
 SET_NAME = 15
-"""PR_SET_NAME, for Linux's prctl."""
+"""The option ``PR_SET_NAME`` of Linux's ``prctl``, which sets the name of a server process."""
 
 
 class ForkedProcess:
-    """A process that the zygote started. Implements ``raftviz.api.subprocess.Child``."""
+    """A server process forked by the zygote, the helper process that starts all servers.
+
+    It implements ``raftviz.api.subprocess.Child``.
+    """
 
     def __init__(self, pid: int, stderr: asyncio.StreamReader, parent: Zygote) -> None:
         self.pid = pid
@@ -67,7 +70,7 @@ class ForkedProcess:
 
 
 class Zygote:
-    """The lab's handle on the zygote process."""
+    """The lab's handle on the zygote: the helper process from which all servers are forked."""
 
     def __init__(self, control: socket.socket, pid: int) -> None:
         self.pid = pid
@@ -77,7 +80,8 @@ class Zygote:
         self._starting: deque[tuple[asyncio.Future[ForkedProcess], asyncio.StreamReader]] = deque()
         self._children: dict[int, ForkedProcess] = {}
         self._signals: deque[Callable[[], object]] = deque()
-        """The callbacks of the signal requests that the zygote has not yet acknowledged."""
+        """A callback for each signal that the lab has asked the zygote process to send, oldest
+        first. Each is called when the zygote confirms that it has sent the signal."""
         self._loop: asyncio.AbstractEventLoop | None = None
 
     @classmethod
@@ -237,13 +241,13 @@ def _keep_files(stdin: int, stdout: int, stderr: int) -> None:
 
 
 class _Parent:
-    """Serves the lab's requests to start and signal processes."""
+    """The main loop of the zygote process, which starts and signals servers for the lab."""
 
     def __init__(self, control: socket.socket) -> None:
         self._control = control
         self._buffer = b""
         self._files: list[int] = []
-        """Descriptors received for requests that have not been parsed yet."""
+        """The file descriptors that arrived from the lab with requests not yet parsed."""
         self._children: set[int] = set()
 
     def serve(self) -> None:

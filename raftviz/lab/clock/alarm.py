@@ -9,7 +9,10 @@ from raft.clock import VirtualClock
 
 
 class Alarm:
-    """Calls ``ring`` once, when the clock reaches ``deadline`` while it is running."""
+    """A one-shot timer that calls ``ring`` when the clock reaches ``deadline``.
+
+    It does not fire while the clock is frozen.
+    """
 
     def __init__(self, clock: VirtualClock, deadline: float, ring: Callable[[], object]) -> None:
         self.deadline = deadline

@@ -22,22 +22,27 @@ from raftviz.lab.clock.alarm import Alarm
 
 
 class ClusterTime:
-    """The clock that the user controls. It is frozen at 0 until it is first set."""
+    """The clock of the network and the servers, which the user can freeze, step and speed up.
+
+    It is frozen at 0 until it is first set.
+    """
 
     def __init__(self, clock: VirtualClock, set_speed: Callable[[float], object]) -> None:
         self.clock = clock
         self.rate = 0.0
         """The speed as a multiple of real time: 0 is frozen, infinity is full speed."""
         self.on_set: Callable[[SetClock], None] = lambda setting: None
-        """Called with the new setting after each change."""
+        """A callback that receives the clock's new offset and rate whenever the clock is set."""
         self._set_speed = set_speed
         self._full_speed_requests: set[object] = set()
-        """One token for each open ``full_speed`` context."""
+        """One token for each open ``full_speed`` context. While there is any, time runs as fast as
+        possible."""
         self._just_frozen = False
-        """Cluster time was frozen, and no command has started since."""
+        """Whether the clock has been frozen and no command has started since. The lab's simulated
+        time then stops too, so the length of the pause cannot affect the run."""
         self._commands_in_flight = 0
         self._last_running = self.setting
-        """The clock's last setting with a nonzero rate."""
+        """The offset and rate that the clock had when it last ran, that is, was not frozen."""
         self._alarms: dict[Alarm, asyncio.Event] = {}
         self._thawed_rate = 1.0
         self._changed = asyncio.Event()

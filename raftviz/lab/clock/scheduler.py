@@ -22,14 +22,18 @@ from raftviz.api.frames import MachineClock
 from raftviz.lab.clock.viewer_loop import ViewerLoop
 
 SLICE = 0.010
-"""Real seconds of work after which the scheduler yields to the outer loop."""
+"""The real seconds for which the scheduler may run the simulation before it yields to the ordinary
+asyncio event loop."""
 
 _Result = TypeVar("_Result")
 _IS_BUSY, _HAS_OUTPUT = attrgetter("is_busy"), attrgetter("has_output")
 
 
 class LockstepParticipant(Protocol):
-    """A server that runs outside the inner loop, in turns of simulated time."""
+    """The scheduler's interface to a server that has its own event loop.
+
+    The server runs only when the scheduler gives it a turn.
+    """
 
     server: ServerId
 
@@ -53,12 +57,12 @@ class LockstepParticipant(Protocol):
 
 
 class SimulatedTask(Generic[_Result]):
-    """The outer loop's handle on a task of the inner loop."""
+    """A handle by which the ordinary event loop awaits or cancels a task of the simulated loop."""
 
     def __init__(self, task: asyncio.Task[_Result], scheduler: Scheduler) -> None:
         self.task = task
         self.finished: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        """Resolved when the task has returned, failed or been cancelled."""
+        """A future that is resolved when the task has returned, failed or been cancelled."""
         self.is_cancelled = False
         self._scheduler = scheduler
         task.add_done_callback(self._on_done)
@@ -75,7 +79,7 @@ class SimulatedTask(Generic[_Result]):
 
 
 class SimulatedTaskGroup:
-    """Lets the outer loop add tasks to a task group of the inner loop."""
+    """An adapter by which the ordinary event loop adds tasks to a simulated loop's task group."""
 
     def __init__(self, scheduler: Scheduler, tasks: asyncio.TaskGroup) -> None:
         self._scheduler = scheduler
@@ -90,33 +94,38 @@ class SimulatedTaskGroup:
 
 
 class Scheduler:
-    """Drives ``inner_loop`` from the running event loop, at full speed until ``run`` is called.
+    """The driver that runs a lab's simulated event loop, ``inner_loop``, and its servers.
 
-    A scheduler that is not ``paced`` ignores ``run`` and stays at full speed.
+    It runs at full speed until ``run`` sets another speed. A scheduler that is not ``paced``
+    ignores ``run`` and stays at full speed.
     """
 
     def __init__(self, inner_loop: DeterministicLoop, *, paced: bool = True) -> None:
         self.inner_loop = inner_loop
         self.participants: list[LockstepParticipant] = []
-        """The lockstep servers, in the order in which they get their turns."""
+        """The servers that this scheduler drives, in the order in which it lets them run."""
         self.is_suspended = False
-        """While this is set, no server gets a turn and time does not advance."""
+        """Whether the simulation is suspended, so that no server runs and time does not advance."""
         self._viewer: ViewerLoop | None = None
         self._paced = paced
         self.outer_loop = asyncio.get_running_loop()
         self._handle: asyncio.Handle | None = None
         self.clock = MachineClock(inner_loop.time(), time.monotonic(), math.inf)
-        """Maps real time to simulated time."""
+        """The current mapping from real time to simulated time, which paces the simulation."""
         self.on_clock_change: Callable[[], None] = lambda: None
-        """Called when ``clock`` changes: at a new speed, a reset, or when the lab fell behind."""
+        """A callback that is called whenever ``clock`` changes: after a change of speed, after a
+        reset, and when the simulation has fallen behind real time."""
         self._horizon = math.inf
-        """The limit beyond which simulated time does not advance."""
+        """The simulated time, in seconds, beyond which the scheduler does not advance. ``hold`` and
+        ``release`` set it; infinity means no limit."""
         self.rounds = 0
-        """How many times the scheduler has finished all due work."""
+        """The number of times that the scheduler has finished all work that was due. It is used to
+        detect a server that never lets time advance."""
         self._outer_calls: list[tuple[asyncio.Task[Any], asyncio.Future[Any]]] = []
-        """The tasks of ``call_outer``, each with the inner loop's future for its result."""
+        """The tasks that ``call_outer`` has started on the ordinary event loop. Each is paired with
+        the future on which the simulated loop awaits its result."""
         self._is_sleeping = False
-        """All work is done, and real time is passing until the next due time."""
+        """Whether the scheduler is idle and waits, in real time, for the next work to be due."""
         self._is_stopped = self._is_closed = False
 
     def now(self) -> float:

@@ -13,13 +13,14 @@ _Result = TypeVar("_Result")
 
 
 class ViewerLoop(DeterministicLoop):
-    """Driven by a lab's ``Scheduler``, which advances time only while all tasks here are waiting.
+    """An event loop on which a client of a lab (a viewer) runs in the lab's simulated time.
 
-    The viewer cannot run on the lab's own loop, because a fork replaces the lab and its loop.
+    The lab's ``Scheduler`` advances time only while all tasks of this loop are waiting. The viewer
+    cannot run on the lab's own loop, because a fork replaces the lab and its loop.
     """
 
     wake_scheduler: Callable[[], None]
-    """Set by ``Scheduler.attach``."""
+    """A callback that tells the scheduler that this loop has work. ``Scheduler.attach`` sets it."""
 
     @property
     def due(self) -> float:

@@ -1,1 +1,5 @@
-"""What does a running cluster consist of? Its hosts, supervisor, clients and event stream."""
+"""What does a running cluster consist of?
+
+This package contains the servers' hosts, the process supervisor, the client operations and the
+event stream.
+"""

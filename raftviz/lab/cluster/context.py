@@ -18,7 +18,7 @@ from raftviz.model.view import ClusterView
 
 @dataclass(frozen=True, slots=True)
 class Context:
-    """What the command handlers share. Each cluster has one."""
+    """The parts of one running cluster that all command handlers share."""
 
     stream: Stream
     time: ClusterTime
@@ -29,9 +29,9 @@ class Context:
     operations: Operations
     stepper: Stepper
     tasks: asyncio.TaskGroup
-    """Owns the tasks that outlive the answer to a command."""
+    """The task group for background work that continues after a command has been answered."""
     connect: Callable[[], Raft]
-    """Creates another client of the cluster, with its own session."""
+    """A function that creates another client of the cluster, with its own session."""
 
     @property
     def view(self) -> ClusterView:

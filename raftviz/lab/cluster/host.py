@@ -11,7 +11,7 @@ from raftviz.model.events import DiskChanged
 
 
 class ServerClock:
-    """Maps between a server's clock and the cluster's.
+    """A server's own clock, which can run faster or slower than the cluster's clock.
 
     ``own = own0 + factor · (cluster − cluster0)``. The clock never jumps, so one that ran fast
     stays ahead. Two servers' clocks are therefore not comparable; they only measure durations.
@@ -62,13 +62,13 @@ class ServerClock:
 
 @dataclass(slots=True)
 class Host:
-    """The state of one server's host."""
+    """The state of the computer that a server runs on, which survives the server's restarts."""
 
     server: ServerId
     clock: ServerClock = field(default_factory=ServerClock)
     disk: DiskChanged = field(init=False)
     broken: tuple[str, ...] = ()
-    """The rules that the server breaks on purpose."""
+    """The names of the Raft rules that this server violates on purpose."""
 
     def __post_init__(self) -> None:
         """Start with a healthy disk."""

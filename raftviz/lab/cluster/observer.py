@@ -25,19 +25,20 @@ from raftviz.lab.cluster.stream import Stream
 from raftviz.model.events import Warned
 
 STATE_SECONDS = 20.0
-"""Real seconds that a server has to send its state."""
+"""The real seconds that a server has to send its full state after the lab connects to observe
+it."""
 LATE_SECONDS = 2.0
-"""The lag of events, in real seconds, above which the lab emits a warning."""
+"""The lab warns when a server's events arrive more than this many real seconds after they occur."""
 
 
 class Observer:
-    """The lab's connection to one process of one server."""
+    """The connection on which one server process reports its events and receives lab controls."""
 
     def __init__(
         self, server: ServerId, stream: Stream, clock: ServerClock, *, in_lockstep: bool = True
     ) -> None:
         self.closed = asyncio.Event()
-        """Set when the connection has closed, so no more observations will arrive."""
+        """An event that is set once the connection has closed and the server can report no more."""
         self._server = server
         self._stream = stream
         self._clock = clock
@@ -45,9 +46,9 @@ class Observer:
         self._connection: Connection | None = None
         self._attached = asyncio.Event()
         self.reason = ""
-        """Why the connection closed."""
+        """The reason why the connection to the server closed; empty while it is open."""
         self.last_received = host_time()
-        """When the last observation arrived, in seconds of ``host_time()``."""
+        """The time at which the server's latest report arrived, in seconds of ``host_time()``."""
         self._is_late = False
 
     async def attach(self, address: str, identity: Identity, *settings: Control) -> None:

@@ -40,7 +40,7 @@ from raftviz.model.events import OperationInvoked, OperationKind, OperationRetur
 
 PENDING = "pending: time is frozen"
 OPERATION_SECONDS = 5.0
-"""The timeout of an operation, in seconds of the cluster's time."""
+"""The timeout of a client's put, get or delete, in seconds of the cluster's time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,7 +53,8 @@ class Operation:
     server: ServerId | None = None
     consistency: Consistency = Consistency.LINEARIZABLE
     once: bool = False
-    """Use a session: retry until answered, and take effect only once (thesis §6.3)."""
+    """Whether the client uses a session, so that the operation is retried until it is answered but
+    takes effect only once (thesis §6.3)."""
 
     @property
     def is_write(self) -> bool:

@@ -16,27 +16,31 @@ if TYPE_CHECKING:
     from raftviz.recording.chapters import Recorder
 
 LAB = ServerId(0)
-"""The source of events that the lab itself emits."""
+"""The pseudo server id that marks an event as coming from the lab itself, not from a server."""
 
 
 class Stream:
-    """Numbers events, checks them, folds them into the view, records and publishes them."""
+    """The single ordered stream of a lab's events.
+
+    It numbers each event, checks Raft's invariants, applies the event to ``view`` (the cluster's
+    current state), records it and publishes it.
+    """
 
     def __init__(self, clock: VirtualClock) -> None:
         self.view = ClusterView()
         self.listener: Callable[[Event], None] = lambda event: None
-        """Called with each event after the view has applied it."""
+        """A callback that receives each event after the cluster state in ``view`` includes it."""
         self.recorder: Recorder | None = None
         self.after_event: set[Callable[[], None]] = set()
-        """Called after each event has reached the view and the listener."""
+        """Callbacks that run after each event, once ``view`` and ``listener`` have received it."""
         self.before_event: set[Callable[[Event], None]] = set()
-        """Called with each event before the view applies it."""
+        """Callbacks that receive each event before it changes the cluster state in ``view``."""
         self.clock = clock
         """The cluster's clock."""
         self._checker = Checker()
         self._discarding = False
         self.sequence = 0
-        """The number of the newest event."""
+        """The sequence number of the newest event; 0 before the first event."""
 
     @property
     def now(self) -> float:

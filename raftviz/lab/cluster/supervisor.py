@@ -30,11 +30,13 @@ from raftviz.model.events import (
 )
 
 LINK_SECONDS = 2.0
-"""Real seconds within which newly started servers should connect to each other."""
+"""The real seconds to wait for newly started servers to connect to each other, before the lab warns
+that they have not."""
 END_SECONDS = 10.0
-"""Real seconds that a server has to exit when asked."""
+"""The real seconds that a server has to exit when asked, before the lab kills it."""
 DRAIN_SECONDS = 1.0
-"""The most real seconds between the exit of a process and the close of its observer connection."""
+"""The real seconds that the lab allows between a server process exiting and the connection that
+carries its events closing, in either order."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -45,7 +47,10 @@ class _Running:
 
 
 class Cluster:
-    """The live servers and the actions on them. Callers check each action's preconditions."""
+    """The supervisor that starts, pauses and stops the server processes of one cluster.
+
+    Callers must check the preconditions of each action.
+    """
 
     def __init__(
         self,

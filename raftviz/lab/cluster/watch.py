@@ -29,7 +29,7 @@ def condition_refused(text: str, error: ConditionError) -> CommandRefused:
 
 
 class Watch:
-    """The condition of ``run until`` or ``step until``.
+    """A monitor for the condition of ``run until`` or ``step until``, checked after every event.
 
     Raises CommandRefused if ``text`` cannot be evaluated on this cluster.
     """

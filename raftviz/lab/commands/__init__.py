@@ -1,1 +1,4 @@
-"""What does a command do? One module per family; ``raftviz.commands`` defines the syntax."""
+"""What does a command do?
+
+This package contains a handler for each family of the commands that ``raftviz.commands`` parses.
+"""

@@ -23,14 +23,15 @@ from raftviz.lab.cluster.context import Context
 from raftviz.model.events import ChaosChanged
 
 MAX_FAULTS = 3
-"""With this many faults in force, chaos heals one instead of adding another."""
+"""The most faults that ``chaos`` keeps in force at once. At this limit it heals one next."""
 HEALED = 0.4
-"""The probability that chaos heals a fault next, while fewer than ``MAX_FAULTS`` are in force."""
+"""The probability that the next action of ``chaos`` heals a fault instead of causing one. It
+applies while fewer than ``MAX_FAULTS`` faults are in force."""
 
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """A command that causes a fault, and those that undo it.
+    """A fault to inject: the command that causes it, and the commands that undo it.
 
     ``server`` is the server, if any, that is unavailable while the fault is in force.
     """
@@ -41,7 +42,7 @@ class Fault:
 
 
 class Chaos:
-    """The sequence of faults and heals that follows from a seed."""
+    """A generator of commands that cause and heal random faults, determined by a seed."""
 
     def __init__(self, seed: int, kinds: Sequence[str], servers: Sequence[ServerId]) -> None:
         self._rng = random.Random(seed)  # noqa: S311 - no secrecy

@@ -39,7 +39,8 @@ MAX_SHOWN_TEXT = 2000
 """The most characters of a command's text that are copied into an event."""
 
 _Handler = Callable[[Any], Awaitable[str | Awaitable[str]]]
-"""Returns the text of the answer, or an awaitable of it. Either may raise CommandRefused."""
+"""The type of a function that executes one family of commands. It returns the text of the answer,
+or an awaitable of that text. The function and the awaitable may raise CommandRefused."""
 
 
 class Dispatcher:

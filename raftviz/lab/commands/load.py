@@ -25,17 +25,18 @@ from raftviz.model.events import (
 )
 
 MEASURE_SECONDS = 1.0
-"""Seconds of the cluster's time between two measurements."""
+"""The interval at which throughput and latency are reported, in seconds of the cluster's time."""
 MAX_WAITING = 1000
-"""With this many operations in flight, a fixed-rate load starts no more."""
+"""The most client operations in flight under a fixed-rate load. At this limit no more start."""
 PAUSE = 0.001
-"""Seconds of the cluster's time that a client pauses after an operation that took no time."""
+"""The seconds of cluster time that a load client pauses after an operation that took no time.
+Without the pause, the client would keep time from advancing."""
 BACK_OFF = 0.05
-"""Seconds of the cluster's time that a client waits after an operation that was not ok."""
+"""The seconds of cluster time that a load client waits after an operation that did not succeed."""
 
 
 class LoadRunner:
-    """Runs at most one load at a time."""
+    """The generator of the client traffic that ``load`` asks for. It runs one load at a time."""
 
     def __init__(self, context: Context) -> None:
         self._operations = context.operations

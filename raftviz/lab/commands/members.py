@@ -26,7 +26,7 @@ from raftviz.lab.cluster.operations import PENDING
 from raftviz.model.events import CommandGiven, ServerAdded, ServerRemoved
 
 CHANGE_SECONDS = 5.0
-"""The time limit for all changes of one command, in seconds of the cluster's time."""
+"""The time limit for all membership changes that one command makes, in seconds of cluster time."""
 
 
 class MembershipHandler:

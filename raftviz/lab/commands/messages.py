@@ -18,12 +18,13 @@ from raftviz.model.text.json import message_json
 from raftviz.model.text.links import end_text, share_text
 
 MAX_SHOWN = 3
-"""The answer to a command lists at most this many messages."""
+"""The most messages that are listed in the answer to a command such as ``drop`` or ``hold``."""
 MAX_WORDS = 60
 MAX_JSON = 1000
-"""``bytes`` shows at most ``MAX_WORDS`` 8-byte words and ``MAX_JSON`` characters of JSON."""
+"""The most characters of a message's JSON form that the ``bytes`` command shows."""
 MAX_WITH_COPIES = 2000
-"""``duplicate`` is refused above this many messages in flight, since each use can double them."""
+"""The limit on messages in flight above which the ``duplicate`` command is refused. Each use of the
+command can double their number."""
 
 
 class MessageHandler:

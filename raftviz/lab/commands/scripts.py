@@ -21,7 +21,10 @@ SUPERSEDED = "another script has begun"
 
 
 class ScriptHandler:
-    """Plays one script at a time. ``run_command`` executes one line."""
+    """The handler that plays scripts inside the lab, one script at a time.
+
+    It calls ``run_command`` to execute each line.
+    """
 
     def __init__(
         self, context: Context, run_command: Callable[[str], Coroutine[Any, Any, Answer]]
@@ -32,11 +35,13 @@ class ScriptHandler:
         self._waiter = Waiter(context.view, context.time.clock.now, context.stream.after_event)
         self._playing = asyncio.Lock()
         self._newest: object = None
-        """Identifies the script that was submitted last."""
+        """A token for the most recently submitted script. A script that has waited for an earlier
+        one to end compares its own token with this, to learn whether a newer script has arrived."""
         self._superseded = False
-        """A newer script is waiting to replace the one that is playing."""
+        """Whether a newer script is waiting to replace the one that is playing."""
         self._must_thaw = False
-        """Time was frozen only to end the superseded script."""
+        """Whether this handler froze time only to interrupt a script that a newer one replaces. If
+        so, it resumes time before it plays the newer script."""
         self._waits: list[asyncio.Timeout] = []
         """The cancellation scopes of the ``wait`` and ``expect`` commands in flight, in order."""
 

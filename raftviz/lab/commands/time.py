@@ -15,9 +15,10 @@ from raftviz.model.events import Event, Verdict
 from raftviz.model.text.events import Weight, clock_text, describe, rate_text, weight_of
 
 MAX_SHOWN_STEPS = 5
-"""The answer to a command lists at most this many steps, the last ones."""
+"""The most steps that the answer to a stepping command lists. Earlier steps are omitted."""
 TIMEOUTS = 3
-"""``step event`` gives up after this many maximum election timeouts without a notable event."""
+"""How long the command ``step event`` looks for a notable event before it gives up, as a multiple
+of the maximum election timeout."""
 
 
 class TimeHandler:

@@ -1,1 +1,4 @@
-"""How is a run forked? A second lab replays it up to a past moment and replaces the first."""
+"""How is a run forked, that is, continued from a past moment?
+
+This package contains the code that replays the run in a second lab, which then replaces the first.
+"""

@@ -25,26 +25,33 @@ from raftviz.lab.replayer import Replayer
 from raftviz.recording.replay_plan import ReplayPlan
 
 DISTANCE = 20
-"""The distance between checkpoint clusters, in units of ``MARK_EVENTS`` events: 10,000 events, or
-24 seconds of five idle servers."""
+"""How far the nearest checkpoint cluster (a background replay from which a fork can start) trails
+the current run, in units of ``MARK_EVENTS`` events. That is 10,000 events, or 24 seconds of five
+idle servers."""
 MAX_WITH_PROCESSES = 2
-"""The most checkpoint clusters with the process backend. Each needs a process per server."""
+"""The most checkpoint clusters (background replays from which a fork can start) when servers run as
+processes. The limit is low because each cluster needs a process per server."""
 MAX_IN_PROCESS, STRIDE = 6, 4
-"""The most checkpoint clusters with the in-process backend, and their spacing in units of
-``DISTANCE``. Together with the start they cover ten minutes of five idle servers."""
+"""The most checkpoint clusters (background replays from which a fork can start) when servers run in
+the lab's process, and their spacing in units of ``DISTANCE``. Together with a replay from the
+start, they cover ten minutes of five idle servers."""
 MAX_SERVERS = 9
-"""Larger clusters get no checkpoints, which would need too many processes."""
+"""The largest cluster, in servers, that is replayed in the background to speed up forks. A larger
+one would need too many processes."""
 DUTY_CYCLE = 0.1
-"""The fraction of real time that checkpoints may use. If they need more, they fall behind."""
+"""The fraction of real time that may be spent on the background replays that speed up forks. If
+they need more, they fall further behind the current run."""
 
 
 @dataclass(slots=True, eq=False)
 class _Checkpoint:
     lab: LabInstance
     marks: int = 0
-    """How far the checkpoint has replayed, in units of ``MARK_EVENTS`` events."""
+    """How much of the run this background cluster has replayed, in units of ``MARK_EVENTS``
+    events."""
     sequence: int = 0
-    """The checkpoint's last sequence number. A later event means that a server was killed."""
+    """The sequence number of this cluster's last event when its replay paused. Any later event
+    means that one of its servers was killed, so a fork cannot start from it."""
 
     def is_usable_for(self, plan: ReplayPlan) -> bool:
         lab = self.lab
@@ -53,21 +60,24 @@ class _Checkpoint:
 
 
 class Checkpoints:
-    """Keeps checkpoints behind the current lab. ``start`` starts a lab with a plan's options."""
+    """A pool of checkpoint clusters: background replays of the current run that speed up forks.
+
+    ``start`` is a function that starts a lab with the options of a replay plan.
+    """
 
     def __init__(self, start: Callable[[ReplayPlan], Awaitable[LabInstance]]) -> None:
         self._start = start
         self._all: list[_Checkpoint] = []
-        """The most advanced checkpoint comes first."""
+        """The checkpoint clusters, ordered from the one that has replayed most to the least."""
         self._current: LabInstance | None = None
         self._has_work = asyncio.Event()
         self._working = asyncio.Lock()
         self._maintainer: asyncio.Task[None] | None = None
         self._abandoned: Replayer | None = None
-        """The replayer of a run that checkpoints cannot follow: something other than commands
-        affected it, or its recording is too long."""
+        """The replayer of a run for which no more checkpoint clusters are kept, if any. A run is
+        given up when something other than commands affected it, or its recording is too long."""
         self.caught_up = asyncio.Event()
-        """Set while every checkpoint is at its intended distance."""
+        """An event that is set while no checkpoint cluster has anything left to replay."""
 
     def follow(self, current: LabInstance) -> None:
         """Trail the lab ``current`` from now on. Checkpoints that match its run so far are kept."""

@@ -18,7 +18,8 @@ from raftviz.lab.replayer import Replayer
 from raftviz.recording.replay_plan import ReplayPlan
 
 SECRET = b"in-process cluster"
-"""The secret of in-process clusters. It may be public: their connections are in memory."""
+"""The authentication secret of clusters that run inside the lab's process. It need not be private,
+because their connections exist only in memory."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -29,7 +30,7 @@ class LabEnvironment:
     backend: Backend
     secret: bytes
     clean_up: Callable[[], None] = lambda: None
-    """Removes the files and processes that remain after the servers have exited."""
+    """A function that removes the files and processes left after the servers have exited."""
 
     @classmethod
     def in_process(cls, options: LabOptions, *, paced: bool = True) -> LabEnvironment:
@@ -52,15 +53,16 @@ class LabEnvironment:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class LabInstance:
-    """A started lab. Call its methods on the outer loop.
+    """A handle on a started lab, for use from the ordinary (not the simulated) event loop.
 
-    Simulated time is on hold when they return. It advances again after ``scheduler.release()``.
+    Simulated time is on hold when its methods return. It advances again after
+    ``scheduler.release()``.
     """
 
     environment: LabEnvironment
     laboratory: Laboratory
     main: SimulatedTask[None]
-    """The task of ``Laboratory.run``."""
+    """The lab's main task, which runs ``Laboratory.run`` on the simulated event loop."""
     handle: LabHandle
 
     @property

@@ -26,7 +26,8 @@ from raftviz.recording.chapters import Recorder
 from raftviz.recording.replay_plan import FORK_CANCELLED, ForkRequest, ReplayPlan
 
 SUSPENDED_SPEED = 1e-9
-"""The speed of a suspended lab. At 0 the viewers' clock would keep running (``Scheduler.run``)."""
+"""The speed, as a multiple of real time, of a lab that is suspended while a fork is built. It is
+not exactly 0, because at 0 the clock for animations would keep running (see ``Scheduler.run``)."""
 
 
 class Switchover:
@@ -45,7 +46,8 @@ class Switchover:
     ) -> None:
         self.current: LabInstance | None = None
         self.on_progress: Callable[[float], object] = lambda fraction: None
-        """Called during a fork with the fraction done, and with ``NOT_FORKING`` at its end."""
+        """A callback that receives the progress of a fork from 0 to 1, and ``NOT_FORKING`` when the
+        fork has ended."""
         self.checkpoints = Checkpoints(lambda plan: self._start_lab(plan.options, Recorder()))
         self._keeps_checkpoints = keeps_checkpoints
         self._new_environment = new_environment
@@ -53,7 +55,8 @@ class Switchover:
         self._options = LabOptions()
         self._building: asyncio.Task[Answer] | None = None
         self._unanswered = 0
-        """The number of replaced labs that have not yet answered their ``fork`` command."""
+        """The number of labs that a fork has replaced, but that have not yet answered the ``fork``
+        command. The new lab's time is on hold until this is 0."""
         self._retiring: set[asyncio.Task[None]] = set()
 
     async def start(

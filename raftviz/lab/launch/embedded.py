@@ -22,7 +22,7 @@ from raftviz.recording.replay_plan import ForkRequest
 
 
 class _Inbox:
-    """The events that the viewer has not read yet."""
+    """A queue of the lab's events that its client has not read yet."""
 
     def __init__(self) -> None:
         self._events: list[Event] = []
@@ -46,10 +46,11 @@ class _Inbox:
 
 
 class EmbeddedLab:
-    """A ``Lab`` in this process. By default its servers are too, and it is paced by real time.
+    """A ``Lab`` that runs in the process of its client (the viewer).
 
-    With a ``viewer_loop``, the viewer runs on that loop in simulated time. The lab then keeps no
-    checkpoint clusters, and records only if the options name a file.
+    By default the servers run in that process too, and time is paced by the wall clock. With a
+    ``viewer_loop``, the viewer runs on that loop in simulated time. The lab then keeps no
+    background replays to speed up forks, and records only if the options name a file.
     """
 
     name = ""

@@ -51,7 +51,7 @@ class RecordedLab:
         self._unread = list(last)
         self._end = last[-1] if last else None
         self._live: Lab | None = None
-        """The lab that a fork has started."""
+        """The live lab that a ``fork`` command started from the recording; None before that."""
         self._fork_task: asyncio.Task[Answer] | None = None
         self._fork_progress = NOT_FORKING
         self._forked_or_closed = asyncio.Event()

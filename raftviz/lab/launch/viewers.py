@@ -34,12 +34,13 @@ from raftviz.lab.laboratory import LabHandle
 from raftviz.model.events import Event, Warned
 
 MAX_UNSENT = 32 * 1024 * 1024
-"""A viewer that leaves more than this many bytes unread is disconnected."""
+"""The most bytes that may be queued for a client of the lab before that client is disconnected."""
 LATE_SECONDS = 2.0
-"""If a viewer lags by more than this many real seconds, the lab warns and limits the rate to ×1."""
+"""The real seconds by which a client of the lab may lag behind the event stream. Beyond that, the
+lab warns and limits the cluster to real-time speed."""
 WATCHING = "you only watch this lab; to give commands, attach to it"
 MAX_COMMANDS = 64
-"""The most commands that one viewer may have in flight."""
+"""The most unanswered commands that one client of the lab may have."""
 
 
 class Tasks(Protocol):
@@ -49,14 +50,17 @@ class Tasks(Protocol):
 
 
 class Viewers:
-    """All viewers of a lab. Calls ``abandoned`` when the last viewer that owns it disconnects."""
+    """The socket server for a lab's clients (its viewers), such as the explorer.
+
+    It calls ``abandoned`` when the last viewer that attached as the lab's owner disconnects.
+    """
 
     execute: Callable[[str], Coroutine[Any, Any, Answer]]
     _slow_down: Callable[[], None]
     stream: Stream
     tasks: Tasks
     clock: Callable[[], MachineClock]
-    """Returns the current mapping from real time to simulated time."""
+    """A function that returns the lab's current mapping from real time to simulated time."""
 
     def __init__(self, abandoned: Callable[[], object]) -> None:
         self._abandoned = abandoned
@@ -126,7 +130,8 @@ class Lag:
     def __init__(self) -> None:
         self._written = 0
         self._waiting: deque[tuple[int, float]] = deque()
-        """The end offset and the time of each write that is not completely sent."""
+        """For each write that is not completely sent yet: the byte offset in the stream at which it
+        ends, and the time at which it was made."""
 
     def record_write(self, size: int, unsent: int, now: float) -> float:
         """Record a write of ``size`` bytes, after which ``unsent`` bytes are buffered.

@@ -42,16 +42,18 @@ from raftviz.model.events import (
 from raftviz.model.link_rules import CLIENT, LinkId, LinkRules
 
 SPARE_CONNECTIONS = 64
-"""Connections allowed beyond two per link. A link has a second one while a server restarts."""
+"""The number of connections that the lab's network accepts in addition to two per link. Two are
+needed because a link has a second connection while a server restarts."""
 
 PACE = frozenset(("delay", "jitter", "distribution", "bandwidth"))
 """The fields of ``LinkRules`` that affect when messages arrive."""
 
 
 class Fabric:
-    """All links of a lab, and the connections beneath them.
+    """The lab's network: a proxy that carries every connection, and delays or drops messages.
 
-    ``links`` has both directions between any two servers, and between each and the client.
+    ``links`` holds a one-way link for each direction between any two servers, and between each
+    server and the client.
     """
 
     def __init__(

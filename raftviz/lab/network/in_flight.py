@@ -38,7 +38,8 @@ class Delivery:
     raw: bytes = field(compare=False)
     connection: ProxyConnection = field(compare=False)
     held: bool = field(default=False, compare=False)
-    """Delivery is suspended: by a rule of the link or, if ``by_hand``, until ``release``."""
+    """Whether the message is held, and so does not arrive even when it is due. A rule of its link
+    holds it, unless ``by_hand`` is set: then a command did, and it stays held until released."""
     by_hand: bool = field(default=False, compare=False)
 
     @property

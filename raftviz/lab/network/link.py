@@ -10,11 +10,11 @@ from raftviz.model.events import DropReason
 from raftviz.model.link_rules import Distribution, LinkRules
 
 REORDER_SECONDS = 0.1
-"""The most extra delay of a reordered message, in seconds of the cluster's time."""
+"""The longest extra delay that a link adds to reorder a message, in seconds of cluster time."""
 
 
 class Link:
-    """The rules of a one-way link: for all messages, and for kinds of message with their own.
+    """A one-way network link and its rules, such as delay and loss, which can vary by message type.
 
     Each link has its own random generator, so its draws depend only on the seed and on the
     messages sent over this link.

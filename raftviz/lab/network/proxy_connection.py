@@ -19,21 +19,25 @@ from raft.wire.frames import Caller, Preamble
 from raftviz.model.link_rules import CLIENT, LinkId
 
 HANDSHAKE_FRAMES = 2
-"""The caller sends a Preamble and a Proof before its first message."""
+"""The number of frames that a connecting server or client sends as its handshake: a Preamble and a
+Proof."""
 PREAMBLE_SECONDS = 5.0
-"""Real seconds that a caller has to send its Preamble. The server times the remaining handshake."""
+"""The real seconds that a connecting server or client has to send its first handshake frame, the
+Preamble. The destination server enforces the timeout for the rest of the handshake."""
 MAX_UNSENT = 4 * 1024 * 1024
-"""Frames are dropped once their receiver, such as a paused server, has this many bytes unread."""
+"""The most bytes that may wait for a receiver that does not read, such as a paused server. Further
+frames to that receiver are dropped."""
 MAX_BYTES_IN_FLIGHT = 16 * 1024 * 1024
-"""Above this many bytes in flight, the fabric stops reading from the caller (backpressure)."""
+"""The most bytes that one connection may have in flight. Above this, the proxy stops reading from
+the sender (backpressure)."""
 
 
 class _MalformedError(Exception):
-    """A caller sent something that no server or client of this lab would send."""
+    """The error raised when a connection carries data that no server or client would send."""
 
 
 class Network(Protocol):
-    """The part of the fabric that a connection uses."""
+    """The operations of the lab's network (``Fabric``) that a ``ProxyConnection`` needs."""
 
     @property
     def links(self) -> Mapping[LinkId, object]:
@@ -65,7 +69,11 @@ class Network(Protocol):
 
 
 class ProxyConnection(asyncio.Protocol):
-    """The caller's side: forwards the handshake, then passes each frame to the fabric."""
+    """One connection from a server or client (the caller) through the lab's network proxy.
+
+    It forwards the handshake unchanged, then passes each frame to the network, which may delay or
+    drop it.
+    """
 
     def __init__(self, network: Network, dst: ServerId) -> None:
         self.dst = dst
@@ -293,7 +301,7 @@ class ProxyConnection(asyncio.Protocol):
 
 
 class _Callee(asyncio.Protocol):
-    """The destination's side of a connection."""
+    """The half of a proxied connection that leads from the proxy to the destination server."""
 
     def __init__(self, connection: ProxyConnection) -> None:
         self._connection = connection
