@@ -47,6 +47,7 @@ def run(folder: Path, program: str, *options: str) -> subprocess.CompletedProces
     file = folder / "test_inner.py"
     file.write_text(program)
     command = [sys.executable, "-m", "pytest", "-p", "tests.conftest", "-p", "no:cacheprovider"]
+    command += ["--disable-plugin-autoload", "-p", "xdist.plugin"]  # the others load slowly
     return subprocess.run(
         ["sh", "-c", 'trap "" INT QUIT HUP; exec "$@"', "sh", *command, *options, str(file)],
         cwd=ROOT,

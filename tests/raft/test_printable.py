@@ -9,6 +9,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from raft.printable import MAX_MARKS, printable
+from tests.cases import only
 
 ANY_TEXT = st.text(st.characters(exclude_categories=()))
 NASTY = st.text(
@@ -49,7 +50,7 @@ def test_the_limit_holds_and_what_was_cut_is_marked(value: str, limit: int) -> N
         assert whole.startswith(short[:-1])
 
 
-@pytest.mark.parametrize("plane", range(17))
+@pytest.mark.parametrize("plane", only(range(17), 0, 1, 14, 16))
 def test_every_character_there_is(plane: int) -> None:
     whole_plane = "".join(map(chr, range(plane * 0x10000, (plane + 1) * 0x10000)))
     assert is_safe(printable(whole_plane))

@@ -200,6 +200,7 @@ def wait_until_closed(caller: socket.socket) -> None:
             pass
 
 
+@pytest.mark.slow
 async def test_a_flood_of_connections(tmp_path: Path, many_files: None) -> None:
     """It causes no election, takes little memory and gives it back, and all are served again.
 

@@ -26,6 +26,7 @@ from raft.storage.formats.checksums import flip
 from raft.storage.formats.log_file import used_bytes
 from raft.testing.disk import Fate, PowerCut, SimulatedDisk
 from raft.testing.mutants.store import STORE_MUTANTS
+from tests.cases import slow
 
 ONE = ServerId(1)
 HOME = Path("/data")
@@ -394,12 +395,14 @@ def every_seed() -> Iterator[int]:
     return iter(range(100_000))
 
 
-def test_a_crash_at_any_step_leaves_the_state_before_or_after() -> None:
-    assert check_crashes(every_seed(), 1_500, samples=3) >= 1_500
+@pytest.mark.parametrize("states", [500, slow(1_500)])
+def test_a_crash_at_any_step_leaves_the_state_before_or_after(states: int) -> None:
+    assert check_crashes(every_seed(), states, samples=3) >= states
 
 
-def test_a_crash_in_the_middle_of_a_recovery_changes_nothing() -> None:
-    assert check_double_crashes(every_seed(), 500, samples=2) >= 500
+@pytest.mark.parametrize("states", [100, slow(500)])
+def test_a_crash_in_the_middle_of_a_recovery_changes_nothing(states: int) -> None:
+    assert check_double_crashes(every_seed(), states, samples=2) >= states
 
 
 def test_a_power_cut_after_a_process_was_killed_loses_nothing() -> None:
@@ -447,20 +450,23 @@ def test_segments_that_a_snapshot_replaces_go_one_with_each_save(monkeypatch) ->
     assert oldest[:4] == ["log-1", "log-2", "log-3", "log-4"]
 
 
-def test_an_error_of_any_call_loses_nothing() -> None:
-    assert check_errors(iter(range(3))) > 300
+@pytest.mark.parametrize("seeds", [1, slow(3)])
+def test_an_error_of_any_call_loses_nothing(seeds: int) -> None:
+    assert check_errors(iter(range(seeds))) > 100 * seeds
 
 
 def test_a_disk_that_is_full_at_any_time_loses_nothing() -> None:
     assert check_full_disks(iter(range(6)), step=229) > 100
 
 
-def test_a_file_that_ends_anywhere_is_whole_or_damaged() -> None:
-    assert check_cuts(iter(range(3)), step=17) > 500
+@pytest.mark.parametrize("step", [53, slow(17)])
+def test_a_file_that_ends_anywhere_is_whole_or_damaged(step: int) -> None:
+    assert check_cuts(iter(range(3)), step) > 500
 
 
-def test_damage_anywhere_is_found_and_the_vote_is_not_forgotten() -> None:
-    assert check_damage(iter(range(15)), flips=40) >= 600
+@pytest.mark.parametrize("flips", [15, slow(40)])
+def test_damage_anywhere_is_found_and_the_vote_is_not_forgotten(flips: int) -> None:
+    assert check_damage(iter(range(15)), flips) >= 15 * flips
 
 
 @pytest.mark.slow

@@ -37,6 +37,7 @@ from raft.wire.frames import (
     StatusQuery,
 )
 from raft.wire.schema import load_schema
+from tests.cases import slow
 from tests.cluster import free_addresses
 from tests.paths import ROOT
 from tests.raft.security.certificates import Certs
@@ -295,9 +296,10 @@ async def storm(served: Served, rng: random.Random, scale: int) -> int:
     return sent
 
 
-async def test_hostile_frames_against_a_live_server(served):
+@pytest.mark.parametrize("scale", [20, slow(60)])
+async def test_hostile_frames_against_a_live_server(served, scale):
     """Mutated and random, before the handshake and after it, as each kind of caller."""
-    assert await storm(served, random.Random(19), 60) >= 6_000
+    assert await storm(served, random.Random(19), scale) >= 100 * scale
 
 
 @pytest.mark.slow
@@ -309,7 +311,7 @@ async def test_hostile_frames_under_tls(encrypted):
     assert await storm(encrypted, random.Random(21), 10) >= 1_000
 
 
-@pytest.mark.parametrize("count", [250, pytest.param(1_000, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("count", [80, slow(1_000)])
 async def test_hostile_bytes_in_the_place_of_tls(encrypted, count):
     """Plain frames, and mutations of what a caller's TLS would say first."""
     rng = random.Random(22)

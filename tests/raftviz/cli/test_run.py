@@ -133,7 +133,7 @@ SCRIPTS = {
 }
 
 
-@pytest.mark.parametrize("name", few(SCRIPTS, 5))
+@pytest.mark.parametrize("name", few(SCRIPTS, 2))
 def test_a_scenario_holds(name: str) -> None:
     servers = "5" if name == "partition" else "3"
     # Slow enough that a busy machine is no reason to elect another leader in between.

@@ -39,6 +39,7 @@ from raftviz.recording.chapters import (
     recorded_events,
 )
 from raftviz.recording.replay_plan import FORK_CANCELLED
+from tests.cases import slow
 
 
 def folded(events):
@@ -235,7 +236,7 @@ def test_a_lab_outlives_its_full_disk_and_says_where_the_recording_ends(monkeypa
     assert warned == ["the recording ends here: No space left on device"]
 
 
-@pytest.mark.parametrize("in_process", [True, False])
+@pytest.mark.parametrize("in_process", [True, slow(False)])
 async def test_a_recording_can_be_forked(recorded, in_process):
     lab = await RecordedLab.open(recorded[0], in_process=in_process)
     try:

@@ -17,7 +17,7 @@ import pytest
 from raftviz.tui.output import terminal
 from raftviz.tui.output.terminal import Output
 from tests.bench.terminal import Explorer
-from tests.cases import few
+from tests.cases import few, slow
 from tests.processes import assert_all_exit
 
 LEAVES_ITS_SCREEN = b"\x1b[?1049l"
@@ -55,7 +55,7 @@ def is_gone(explorer: Explorer) -> bool:
     [  # "while it loads" a key waits for the screen
         ("while it loads", "SIGINT"),
         ("while its servers start", "q"),
-        ("while its servers start", "SIGTERM"),
+        slow("while its servers start", "SIGTERM"),
         ("while all runs", "noise, Ctrl-C"),
         ("while all runs", "SIGTERM"),
     ],

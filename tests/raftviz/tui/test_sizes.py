@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import product
+
 import pytest
 from textual.geometry import Region
 
@@ -9,6 +11,7 @@ from raft.core.events import VoteCast, VoteReceived
 from raft.core.messages import AlreadyVoted, ServerId, Term
 from raftviz.lesson import load
 from raftviz.tui.draw.layout import LESSON_BESIDE_WIDTH, MIN_HEIGHT, MIN_WIDTH, TABS, WHY, arrange
+from tests.cases import only
 from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import frozen, replication, split_vote
@@ -33,12 +36,12 @@ SIZES = [
 
 
 @pytest.mark.parametrize("size", SIZES)
-@pytest.mark.parametrize("lesson", [False, True])
-@pytest.mark.parametrize("servers", [1, 5, 9])
-@pytest.mark.parametrize("tab", [*TABS, WHY])
-def test_panels_fill_the_screen_and_never_overlap(
-    size: tuple[int, int], lesson: bool, servers: int, tab: str
-) -> None:
+def test_panels_fill_the_screen_and_never_overlap(size: tuple[int, int]) -> None:
+    for lesson, servers, tab in product([False, True], [1, 5, 9], [*TABS, WHY]):
+        check_panels(size, lesson, servers, tab)
+
+
+def check_panels(size: tuple[int, int], lesson: bool, servers: int, tab: str) -> None:
     found = arrange(*size, tab, lesson, servers)
     if size[0] < MIN_WIDTH or size[1] < MIN_HEIGHT:
         assert found is None
@@ -57,7 +60,9 @@ def test_panels_fill_the_screen_and_never_overlap(
         assert ("lesson" in found.regions) == (beside or tab == "lesson")
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize(
+    "size", only(SIZES, (1, 1), (20, 6), (39, 12), (40, 11), (40, 12), SIZES[-1])
+)
 async def test_no_size_makes_the_screen_fail(size: tuple[int, int]) -> None:
     async with explorer(lab_of(replication()), size) as pilot:
         await pilot.press("tab", "colon", "k", "escape", "question_mark", "escape")
@@ -74,7 +79,7 @@ async def test_it_follows_a_terminal_that_changes() -> None:
             assert ("CANDIDATE" in shown) == (size in (NARROW, WIDE))
 
 
-@pytest.mark.parametrize("servers", range(1, 10))
+@pytest.mark.parametrize("servers", only(range(1, 10), 1, 4, 9))
 @pytest.mark.parametrize("size", [(40, 12), NARROW, WIDE])
 async def test_one_to_nine_servers(servers: int, size: tuple[int, int]) -> None:
     lab = lab_of((0.0, told) for told in cluster(servers, leader=1, term=2))

@@ -24,6 +24,7 @@ from raft.testing.sim.run import planned, run
 from raft.testing.sim.scenario import scenario
 from raft.testing.sim.search.order import Order
 from raft.testing.sim.world import World
+from tests.cases import slow
 
 S1, S2 = ServerId(1), ServerId(2)
 PLAIN = replace(scenario(1), codec=False, jitter=0.0)
@@ -50,6 +51,9 @@ SHOWN_BY = {
 }
 """What is only seen where faults of this kind happen."""
 
+FIRST_SEED = {"reset": 6, "bad-sector": 3, "members-down": 21}
+"""Where the search for a rare state starts: a seed that is known to reach it."""
+
 
 def run_with(kind: str, seeds: Iterable[int], durable: bool = False) -> Counter[str]:
     states: Counter[str] = Counter()
@@ -66,7 +70,7 @@ def run_with(kind: str, seeds: Iterable[int], durable: bool = False) -> Counter[
 def test_the_fault_does_something(kind: str) -> None:
     states: Counter[str] = Counter()
     missing = {kind, *SHOWN_BY[kind]}
-    for seed in range(300):
+    for seed in range(FIRST_SEED.get(kind, 0), 300):
         if missing:
             states += run_with(kind, [seed], durable=True)
             missing -= set(states)
@@ -82,9 +86,10 @@ def test_a_change_that_relies_on_servers_that_are_down_is_noticed(
     assert failure.invariant == "32 living majority"
 
 
-def test_no_other_kind_does_that() -> None:
+@pytest.mark.parametrize("seeds", [5, slow(15)])
+def test_no_other_kind_does_that(seeds: int) -> None:
     states: Counter[str] = Counter()
-    for seed in range(15):
+    for seed in range(seeds):
         states += run(planned(scenario(seed), ("loss", "campaign", "crash"))).states
     shown = {state for states in SHOWN_BY.values() for state in states}
     assert [state for state in shown if states[state]] == []

@@ -9,6 +9,7 @@ from raft.testing.sim import LONG
 from raft.testing.sim.search.campaign import run_seeds
 from raft.testing.sim.search.order import Order
 from raft.testing.sim.search.report import command
+from tests.cases import few, slow
 
 BLOCK = 25
 
@@ -20,13 +21,14 @@ def check(order: Order, first: int, count: int) -> None:
         raise AssertionError(f"{outcome.failure.text}\n{command(outcome, None)}")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("first", range(60, 110, BLOCK))
 def test_fifty_seeds(first: int) -> None:
     """The first sixty run where their faults are counted (``test_simulator.py``)."""
     check(Order(), first, BLOCK)
 
 
-@pytest.mark.parametrize("seed", [47, 190])
+@pytest.mark.parametrize("seed", [47, slow(190)])
 def test_long_seeds_with_a_lease_while_a_voter_without_a_leader_joins(seed: int) -> None:
     check(Order(seconds=LONG), seed, 1)
 
@@ -50,7 +52,7 @@ def test_seeds_in_which_a_snapshot_covers_replaced_entries(seed: int) -> None:
     check(Order(kinds=("backlog",)), seed, 1)
 
 
-@pytest.mark.parametrize("seed", [13, 21, 25])
+@pytest.mark.parametrize("seed", few([13, 21, 25], 1))
 def test_long_seeds_with_very_many_faults_serve_their_clients_in_between(seed: int) -> None:
     outcome = Order(seconds=LONG).run(seed)
     assert outcome.failure is None, outcome.failure.text

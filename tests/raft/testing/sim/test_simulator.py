@@ -16,22 +16,25 @@ from raft.testing.sim.scenario import scenario
 from raft.testing.sim.search.order import Order
 from raft.testing.sim.search.report import command, format_replay
 from raft.testing.sim.search.shrink import shrink
+from tests.cases import slow
 
 TRACES = """
+import sys
 from raft.testing.sim.run import planned
 from raft.testing.sim.run import run
 from raft.testing.sim.scenario import scenario
-for seed in range(12):
+for seed in range(int(sys.argv[1])):
     outcome = run(planned(scenario(seed)))
     print(seed, outcome.trace, outcome.events, outcome.committed, sorted(outcome.states.items()))
 """
 
 
-def test_a_seed_is_one_run_in_every_process() -> None:
+@pytest.mark.parametrize("seeds", [4, slow(12)])
+def test_a_seed_is_one_run_in_every_process(seeds: int) -> None:
     """Nothing depends on the order of a set, on an address, or on what hash() makes of bytes."""
     traces = [
         subprocess.run(
-            [sys.executable, "-c", TRACES],
+            [sys.executable, "-c", TRACES, str(seeds)],
             env={"PYTHONHASHSEED": hash_seed},
             capture_output=True,
             text=True,
@@ -40,7 +43,7 @@ def test_a_seed_is_one_run_in_every_process() -> None:
         for hash_seed in ("1", "2")
     ]
     assert traces[0] == traces[1]
-    assert len({line.split()[1] for line in traces[0].splitlines()}) == 12
+    assert len({line.split()[1] for line in traces[0].splitlines()}) == seeds
 
 
 def test_a_run_may_be_repeated_without_one_of_its_faults() -> None:

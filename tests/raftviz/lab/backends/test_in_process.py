@@ -83,6 +83,7 @@ def test_a_scenario_fails_without_the_rule_that_it_shows(name):
     assert failure in next(line for line in failed if not re.search(causes, line))
 
 
+@pytest.mark.slow
 def test_the_same_seed_gives_the_same_events_whatever_happens():
     one, other, another = (
         play("-", "--json", "--seed", seed, text=CHAOTIC) for seed in ("7", "7", "8")

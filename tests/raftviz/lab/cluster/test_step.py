@@ -215,7 +215,8 @@ async def test_frozen_at_any_moment_everything_that_was_in_flight_is_reported(st
 
 
 @pytest.mark.parametrize(
-    "backend", ["in-process", pytest.param("processes", marks=pytest.mark.processes)]
+    "backend",
+    ["in-process", pytest.param("processes", marks=[pytest.mark.processes, pytest.mark.slow])],
 )
 async def test_a_step_to_the_next_event_passes_over_heartbeats(start_lab, backend):
     lab = await start_lab(seed=1, servers=3, rate=0)

@@ -28,6 +28,7 @@ from raftviz.model.events import ClockChanged, CommandBegun, CommandGiven, Opera
 from raftviz.model.text.json import event_json
 from raftviz.model.view import ClusterView
 from raftviz.recording.replay_plan import FORK_CANCELLED, ReplayPlan
+from tests.cases import few, slow
 
 SCRIPT = "wait leader != 0 && settled\nput x 1\nkill leader\nwait leader != 0\nload 50/s\nwait 1s"
 
@@ -43,7 +44,7 @@ async def trace_of(lab, script):
     ]
 
 
-@pytest.mark.parametrize("in_process", [True, False])
+@pytest.mark.parametrize("in_process", [True, slow(False)])
 def test_the_same_settings_give_the_same_events(in_process):
     async def main(lab):
         await lab.next_events()
@@ -134,9 +135,7 @@ def cluster_events(events):
     return list(lines)
 
 
-@pytest.mark.parametrize(
-    "seed", [1, 2, *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(3, 201))]
-)
+@pytest.mark.parametrize("seed", few(range(1, 201), 1))
 def test_an_unchanged_fork_continues_like_the_original(seed):
     async def main(lab):
         for script in CHAOS:
@@ -160,7 +159,7 @@ def test_an_unchanged_fork_continues_like_the_original(seed):
     asyncio.run(run_batch(LabOptions(seed=seed, in_process=seed != 2), main))
 
 
-@pytest.mark.parametrize("_", [0, pytest.param(1, marks=pytest.mark.processes)])
+@pytest.mark.parametrize("_", [0, pytest.param(1, marks=[pytest.mark.processes, pytest.mark.slow])])
 async def test_one_can_go_back_to_the_run_before_a_fork(start_lab, _):
     lab = await start_lab(seed=1, servers=3, rate=0.0)
     waits = "wait 10ms\n" * 20  # which are not given again, and make events

@@ -14,7 +14,7 @@ import pytest
 from raftviz.api.client import LabClient
 from raftviz.api.frames import Attach, encode_frame
 from raftviz.lab.backends.run_directory import running_labs
-from tests.cases import few
+from tests.cases import few, only
 from tests.processes import SECONDS, assert_all_exit, of_run
 
 OWNER = Path(__file__).parent / "owner.py"
@@ -63,7 +63,7 @@ class Run:
         await asyncio.to_thread(assert_all_exit, self.temp)
 
 
-@pytest.mark.parametrize("state", STATES)
+@pytest.mark.parametrize("state", only(STATES, "running", "all paused", "frozen and paused"))
 async def test_when_the_owner_is_killed_everything_ends(tmp_path, state):
     run = await Run.start(tmp_path, STATES[state])
     await run.ready()
@@ -72,7 +72,7 @@ async def test_when_the_owner_is_killed_everything_ends(tmp_path, state):
     assert list(tmp_path.iterdir()) == [], "the run's directory is gone, too"
 
 
-@pytest.mark.parametrize("state", few(STATES, 3))
+@pytest.mark.parametrize("state", only(STATES, "running", "all paused"))
 async def test_when_the_lab_is_killed_its_servers_end(tmp_path, state, monkeypatch):
     run = await Run.start(tmp_path, STATES[state])
     await run.ready()

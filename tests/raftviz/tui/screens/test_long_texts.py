@@ -9,6 +9,7 @@ from raftviz.tui.draw.canvas import width_of
 from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.screens.help import HelpScreen
 from raftviz.tui.state.keys import KEYS
+from tests.cases import only
 from tests.raftviz.tui.bars.test_command_line import type_in
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import replication
@@ -17,7 +18,7 @@ SIZES = [WIDE, NARROW]
 LONG = " ".join(f"word{number}" for number in range(60))
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", only(SIZES, NARROW))
 @pytest.mark.parametrize("command", ["links", "messages"])
 async def test_a_list_is_shown_as_one(command: str, size: tuple[int, int]) -> None:
     lab = lab_of(replication())
@@ -35,7 +36,7 @@ async def test_a_list_is_shown_as_one(command: str, size: tuple[int, int]) -> No
         assert lab.commands == [command, "kill 2"]
 
 
-@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("size", only(SIZES, NARROW))
 @pytest.mark.parametrize("ok", [True, False])
 async def test_an_answer_that_is_too_long_for_its_line_can_be_read(
     ok: bool, size: tuple[int, int]

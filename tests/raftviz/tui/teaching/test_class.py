@@ -9,6 +9,7 @@ import pytest
 from raftviz.commands.language import Teach, parse
 from raftviz.lesson import Step
 from raftviz.model.events import StepTaught
+from tests.cases import slow
 from tests.raftviz.tui.harness import MIDDLE, NARROW, WIDE, explorer, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import (
     LESSON,
@@ -31,7 +32,7 @@ STEP = Step(
 TAUGHT = replace(LESSON, steps=(STEP, Step("Second", "Read that.")))
 
 
-@pytest.mark.parametrize("size", [WIDE, MIDDLE, NARROW])
+@pytest.mark.parametrize("size", [slow(WIDE), slow(MIDDLE), NARROW])
 async def test_one_key_leads_through_a_lesson_and_no_answer_comes_too_early(
     size: tuple[int, int],
 ) -> None:

@@ -16,6 +16,7 @@ from raftviz.lesson.progress import ProgressStore
 from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
 from raftviz.tui.explorer import CHOICES, Explorer
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from tests.cases import slow
 from tests.fake_lab import FakeLab, cluster, server_state, started
 from tests.raftviz.tui.harness import MIDDLE, NARROW, TINY, WIDE, explorer, show, text_of
 
@@ -127,7 +128,7 @@ async def test_an_unreachable_goal_is_reported_with_its_reason() -> None:
             assert expected in text_of(pilot)
 
 
-@pytest.mark.parametrize("size", [WIDE, MIDDLE, NARROW, TINY])
+@pytest.mark.parametrize("size", [WIDE, slow(MIDDLE), slow(NARROW), TINY])
 async def test_what_is_asked_is_always_in_sight(size: tuple[int, int]) -> None:
     """First the question, then the task, however long the text above them is."""
     step = replace(LONG, question=QUESTION, task="Kill S1.", goal="false")
