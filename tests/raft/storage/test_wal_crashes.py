@@ -400,9 +400,9 @@ def test_a_crash_at_any_step_leaves_the_state_before_or_after(states: int) -> No
     assert check_crashes(every_seed(), states, samples=3) >= states
 
 
-@pytest.mark.parametrize("states", [100, slow(500)])
-def test_a_crash_in_the_middle_of_a_recovery_changes_nothing(states: int) -> None:
-    assert check_double_crashes(every_seed(), states, samples=2) >= states
+@pytest.mark.parametrize("seed", [1, slow(0)])
+def test_a_crash_in_the_middle_of_a_recovery_changes_nothing(seed: int) -> None:
+    assert check_double_crashes(iter([seed]), 500, samples=2) >= 500
 
 
 def test_a_power_cut_after_a_process_was_killed_loses_nothing() -> None:

@@ -129,11 +129,13 @@ def test_an_invalid_command_line_gets_a_clear_error(
     assert reason in capsys.readouterr().err
 
 
-def test_several_workers_find_the_same_as_one() -> None:
+@pytest.mark.parametrize("seconds", ["1", slow("4")])
+def test_several_workers_find_the_same_as_one(seconds: str) -> None:
     """In a process of its own: the pool's last helper ends only with its parent."""
+    sim = sys.executable, "-m", "raft", "sim", "--seeds", "1..12", "--seconds", seconds
     shown = [
         subprocess.run(
-            [sys.executable, "-m", "raft", "sim", "--seeds", "1..12", "--jobs", jobs],
+            [*sim, "--jobs", jobs],
             capture_output=True,
             text=True,
             check=True,
