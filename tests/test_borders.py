@@ -15,7 +15,7 @@ MODULES = sorted([*ROOT.glob("raft/**/*.py"), *ROOT.glob("raftviz/**/*.py")])
 MAX_MODULE_LINES = 700
 MAX_FUNCTION_LINES = 60
 
-# The core is fed with the time, the messages and a generator of random numbers (docs/architecture.md).
+# The core receives the time, the messages and a random number generator (docs/architecture.md).
 NOT_IN_THE_CORE = {"asyncio", "time", "socket", "os", "logging", "threading", "subprocess"}
 
 # The model folds events; it neither reads nor writes anything (docs/architecture.md).
