@@ -3,7 +3,7 @@
     python -m tests.bench.callers [--callers 2000] [--seconds 10] [--patience 5]
 
 Prints how many got no write at all, and how long one waited in the middle and at worst. With 1,024
-writes of a handle under way at most, all others wait for their turn.
+writes of a handle in flight at most, all others wait for their turn.
 
 The servers share one disk. When it stalls, no majority can store anything, and all callers wait. So
 another process tells how long the disk took meanwhile; ``--directory /dev/shm`` leaves it out.

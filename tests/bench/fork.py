@@ -1,4 +1,4 @@
-"""How long it takes to begin again from moments of a session.
+"""How long a fork takes, from several moments of a session.
 
 Run it with `python -m tests.bench.fork [SECONDS]`: real ones, ten minutes if none are given. Four
 sessions run side by side: on both backends, at the rate with which the explorer opens and at ×1.

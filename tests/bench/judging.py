@@ -1,4 +1,4 @@
-"""What it costs to judge and to record each event of a cluster: idle, busy, and in chaos.
+"""What it costs to check and to record each event of a cluster: idle, busy, and in chaos.
 
 Run it with `python -m tests.bench.judging [SECONDS]`: so much of the cluster's time is looked at.
 """

@@ -1,4 +1,4 @@
-"""Whether the memory of a laboratory and its screen stays flat under load.
+"""Whether the memory of a lab and its screen stays flat under load.
 
 Run it with `python -m tests.bench.memory [MINUTES]`, of the cluster's time, which runs ten times as
 fast as real time if it can. The recording grows until it has 32 MiB, and then forgets.

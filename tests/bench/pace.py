@@ -1,4 +1,4 @@
-"""How much faster than real time a laboratory runs at full speed: with processes, and within one.
+"""How much faster than real time a lab runs at full speed: with processes, and within one.
 
 Run it with `python -m tests.bench.pace [SECONDS]`, of the cluster's time.
 """
@@ -31,7 +31,7 @@ def reached(servers: int, command: str, seconds: float, *, in_process: bool) -> 
                 answer = await lab.command(text)
                 assert answer.ok, answer.text
         began = time.monotonic()
-        await asyncio.sleep(seconds)  # of the laboratory's machine
+        await asyncio.sleep(seconds)  # of simulated time
         return seconds / (time.monotonic() - began)
 
     options = LabOptions(servers=servers, seed=1, in_process=in_process)

@@ -123,7 +123,7 @@ async def serve(directory: Path, secret: Path, last: int) -> None:
 
 
 def cases(count: int) -> Iterator[tuple[str, int, int]]:
-    """Yield what is measured: in words, entries saved together, last entry of the snapshot."""
+    """Yield what is measured: a label, entries saved together, last entry of the snapshot."""
     last_snapshot = count - count % SNAPSHOT_EVERY or count
     if last_snapshot == count:
         last_snapshot -= min(count, SNAPSHOT_EVERY)

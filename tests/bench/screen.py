@@ -1,4 +1,4 @@
-"""What the screen alone costs while a played laboratory is busy: no server, no socket.
+"""What the screen alone costs while a fake lab is busy: no server, no socket.
 
 Run it with `python -m tests.bench.screen [SECONDS]`. Five servers, real-time heartbeats every
 50 ms and a write every 100 ms, drawn on a terminal of 160×48 that takes whatever is drawn: in

@@ -46,7 +46,7 @@ class Program:
         return self._grid.text
 
     def shows(self, text: str) -> bool:
-        """Tell whether a text stands on the terminal."""
+        """Return whether a text is on the terminal."""
         return text in self.shown
 
     def press(self, keys: str) -> float:
@@ -73,7 +73,7 @@ class Program:
             self._grid.write(self._decode(drawn))
 
     def fill(self) -> None:
-        """Let the terminal take nothing more until somebody reads."""
+        """Let the terminal take nothing more until the caller reads."""
         slave = os.open(self._path, os.O_WRONLY | os.O_NOCTTY | os.O_NONBLOCK)
         with suppress(BlockingIOError):
             while True:

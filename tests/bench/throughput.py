@@ -4,7 +4,7 @@
 
 Every server is a process of its own with its disk synced; the client is another one, and talks
 TCP to them. A window is how many requests it keeps in flight, each a ``propose`` (in a session,
-so carried out exactly once) or ``read`` of its own. The processor time of each process, divided
+so applied exactly once) or ``read`` of its own. The processor time of each process, divided
 by the requests, hardly depends on what else the machine does.
 """
 

@@ -25,6 +25,7 @@ from raftviz.model.conditions.spelling import CALLABLES
 from raftviz.model.link_rules import MESSAGE_KINDS
 from raftviz.model.text.events import MessageKind
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from tests.docs.limits import limits
 from tests.docs.parsers import Command, Parameter, programs
 from tests.paths import ROOT
 
@@ -265,4 +266,5 @@ REFERENCES: dict[str, Callable[[], str]] = {
     "deprecated": deprecated,
     "scenarios": scenario_list,
     "lessons": lesson_list,
+    "limits": limits,
 }

@@ -1,0 +1,90 @@
+"""The table of limits in docs/performance.md, read from the constants that enforce them."""
+
+from importlib import import_module
+
+BYTES = "bytes"
+
+LIMITS = {
+    "Lab": [
+        ("Servers as processes", "raftviz.api.options.MAX_SERVERS", ""),
+        ("Servers with `--in-process`", "raftviz.api.options.MAX_SERVERS_IN_PROCESS", ""),
+        ("Servers in a lab with checkpoints", "raftviz.lab.fork.checkpoints.MAX_SERVERS", ""),
+        ("History in memory; the oldest is dropped", "raftviz.recording.chapters.MAX_BYTES", BYTES),
+        ("Unread events; the viewer is dropped", "raftviz.lab.launch.viewers.MAX_UNSENT", BYTES),
+        ("`load`", "raftviz.commands.load.MAX_LOAD", "operations a second"),
+        ("Guests of a shared screen", "raftviz.share.poll.MAX_GUESTS", ""),
+        ("Connections to a shared screen", "raftviz.share.server.MAX_CONNECTIONS", ""),
+    ],
+    "Linearizability checker": [
+        ("Search, live", "raftviz.model.checkers.linearizability.LIVE_STEPS", "steps per response"),
+        (
+            "Search, in `run` and `seeds`",
+            "raftviz.model.checkers.linearizability.BATCH_STEPS",
+            "steps per response",
+        ),
+        ("Keys plus open operations", "raftviz.model.checkers.linearizability.MAX_KEPT", ""),
+    ],
+    "Input": [
+        ("Command", "raftviz.commands.syntax.reader.MAX_LENGTH", "characters"),
+        ("Duration", "raftviz.commands.syntax.reader.MAX_DURATION", "s"),
+        ("`wait until`", "raftviz.commands.syntax.reader.MAX_TIME", "s"),
+        ("Condition", "raftviz.model.cel.parser.MAX_LENGTH", "characters"),
+        ("Nesting in a condition", "raftviz.model.cel.parser.MAX_DEPTH", "levels"),
+        ("Evaluation of a condition", "raftviz.model.cel.budget.MAX_STEPS", "steps"),
+        ("Script", "raftviz.script.parser.MAX_BYTES", BYTES),
+        ("`#!` line", "raftviz.script.parser.MAX_FIRST_LINE", "characters"),
+        ("Script in a link or a scene", "raftviz.commands.syntax.reader.MAX_SCRIPT", "characters"),
+        ("Lesson", "raftviz.lesson.library.MAX_BYTES", BYTES),
+        ("Steps of a lesson", "raftviz.lesson.parser.MAX_STEPS", ""),
+        ("Servers in a lesson", "raftviz.lesson.parser.MAX_SERVERS", ""),
+        ("Commands in a scene", "raftviz.lesson.parser.MAX_COMMANDS", ""),
+        ("Text of a step", "raftviz.lesson.parser.MAX_TEXT", "characters"),
+        ("TOML block", "raftviz.lesson.table.MAX_TABLE", "characters"),
+        ("Lesson progress", "raftviz.lesson.progress.MAX_BYTES", BYTES),
+        ("Experiment", "raftviz.experiments.experiment.MAX_BYTES", BYTES),
+        ("Points of an experiment", "raftviz.experiments.experiment.MAX_SERIES", ""),
+        ("Trials per point", "raftviz.experiments.experiment.MAX_TRIALS", ""),
+        ("CSV of results", "raftviz.experiments.results_file.MAX_BYTES", BYTES),
+        ("CSV of reference curves", "raftviz.experiments.reference.MAX_BYTES", BYTES),
+        ("Recording; the recorder stops there", "raftviz.recording.chapters.MAX_FILE", BYTES),
+        ("Chapter of a recording, unpacked", "raftviz.api.frames.MAX_CHAPTER", BYTES),
+        ("JSON events", "raftviz.export.json_events.MAX_FILE", BYTES),
+        ("Link", "raftviz.web.address.MAX_ADDRESS", "characters"),
+        ("Parameters of a link", "raftviz.web.address.MAX_PARAMETERS", ""),
+        ("Command of a guest", "raftviz.share.commands.MAX_COMMAND", BYTES),
+    ],
+    "Library": [
+        ("Command", "raft.machine.base.MAX_COMMAND_BYTES", BYTES),
+        ("Answer", "raft.machine.base.MAX_ANSWER_BYTES", BYTES),
+        ("State of a state machine", "raft.machine.base.MAX_STATE_BYTES", BYTES),
+        ("Key of the key-value store", "raft.machine.kv.MAX_KEY_BYTES", BYTES),
+        ("Value of the key-value store", "raft.machine.kv.MAX_VALUE_BYTES", BYTES),
+        ("Client sessions", "raft.machine.sessions.MAX_SESSIONS", ""),
+        ("Cached answers of all sessions", "raft.machine.sessions.MAX_KEPT_BYTES", BYTES),
+        ("Requests in flight per handle; more wait", "raft.client.queue.MAX_UNDER_WAY", ""),
+        ("Clients connected to a server", "raft.transport.listener.MAX_CALLERS", ""),
+        ("Frame", "raft.wire.encoding.MAX_FRAME", BYTES),
+        ("Secret or certificate file", "raft.security.secret.MAX_FILE_BYTES", BYTES),
+        ("Transcript", "raft.testing.transcripts.transcript.MAX_FILE_BYTES", BYTES),
+    ],
+}
+
+
+def format_limit(number, unit):
+    if unit == BYTES:
+        for power, name in ((30, "GiB"), (20, "MiB"), (10, "KiB")):
+            if number % 2**power == 0:
+                return f"{number >> power} {name}"
+            if (number + 1) % 2**power == 0:
+                return f"under {(number + 1) >> power} {name}"
+    return f"{number:,.0f} {unit}".rstrip()
+
+
+def limits():
+    lines = []
+    for title, rows in LIMITS.items():
+        lines += ["", f"| {title} | Limit |", "| --- | --- |"]
+        for what, constant, unit in rows:
+            module, _, name = constant.rpartition(".")
+            lines.append(f"| {what} | {format_limit(getattr(import_module(module), name), unit)} |")
+    return "\n".join(lines[1:])
