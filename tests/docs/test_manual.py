@@ -19,8 +19,7 @@ def test_generated_regions_are_current(page):
 
 @each_page
 def test_links_and_anchors_exist(page):
-    links = broken_links(page)
-    assert [link for link in links if "performance.md" not in link or "heading" in link] == []
+    assert list(broken_links(page)) == []
 
 
 @each_page
