@@ -88,7 +88,7 @@ SPECS: tuple[CommandSpec[RuleCommand], ...] = (
     CommandSpec(
         "mend",
         "mend [RULE] [in SERVERS]",
-        "restart servers so that they follow a broken rule again, or all rules",
+        "restart servers with a broken rule restored, or with all rules restored",
         "mend",
         Takes.RULE,
         _mend,

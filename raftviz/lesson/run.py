@@ -166,7 +166,7 @@ class LessonRun:
         end = self._view.time + self._patience
         while self._goal is not None and not self.goal_met:
             if self._view.clock.rate == 0 or self._view.time >= end:
-                raise self._error(self._goal.text, "does not come true by the solution")
+                raise self._error(self._goal.text, "still does not hold after the solution")
             await self._play("wait 100ms")
         return ()
 

@@ -32,7 +32,7 @@ S1 leads.
         ),
         ("goal", 'scene = ["put x 1"]\ngoal', "its goal holds before the reader has done anything"),
         ("== 2", "== 2 && leader < 'S1'", "`s1.last_index == 2 && leader < 'S1'` cannot be eval"),
-        ("put x 1", "freeze", "`s1.last_index == 2` does not come true by the solution"),
+        ("put x 1", "freeze", "`s1.last_index == 2` still does not hold after the solution"),
         (
             'x 1"',
             'x 1", "kill 1"',
