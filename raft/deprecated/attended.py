@@ -1,4 +1,4 @@
-"""``raft serve --attended``: a server that an observer controls, without lockstep or a lab.
+"""Implements the deprecated ``raft serve --attended``: a monitoring connection sets the clock.
 
 It listens on the real network and announces its address. Its time is frozen until an observer sets
 the clock, and it stops when its standard input ends. Its disk has no fault injection.

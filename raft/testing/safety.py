@@ -255,7 +255,7 @@ class Safety:
     def happened(
         self, core: Core, events: Iterable[CoreEvent], disks: Mapping[ServerId, Disk]
     ) -> None:
-        """Check a server's latest events. ``disks`` holds the disks of all servers."""
+        """Raise SafetyViolation if new events of ``core`` break an invariant, given all disks."""
         for event in events:
             self._event(core, event, disks)
 

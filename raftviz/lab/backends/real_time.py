@@ -81,9 +81,10 @@ class RealTimeScheduler(Scheduler):
 
 
 class OuterEnd(asyncio.Protocol):
-    """Bridges a real TCP connection to ``peer``, its end in the inner loop.
+    """Forwards bytes between a real TCP connection and an in-memory one in the deterministic loop.
 
-    Without a ``peer`` the connection is inbound, and is connected to ``port`` of the inner loop.
+    ``peer`` is the in-memory end. Without one, the TCP connection is inbound, and an in-memory
+    connection to ``port`` is opened for it.
     """
 
     def __init__(

@@ -86,7 +86,10 @@ class LabInstance:
         await self.scheduler.call(self.replayer.advance(plan, until))
 
     async def replay(self, plan: ReplayPlan, on_progress: Callable[[float], object]) -> Answer:
-        """Replay the rest of ``plan`` and freeze the cluster."""
+        """Replay the part of ``plan`` that this lab has not run yet, then freeze the cluster.
+
+        The answer says whether the plan's target was reached, and if not, why.
+        """
         return await self._run_then_hold(self.replayer.replay(plan, on_progress))
 
     async def run_script(self, script: str) -> Answer:

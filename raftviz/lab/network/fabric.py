@@ -95,7 +95,7 @@ class Fabric:
             self.links[src, dst] = Link(normal, f"{self._seed} {src}->{dst}")
 
     async def open(self) -> None:
-        """Listen for every destination on a loopback port of its own (``ports``)."""
+        """Open one loopback proxy port per server, and store the addresses in ``ports``."""
         for server in self.servers:
             await self.listen(server)
 

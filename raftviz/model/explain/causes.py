@@ -334,9 +334,9 @@ class Causes:
             self._silence[server, ServerId(0)] = event
 
     def _timeout_cause(self, server: ServerId, what: core.RoleChanged, view: ClusterView) -> int:
-        """Return the event that caused an election timeout, or 0 if it is unknown.
+        """Return the sequence number of the event that caused an election timeout; 0 if unknown.
 
-        That is the server's previous, failed election, or the event that cut it off from the
+        The cause is the server's previous, failed election, or the fault that cut it off from the
         leader.
         """
         if what.reason is not core.RoleReason.ELECTION_TIMEOUT:

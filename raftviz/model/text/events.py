@@ -214,7 +214,7 @@ def unused_programs(view: ClusterView) -> list[str]:
 
 
 def program_warnings(view: ClusterView) -> list[str]:
-    """Return warnings about programs that failed before a viewer attached, or are unused."""
+    """Return warnings about ``--program`` commands that failed to start or match no server."""
     dead = (one for one in view.servers.values() if one.exited_unexpectedly and not one.pid)
     failed = [f"S{one.id} did not start: {printable(one.exit or '', LONG)}" for one in dead]
     return failed + unused_programs(view)
@@ -504,7 +504,7 @@ def _entries(first_index: int, entries: Sequence[Entry]) -> str:
 
 
 def enabled_options(settings: ev.LabStarted) -> list[str]:
-    """Return the names of the enabled options, and the user's programs."""
+    """Return a label for each enabled option, and one for each ``--program`` command."""
     switches = {
         "pre-vote": settings.pre_vote,
         "check-quorum": settings.check_quorum,

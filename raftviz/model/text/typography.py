@@ -59,7 +59,7 @@ _ESCAPE = re.compile(r"\\.", re.DOTALL)
 
 
 def normalize(line: str) -> str:
-    """Return ``line`` with ASCII spaces, dashes, quotation marks and full-width characters.
+    """Replace typographic spaces, dashes and quotes, and full-width characters, by ASCII ones.
 
     The content of a quoted string is never changed. The result is as long as ``line`` and each
     word starts in the same column: a zero-width character leaves a space behind its word.

@@ -24,7 +24,7 @@ from raftviz.tui.draw.theme import Palette
 CHOICE = "choice"
 """The style metadata key that holds a choice's index."""
 BAR = 10
-"""The width, in cells, of the bar for a choice that has all the votes."""
+"""The width, in cells, of the poll bar for an answer that the whole class has chosen."""
 EIGHTHS = ("", *"▏▎▍▌▋▊▉")
 MIN_TEXT_ROWS = 2
 """The minimum rows for the lesson's text, however long the prompt is."""
