@@ -219,7 +219,7 @@ async def test_a_solution_that_solves_nothing_says_so(stages) -> None:
     stage = stages(replace(KILL, scene=("freeze",)))
     stage.lab.react("freeze", ClockChanged(5.0, 0.0, 0.0))
     await stage.run.go(0)
-    with pytest.raises(SceneError, match=r"`alive < start\.alive` does not come true"):
+    with pytest.raises(SceneError, match=r"`alive < start\.alive` still does not hold"):
         await stage.run.solve()
 
 
