@@ -98,7 +98,7 @@ def host_rng() -> random.Random:
 
 @old_members("machine_time", "settle")
 class VirtualClock:
-    """A clock that can run at any multiple of real time, or stand still.
+    """A clock that can run at any multiple of real time, or be frozen.
 
     It reads ``virtual + rate · (monotonic clock − monotonic)``, all in seconds. Rate 1 is real
     time, 1/20 is slow motion, and 0 freezes the clock. A new clock starts at 0.
