@@ -10,7 +10,7 @@ have glyphs.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 
 from rich.color import Color, blend_rgb
@@ -38,6 +38,7 @@ DARK = Theme(
         "rv-dim": "#98A2B3",
         "rv-faint": "#7D879A",
         "rv-line": "#3A4456",
+        "rv-box": "#232936",
         "rv-link": "#56627A",
         "rv-ink": "#0D1016",
         "rv-frozen": "#A5ECFF",
@@ -65,16 +66,17 @@ LIGHT = Theme(
     panel="#ECEEF1",
     success="#006B4A",
     warning="#7D5300",
-    error="#B03010",
+    error="#B42318",
     variables={
         "rv-dim": "#4C5566",
         "rv-faint": "#626B7B",
         "rv-line": "#AEB6C2",
+        "rv-box": "#ECEEF1",
         "rv-link": "#B4BCC9",
         "rv-ink": "#FCFCFA",
         "rv-frozen": "#00596E",
         "rv-term-1": "#0064A4",
-        "rv-term-2": "#8A5500",
+        "rv-term-2": "#A35200",
         "rv-term-3": "#5F45BD",
         "rv-term-4": "#686000",
         "rv-term-5": "#006B4A",
@@ -94,6 +96,32 @@ def _named(theme: Theme) -> dict[str, str]:
     return {name: value for name, value in values.items() if value is not None}
 
 
+def mix(ground: str, colour: str, share: float) -> str:
+    """Return ``ground`` with ``share`` (0 to 1) of ``colour`` mixed in."""
+    ends = (Color.parse(end).get_truecolor() for end in (ground, colour))
+    return blend_rgb(*ends, cross_fade=share).hex
+
+
+@dataclass(frozen=True)
+class TermColours:
+    """The colours of one term, for ``Palette.style``."""
+
+    full: str
+    """A leader's card, a request's chip, and text about the term. Text on it is ``rv-ink``."""
+    tint: str
+    """A follower's card. Text on it is ``foreground`` or ``full``."""
+    committed: str
+    """A committed log entry. Text on it is ``foreground``."""
+    faded: str
+    """A committed entry of a crashed server. Text on it is ``rv-dim``."""
+    bar: str
+    """The time that remains on an election timer."""
+    track: str
+    """The time that has elapsed on an election timer."""
+    ahead: str
+    """The part of a wire that a message has yet to travel."""
+
+
 @dataclass(frozen=True)
 class Palette:
     """The styles of one theme.
@@ -102,144 +130,174 @@ class Palette:
     """
 
     variables: Mapping[str, str]
+    is_dark: bool = True
+    _styles: dict[tuple[str, str, bool], Style] = field(default_factory=dict, compare=False)
 
     @classmethod
     def of(cls, theme: Theme) -> Palette:
         """Return a theme's palette. Colours that the theme lacks come from raftviz's own."""
         ours = DARK if theme.dark else LIGHT
-        return cls({**_named(ours), **ours.variables, **_named(theme), **theme.variables})
+        variables = {**_named(ours), **ours.variables, **_named(theme), **theme.variables}
+        return cls(variables, theme.dark)
 
-    def _ink(self, name: str, *, bold: bool = False, on: str = "background") -> Style:
-        ink, ground = Color.parse(self.variables[name]), Color.parse(self.variables[on])
-        return Style(color=ink, bgcolor=ground, bold=bold)
+    def style(self, ink: str, *, on: str = "background", bold: bool = False) -> Style:
+        """Return the style of one colour on another: each a variable's name, or ``#RRGGBB``."""
+        if (style := self._styles.get((ink, on, bold))) is None:
+            colour, ground = (Color.parse(self.variables.get(name, name)) for name in (ink, on))
+            style = self._styles[ink, on, bold] = Style(color=colour, bgcolor=ground, bold=bold)
+        return style
+
+    def colours(self, term: int) -> TermColours:
+        """Return a term's colours. Term 0, before any election, is grey."""
+        return self._colours[(term - 1) % TERM_COLOURS + 1 if term else 0]
+
+    @cached_property
+    def _colours(self) -> tuple[TermColours, ...]:
+        names = ("rv-dim", *(f"rv-term-{n + 1}" for n in range(TERM_COLOURS)))
+        return tuple(map(self._mixed, names))
+
+    def _mixed(self, name: str) -> TermColours:
+        ground, full = self.variables["background"], self.variables[name]
+        # Tints of a light theme's own term colours would be muddy.
+        pigment = full if self.is_dark else DARK.variables[name]
+        tint, committed = (0.18, 0.38) if self.is_dark else (0.22, 0.51)
+        return TermColours(
+            full=full,
+            tint=mix(ground, pigment, tint),
+            committed=mix(ground, pigment, committed),
+            faded=mix(ground, pigment, tint * 0.75),
+            bar=mix(ground, full, 0.7 if self.is_dark else 0.85),
+            track=mix(ground, pigment, committed * 0.8),
+            ahead=mix(ground, full, 0.5),
+        )
 
     @cached_property
     def text(self) -> Style:
         """The style of ordinary text."""
-        return self._ink("foreground")
+        return self.style("foreground")
 
     @cached_property
     def strong(self) -> Style:
         """The style of emphasized text."""
-        return self._ink("foreground", bold=True)
+        return self.style("foreground", bold=True)
 
     @cached_property
     def marked(self) -> Style:
         """The style of text that is selected with the mouse."""
-        return self._ink("background", on="foreground")
+        return self.style("background", on="foreground")
 
     @cached_property
     def dim(self) -> Style:
         """The style of labels."""
-        return self._ink("rv-dim")
+        return self.style("rv-dim")
 
     @cached_property
     def faint(self) -> Style:
         """The style of secondary remarks."""
-        return self._ink("rv-faint")
+        return self.style("rv-faint")
 
     @cached_property
     def line(self) -> Style:
         """The style of borders and rulers. It is not meant for text."""
-        return self._ink("rv-line")
+        return self.style("rv-line")
 
     @cached_property
     def link(self) -> Style:
         """The style of the lines between servers. It is not meant for text."""
-        return self._ink("rv-link")
+        return self.style("rv-link")
 
     @cached_property
     def key(self) -> Style:
         """The style of the name of a key that the user can press."""
-        return self._ink("primary", bold=True)
+        return self.style("primary", bold=True)
 
     @cached_property
     def good(self) -> Style:
         """The style of text that reports success, such as a granted vote."""
-        return self._ink("success")
+        return self.style("success")
 
     @cached_property
     def bad(self) -> Style:
         """The style of text that reports a failure, such as a lost message or a dead server."""
-        return self._ink("error")
+        return self.style("error")
 
     @cached_property
     def bad_bold(self) -> Style:
         """The style of text that reports a failure and must stand out."""
-        return self._ink("error", bold=True)
+        return self.style("error", bold=True)
 
     @cached_property
     def warn(self) -> Style:
         """The style of warnings, such as a paused server or an unknown outcome."""
-        return self._ink("warning")
+        return self.style("warning")
 
     @cached_property
     def frozen(self) -> Style:
         """The style of text that indicates that simulated time is frozen."""
-        return self._ink("rv-frozen")
+        return self.style("rv-frozen")
 
     @cached_property
     def fill_good(self) -> Style:
         """The style of a badge (text on a coloured background) that reports success."""
-        return self._ink("rv-ink", bold=True, on="success")
+        return self.style("rv-ink", bold=True, on="success")
 
     @cached_property
     def fill_bad(self) -> Style:
         """The style of a badge (text on a coloured background) that reports a failure."""
-        return self._ink("rv-ink", bold=True, on="error")
+        return self.style("rv-ink", bold=True, on="error")
 
     @cached_property
     def fill_ask(self) -> Style:
         """The style of a badge (text on a coloured background) that stands for a request."""
-        return self._ink("rv-ink", bold=True, on="foreground")
+        return self.style("rv-ink", bold=True, on="foreground")
 
     @cached_property
     def fill_frozen(self) -> Style:
         """The style of the badge (text on a coloured background) shown while time is frozen."""
-        return self._ink("rv-ink", bold=True, on="rv-frozen")
+        return self.style("rv-ink", bold=True, on="rv-frozen")
 
     @cached_property
     def fill_accent(self) -> Style:
         """The style of the badge (text on a coloured background) shown while time runs."""
-        return self._ink("rv-ink", bold=True, on="primary")
+        return self.style("rv-ink", bold=True, on="primary")
 
     @cached_property
     def fill_panel(self) -> Style:
         """The style of ordinary text on the background colour of buttons."""
-        return self._ink("foreground", on="panel")
+        return self.style("foreground", on="panel")
 
     @cached_property
     def fill_faint(self) -> Style:
         """The style of dimmed text on the background colour of buttons."""
-        return self._ink("rv-dim", on="panel")
+        return self.style("rv-dim", on="panel")
 
     @cached_property
     def panel_good(self) -> Style:
         """The style of a success message on the background colour of buttons."""
-        return self._ink("success", bold=True, on="panel")
+        return self.style("success", bold=True, on="panel")
 
     @cached_property
     def fill_error(self) -> Style:
         """The style of an error message on the background colour of buttons."""
-        return self._ink("error", on="panel")
+        return self.style("error", on="panel")
 
     @cached_property
     def fill_key(self) -> Style:
         """The style of a key's name on the background colour of buttons."""
-        return self._ink("primary", bold=True, on="panel")
+        return self.style("primary", bold=True, on="panel")
 
     @cached_property
     def _terms(self) -> tuple[Style, ...]:
-        return tuple(self._ink(f"rv-term-{n + 1}") for n in range(TERM_COLOURS))
+        return tuple(self.style(f"rv-term-{n + 1}") for n in range(TERM_COLOURS))
 
     @cached_property
     def _bold_terms(self) -> tuple[Style, ...]:
-        return tuple(self._ink(f"rv-term-{n + 1}", bold=True) for n in range(TERM_COLOURS))
+        return tuple(self.style(f"rv-term-{n + 1}", bold=True) for n in range(TERM_COLOURS))
 
     @cached_property
     def _filled_terms(self) -> tuple[Style, ...]:
         names = (f"rv-term-{n + 1}" for n in range(TERM_COLOURS))
-        return tuple(self._ink("rv-ink", bold=True, on=name) for name in names)
+        return tuple(self.style("rv-ink", bold=True, on=name) for name in names)
 
     @cached_property
     def _open_terms(self) -> tuple[tuple[Style, Style], ...]:

@@ -18,6 +18,7 @@ from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.state.feed import Caption, History
 from raftviz.tui.state.messages import MessageLooks
 from raftviz.tui.state.moment import Committed, Moment
+from raftviz.tui.state.subject import NO_SUBJECT, Subject
 
 LATE = 1.0
 """The delay, in real seconds, between an event and its display that counts as lagging."""
@@ -60,6 +61,14 @@ class ScreenState:
     """The earlier cluster state that the user went back to; None while the present is shown."""
     palette: Palette = field(default_factory=lambda: Palette.of(DARK))
     now: float = 0.0
+    layout: str = "auto"
+    """The name of the layout that the user chose. With "auto", size and activity decide."""
+    enlarged: str | None = None
+    """The id of the panel that fills the screen, if any."""
+    inviting: bool = False
+    """Whether the invitation for first-time users is shown."""
+    subject: Subject = NO_SUBJECT
+    """What the current step of a lesson or walkthrough points at."""
     chosen: ServerId | None = None
     """The server that the user picked. If None, the selection follows the leader."""
     pending_cut: PendingCut | None = None
@@ -183,6 +192,10 @@ class ScreenState:
             self.selection_hint,
             self.typing,
             self.search,
+            self.layout,
+            self.enlarged,
+            self.inviting,
+            self.subject,
         )
         return (
             user,
