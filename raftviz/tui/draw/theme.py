@@ -98,8 +98,8 @@ def _named(theme: Theme) -> dict[str, str]:
 
 def mix(ground: str, colour: str, share: float) -> str:
     """Return ``ground`` with ``share`` (0 to 1) of ``colour`` mixed in."""
-    ends = (Color.parse(end).get_truecolor() for end in (ground, colour))
-    return blend_rgb(*ends, cross_fade=share).hex
+    start, end = (Color.parse(one).get_truecolor() for one in (ground, colour))
+    return blend_rgb(start, end, share).hex
 
 
 @dataclass(frozen=True)
@@ -131,14 +131,16 @@ class Palette:
 
     variables: Mapping[str, str]
     is_dark: bool = True
+    ascii: bool = False
+    """Whether the terminal gets only ASCII characters, so that block digits cannot be drawn."""
     _styles: dict[tuple[str, str, bool], Style] = field(default_factory=dict, compare=False)
 
     @classmethod
-    def of(cls, theme: Theme) -> Palette:
+    def of(cls, theme: Theme, *, ascii: bool = False) -> Palette:
         """Return a theme's palette. Colours that the theme lacks come from raftviz's own."""
         ours = DARK if theme.dark else LIGHT
         variables = {**_named(ours), **ours.variables, **_named(theme), **theme.variables}
-        return cls(variables, theme.dark)
+        return cls(variables, theme.dark, ascii)
 
     def style(self, ink: str, *, on: str = "background", bold: bool = False) -> Style:
         """Return the style of one colour on another: each a variable's name, or ``#RRGGBB``."""
