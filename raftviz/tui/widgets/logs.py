@@ -11,7 +11,7 @@ until only the terms are left, as in the paper's figures.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import NamedTuple
 
@@ -70,6 +70,14 @@ class LogsPanel(Panel):
         super().__init__(state, id=id)
         self.back = 0
         """How many entries the view is scrolled back from the newest."""
+        self.is_main = False
+        """Whether the logs are the main picture, with cards as row heads and tall cells."""
+        self.boundary_rows: Callable[[], tuple[int, ...]] = tuple
+        """Returns the screen rows of the partition's boundaries in the panel beside this one."""
+
+    def rows_wanted(self) -> int:
+        """Return the content rows that show every log, with gaps between them."""
+        return (4 if self.is_main else 2) * len(self.state.view.servers) + 1
 
     def scroll(self, entries: int) -> None:
         """Move to older (positive) or newer entries."""
