@@ -12,6 +12,8 @@ from raftviz.model.simulation import SIMULATION_VERSION
 
 MAX_ERROR_PART = 300
 """The length limit for each part of an error message, which may quote the file."""
+LAYOUTS = ("cluster", "logs")
+"""The pictures that a step can put in the foreground. The first is the default."""
 
 
 class LessonError(Exception):
@@ -90,6 +92,8 @@ class Step:
     """Notes for the teacher, shown only in attached terminals."""
     line: int = field(default=0, compare=False)
     """The line of the step's heading in the file, from 1."""
+    layout: str = LAYOUTS[0]
+    """The main picture of the step: one of ``LAYOUTS``."""
 
 
 @dataclass(frozen=True, slots=True)

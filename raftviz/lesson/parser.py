@@ -18,7 +18,7 @@ from raftviz.commands import language
 from raftviz.commands.members import added
 from raftviz.commands.settings import MAX_SEED
 from raftviz.commands.targets import names, servers_named
-from raftviz.lesson.lesson import Advice, Lesson, Outline, Question, Step
+from raftviz.lesson.lesson import LAYOUTS, Advice, Lesson, Outline, Question, Step
 from raftviz.lesson.table import Source, Table
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import Event, LabStarted
@@ -93,6 +93,7 @@ def parse(name: str, text: str, file: str) -> Lesson:
     place = front.number("place", 0, 1, MAX_PLACE)
     seed = front.number("seed", 1, 0, MAX_SEED)
     simulation = front.number("simulation", UNSTATED_VERSION, 1, MAX_SIMULATION_VERSION)
+    layout = front.choice("layout", LAYOUTS, LAYOUTS[0])
     scenes = _scenes(front.table("scenes"), servers)
     front.finish()
     sections = _sections(source, end)
@@ -100,7 +101,7 @@ def parse(name: str, text: str, file: str) -> Lesson:
         right = f"write 1 to {MAX_STEPS}, each under a line `## its title`"
         raise source.error(end, f"{len(sections)} steps", right)
     settings = f"servers {servers} {settings}".rstrip()
-    steps = tuple(_step(source, section, settings, scenes) for section in sections)
+    steps = tuple(_step(source, section, settings, scenes, layout) for section in sections)
     return Lesson(name, title, servers, rate, steps, topic, minutes, place, seed, simulation)
 
 
@@ -172,7 +173,7 @@ def _block(source: Source, section: _Section) -> tuple[Table, str]:
 # --- One step --------------------------------------------------------------------------------
 
 
-def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> Step:
+def _step(source: Source, section: _Section, settings: str, scenes: _Scenes, layout: str) -> Step:
     table, text = _block(source, section)
     _refuse_long_text(source, section, text)
     narrative, explanation = _split_at_rule(text)
@@ -200,6 +201,7 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes) -> 
         leader=None if leader == ANY_LEADER else ServerId(leader),
         task=table.prose("task"),
         line=section.line,
+        layout=table.choice("layout", LAYOUTS, layout),
     )
     table.finish()
     if step.goal is not None and not step.solution:

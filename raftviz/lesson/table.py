@@ -152,6 +152,14 @@ class Table:
         value = self.text(key)
         return None if value is None else visible(value)
 
+    def choice(self, key: str, choices: tuple[str, ...], default: str) -> str:
+        """Return one of ``choices``, in lower case."""
+        right = " or ".join(f'"{choice}"' for choice in choices)
+        value: str | None = self._take(key, (str,), right)
+        if value is not None and value.lower() not in choices:
+            raise self.error(key, f"{_shown(value)} is unknown", f"write {right}")
+        return default if value is None else value.lower()
+
     def needed_text(self, key: str) -> str:
         """Return a required string."""
         value = self.text(key)

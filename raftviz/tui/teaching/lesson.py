@@ -121,6 +121,16 @@ class LessonPanel(Vertical):
         )
         return [text for text in plain if text]
 
+    @property
+    def main_picture(self) -> str:
+        """The picture that the current step is about: "cluster" or "logs"."""
+        return self._lesson.steps[0 if self._run is None else self._run.index].layout
+
+    def rows_wanted(self, width: int) -> int:
+        """Return the number of rows that show the step at this width without paging."""
+        step = self._lesson.steps[0 if self._run is None else self._run.index]
+        return 8 + len(step.narrative) // max(width, 1)
+
     # --- Navigation --------------------------------------------------------------------------
 
     def start(self, lab: Lab) -> None:

@@ -17,6 +17,7 @@ from raftviz.script.parser import Line
 from raftviz.script.walkthrough import Walkthrough, WalkthroughRun
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.scenes_bar import ScenesBar
 from raftviz.tui.widgets.panel import Panel
 
 BACK, NEXT = " ‹N back ", " next n› "
@@ -42,6 +43,22 @@ class WalkthroughPanel(Panel):
         self.border_title = Content(f"walkthrough · {printable(walkthrough.title)}")
         self._walkthrough = walkthrough
         self._run: WalkthroughRun | None = None
+        self.main_picture = "cluster"
+        """The picture that the walkthrough is about: "cluster" or "logs"."""
+        self.scenes_bar = ScenesBar(state, [""] * len(walkthrough.scenes), self._scene, self._go_to)
+
+    def _scene(self) -> int:
+        played = 0 if self._run is None else self._run.position
+        return self._walkthrough.scenes.index(self._walkthrough.scene_of(played)[0])
+
+    def _go_to(self, index: int) -> None:
+        if self._run is not None:
+            scenes = self._walkthrough.scenes[: index + 1]
+            self._do(self._run.seek(sum(len(scene.lines) for scene in scenes)))
+
+    def rows_wanted(self, width: int) -> int:
+        """Return the number of rows that the longest caption needs at this width."""
+        return 2 + max(len(_rows(scene.caption, width)) for scene in self._walkthrough.scenes)
 
     def start(self, lab: Lab) -> None:
         """Start the walkthrough in ``lab``. Later calls do nothing."""

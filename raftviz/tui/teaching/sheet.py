@@ -1,0 +1,83 @@
+"""What a lesson or walkthrough shows at one moment, as a plain value without sizes or colours.
+
+The terminal typesets a sheet into cells, the page turns it into HTML, and screen readers read it.
+"""
+
+from __future__ import annotations
+
+import enum
+import re
+
+from raft.core.value import value
+
+
+class Kind(enum.StrEnum):
+    """The role of a block, which decides how the block looks."""
+
+    TEXT = "text"
+    QUESTION = "question"
+    CHOICE = "choice"
+    TASK = "task"
+    HINT = "hint"
+    GOOD = "good"
+    BAD = "bad"
+    REMARK = "remark"
+
+
+class Mark(enum.StrEnum):
+    """The state of one choice of a question."""
+
+    OPEN = "open"
+    GUESSED = "guessed"
+    """The class chose it, and the verdict is not yet revealed."""
+    RIGHT = "right"
+    WRONG = "wrong"
+
+
+@value
+class Block:
+    """A piece of text. All text is untrusted, but free of control characters."""
+
+    kind: Kind
+    text: str
+    """Markdown for ``Kind.TEXT``. For all other kinds, plain text with `code` in backticks."""
+    letter: str = ""
+    """The letter of a choice, from A."""
+    mark: Mark = Mark.OPEN
+    votes: int | None = None
+    """The number of guests who voted for a choice, or None if the votes are not shown."""
+
+
+@value
+class Button:
+    """An action that is available now. ``name`` is its name in ``raftviz.tui.state.keys``."""
+
+    name: str
+    key: str
+    label: str
+
+
+@value
+class Sheet:
+    """One stage of a step. The reader takes in ``premise`` first, then acts on ``prompt``."""
+
+    title: str
+    step: int = 0
+    """The number of the step or scene, from 1; 0 before the first."""
+    steps: int = 0
+    done: frozenset[int] = frozenset()
+    """The numbers of the completed steps."""
+    premise: tuple[Block, ...] = ()
+    prompt: tuple[Block, ...] = ()
+    buttons: tuple[Button, ...] = ()
+
+    @property
+    def spoken_lines(self) -> list[str]:
+        """The paragraphs as plain text, for screen readers."""
+        texts = [f"step {self.step} of {self.steps}: {self.title}" if self.step else self.title]
+        for block in (*self.premise, *self.prompt):
+            verdict = f" is {block.mark}" if block.mark in (Mark.RIGHT, Mark.WRONG) else ""
+            letter = f"{block.letter}{verdict}: " if block.letter else ""
+            texts += f"{letter}{block.text}".split("\n\n")
+        plain = (re.sub(r"[*`]", "", " ".join(text.split())) for text in texts)
+        return [text for text in plain if text]
