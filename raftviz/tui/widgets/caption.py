@@ -22,6 +22,10 @@ class CaptionLine(Panel):
     FADES = True
     MOVES = True
 
+    def rows_wanted(self, width: int) -> int:
+        """Return the rows to reserve. Only the width matters, so that the picture stays put."""
+        return 1 if width >= 76 else 2
+
     def clicked(self, at: Offset) -> None:
         """Ask for the causes of the caption's event."""
         if self.state.caption.line is not None:

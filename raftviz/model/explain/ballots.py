@@ -1,0 +1,125 @@
+"""The state of each voter's vote in a running election, as an outside observer knows it."""
+
+from __future__ import annotations
+
+import enum
+
+from raft.core.events import Role
+from raft.core.messages import (
+    Granted,
+    Message,
+    RequestPreVote,
+    RequestPreVoteReply,
+    RequestVote,
+    RequestVoteReply,
+    ServerId,
+    Term,
+    VoteOutcome,
+)
+from raft.core.value import value
+from raftviz.model.view import ClusterView, ServerView
+
+
+class Stage(enum.Enum):
+    """How far the exchange between a candidate and one voter has come."""
+
+    OWN = enum.auto()
+    ANSWERED = enum.auto()
+    REPLY_IN_FLIGHT = enum.auto()
+    REQUEST_IN_FLIGHT = enum.auto()
+    CRASHED = enum.auto()
+    PAUSED = enum.auto()
+    CUT_OFF = enum.auto()
+    SILENT = enum.auto()
+    """No request or reply is in flight: it was lost, or it waits for a disk."""
+
+
+@value
+class Ballot:
+    """One voter's part in an election. ``outcome`` is None until the voter has replied."""
+
+    voter: ServerId
+    stage: Stage
+    outcome: VoteOutcome | None = None
+
+    @property
+    def is_counted(self) -> bool:
+        """Whether the candidate has received this vote."""
+        return self.stage in (Stage.OWN, Stage.ANSWERED) and isinstance(self.outcome, Granted)
+
+
+def candidates_of(view: ClusterView) -> list[ServerView]:
+    """Return the candidates and pre-candidates, those of the highest term first."""
+    roles = Role.CANDIDATE, Role.PRE_CANDIDATE
+    running = (server for server in view.servers.values() if server.role in roles)
+    return sorted(running, key=lambda one: (-election_term(one), one.role, one.id))
+
+
+def election_term(candidate: ServerView) -> Term:
+    """Return the term that the server campaigns for. A pre-candidate asks about its next term."""
+    return Term(candidate.term + (candidate.role is Role.PRE_CANDIDATE))
+
+
+def electorates(server: ServerView, view: ClusterView) -> tuple[tuple[ServerId, ...], ...]:
+    """Return the sets of which the server needs a majority: two if its configuration is joint."""
+    known = server.configuration
+    if known.outgoing:
+        return known.outgoing, known.voters
+    return (known.voters or tuple(view.servers),)
+
+
+def voters_of(server: ServerView, view: ClusterView) -> list[ServerId]:
+    """Return the voters of the server's own configuration, sorted."""
+    return sorted({voter for half in electorates(server, view) for voter in half})
+
+
+def ballots_of(candidate: ServerView, view: ClusterView) -> list[Ballot]:
+    """Return a ballot for each voter of the candidate's configuration."""
+    in_flight: dict[ServerId, Ballot] = {}
+    for flight in view.flights.values():
+        ballot = _carried_by(flight.message, candidate)
+        if ballot is not None and (ballot.outcome is not None or ballot.voter not in in_flight):
+            in_flight[ballot.voter] = ballot
+    return [_ballot(one, candidate, view, in_flight.get(one)) for one in voters_of(candidate, view)]
+
+
+def _carried_by(message: Message, candidate: ServerView) -> Ballot | None:
+    """Return the ballot that a message stands for, if it belongs to the candidate's election."""
+    me, term = candidate.id, election_term(candidate)
+    is_trial = candidate.role is Role.PRE_CANDIDATE
+    match message:
+        case RequestVote() | RequestPreVote() if (message.src, message.term) == (me, term):
+            if isinstance(message, RequestPreVote) == is_trial:
+                return Ballot(message.dst, Stage.REQUEST_IN_FLIGHT)
+        case RequestVoteReply() if message.dst == me and message.term >= term and not is_trial:
+            return Ballot(message.src, Stage.REPLY_IN_FLIGHT, message.outcome)
+        case RequestPreVoteReply() if (message.dst, message.election_term) == (me, term):
+            if is_trial:
+                return Ballot(message.src, Stage.REPLY_IN_FLIGHT, message.outcome)
+    return None
+
+
+def _ballot(
+    voter: ServerId, candidate: ServerView, view: ClusterView, in_flight: Ballot | None
+) -> Ballot:
+    if (outcome := candidate.votes.get(voter)) is not None:
+        return Ballot(voter, Stage.OWN if voter == candidate.id else Stage.ANSWERED, outcome)
+    if in_flight is not None and in_flight.stage is Stage.REPLY_IN_FLIGHT:
+        return in_flight
+    server = view.servers.get(voter)
+    if server is None or not server.alive:
+        return Ballot(voter, Stage.CRASHED)
+    if server.paused:
+        return Ballot(voter, Stage.PAUSED)
+    if not is_connected(view, candidate.id, voter):
+        return Ballot(voter, Stage.CUT_OFF)
+    return in_flight or Ballot(voter, Stage.SILENT)
+
+
+def is_connected(view: ClusterView, one: ServerId, other: ServerId) -> bool:
+    """Return whether a request and its reply can pass. A link that holds messages counts."""
+    links = view.links.get((one, other)), view.links.get((other, one))
+    return not any(
+        link is not None and (link.cut or link.reset or link.stalled or link.loss >= 1)
+        for link in links
+    )
