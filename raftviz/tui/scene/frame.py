@@ -7,7 +7,11 @@ from raft.core.value import value
 from raftviz.model.view import ClusterView
 from raftviz.tui.draw.geometry import RingLayout
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.seats import Seating, seating
 from raftviz.tui.state.messages import SLOW, MessageLooks
+from raftviz.tui.state.subject import NO_SUBJECT, Subject
+
+NO_SEATS, NO_RING = seating((), 0, 0), RingLayout((), 0)
 
 
 @value
@@ -20,14 +24,16 @@ class Frame:
     view: ClusterView
     traffic: MessageLooks
     palette: Palette
-    ring: RingLayout
-    order: tuple[ServerId, ...]
-    """The servers in ring order."""
     now: float
     virtual: float
     selected: ServerId | None
     animated: bool
     """False if the user has turned animation off. Messages are then drawn mid-path."""
+    seating: Seating = NO_SEATS
+    subject: Subject = NO_SUBJECT
+    ring: RingLayout = NO_RING
+    order: tuple[ServerId, ...] = ()
+    """The servers in ring order."""
 
     @property
     def rate(self) -> float:
