@@ -67,11 +67,18 @@ class FileActions:
         usage = "to open it: raftviz lesson" if is_lesson else "to replay it: raftviz run"
         return Answer(True, f"{usage} {path}")
 
-    def screenshot(self) -> None:
-        """Save the screen in the current directory as SVG, and also as PNG if possible."""
+    def screenshot(self, part: str | None = None) -> None:
+        """Save the screen in the current directory as SVG, and also as PNG if possible.
+
+        ``part`` is the id of a panel to save alone, without its border: "cluster" or "logs".
+        """
         from raftviz.tui.output.screenshot import save, svg_of
 
-        svg = svg_of(self._app)
+        panel = None if part is None else self._app.screen_stack[0].query_one(f"#{part}")
+        if panel is not None and not panel.display:
+            self._state.notice = f"this layout does not show the {part}: try :layout {part}"
+            return
+        svg = svg_of(self._app, None if panel is None else panel.content_region)
         try:
             path = self._deliver(save(self._state.virtual, svg))
             self._state.notice = f"saved as {path.name}, in {path.parent}"

@@ -12,7 +12,9 @@ from pathlib import Path
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.tui.explorer import Explorer
-from tests.docs.animated_svg import Frame, encode
+from raftviz.tui.output.screenshot import rows_of
+from raftviz.tui.output.svg import Rows
+from tests.docs.animated_svg import encode
 
 FILE = Path(__file__).parents[2] / "docs" / "images" / "election.svg"
 TITLE = "raftviz: the leader of five Raft servers is killed, and the others elect a new one"
@@ -26,18 +28,18 @@ BEFORE, AFTER = 20, 15
 WITHIN = 120.0
 
 
-async def record() -> tuple[list[Frame], int]:
+async def record() -> tuple[list[Rows], int]:
     """Return the frames, and the index of the first one that shows the new leader."""
     lab = asyncio.create_task(LabClient.spawn(LabOptions(seed=7, rate=RATE)))
     app = Explorer(lab)
-    frames: list[Frame] = []
+    frames: list[Rows] = []
     loop = asyncio.get_running_loop()
 
     async def capture() -> None:
         due = loop.time() + FRAME
         app.frame()
         app.panels.repaint()
-        frames.append([list(strip) for strip in app.screen._compositor.render_strips()])
+        frames.append(rows_of(app))
         await asyncio.sleep(max(due - loop.time(), 0.01))
 
     def has_committed(index: int) -> bool:

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-import html
 import itertools
-import re
 from pathlib import Path
 from typing import Any
 
+from textual._context import visible_screen_stack
 from textual.app import App
+from textual.geometry import Region
 
-CELL = 12.2
-"""A cell's width in SVG units."""
-FONTS = '"Fira Code", "DejaVu Sans Mono", Menlo, Consolas, monospace'
-PIECE = re.compile(r"[!-~]+|[^!-~\s\xa0]")
+from raftviz.tui.output.svg import Rows, encode
+
+ZOOM = 2.0
+"""Pixels per SVG unit in a PNG, which makes 120 columns about as wide as a full-HD slide."""
 
 
 def save(time: float, svg: str) -> Path:
@@ -27,37 +27,31 @@ def save(time: float, svg: str) -> Path:
     return path
 
 
-def svg_of(app: App[Any]) -> str:
-    """Return the screen as an SVG that needs no web font and keeps its columns aligned.
+def rows_of(app: App[Any], region: Region | None = None) -> Rows:
+    """Return the cells that are visible in a region of the screen; by default, all."""
+    x, y, width, height = region or app.size.region
+    with app._context():
+        stack = visible_screen_stack.set(app._background_screens)
+        try:
+            strips = app.screen._compositor.render_strips()
+        finally:
+            visible_screen_stack.reset(stack)
+    return [list(strip.crop(x, x + width)) for strip in strips[y : y + height]]
 
-    An SVG viewer takes missing glyphs from fallback fonts with other widths, so every non-ASCII
-    character is positioned individually.
-    """
-    svg = re.sub(r"@font-face\s*{[^}]*}", "", app.export_screenshot(title="raftviz"))
-    svg = svg.replace("Fira Code, monospace", FONTS)
-    return re.sub(r'<text([^>]*?) x="([0-9.]+)"([^>]*)>([^<]*)</text>', _placed, svg)
 
-
-def _placed(found: re.Match[str]) -> str:
-    before, x, after, escaped = found.groups()
-    if "textLength" not in after:
-        return found[0]
-    after = re.sub(r' textLength="[^"]*"', "", after)
-    return "".join(
-        f'<text{before} x="{float(x) + CELL * piece.start():.1f}"{after} '
-        f'textLength="{CELL * len(piece[0]):.1f}">{html.escape(piece[0])}</text>'
-        for piece in PIECE.finditer(html.unescape(escaped))
-    )
+def svg_of(app: App[Any], region: Region | None = None) -> str:
+    """Return a region of the screen, by default all of it, as an SVG without a window frame."""
+    return encode(rows_of(app, region), app.get_css_variables()["background"])
 
 
 class ScreenshotError(Exception):
     """A screenshot cannot be rendered. The message says what to do."""
 
 
-def png_of(svg: str) -> bytes:
+def png_of(svg: str, zoom: float = ZOOM) -> bytes:
     """Render an SVG as PNG, which takes about a second. Raises ScreenshotError."""
     try:
         from resvg_py import svg_to_bytes
     except ImportError:
         raise ScreenshotError("for PNG, install the extra: pip install 'raftviz[png]'") from None
-    return bytes(svg_to_bytes(svg_string=svg))
+    return bytes(svg_to_bytes(svg_string=svg, zoom=zoom))

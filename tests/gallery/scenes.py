@@ -1,0 +1,85 @@
+"""The scenes of the gallery. Each runs on a real in-process lab with a fixed seed."""
+
+from dataclasses import dataclass, field
+
+
+@dataclass(frozen=True)
+class Run:
+    """The moment after a script. ``commands`` are separated by semicolons."""
+
+    commands: str
+    options: dict = field(default_factory=dict)
+    rate: float = 0.1
+    keys: str = ""
+    layout: str = "auto"
+    inviting: bool = False
+
+
+@dataclass(frozen=True)
+class Taught:
+    """A lesson or a walkthrough after some keys."""
+
+    name: str
+    keys: str = ""
+    is_lesson: bool = True
+    in_class: bool = False
+
+
+ELECTED = "timeout 1; wait settled; put x 1; wait settled"
+BEAT = "wait messages.size() == 0; wait messages.size() > 0; wait 5ms"
+"""Ends half-way through a round of heartbeats."""
+
+SCENES = {
+    "first-screen": Run(f"timeout 1; wait settled; {BEAT}", inviting=True),
+    "steady": Run(f"{ELECTED}; {BEAT}"),
+    "write": Run(f"{ELECTED}; put y 2 &; wait 3ms"),
+    "election": Run(f"{ELECTED}; kill 1; wait 20ms; delay 3 5 25ms; timeout 3; wait 14ms"),
+    "election-start": Run(f"{ELECTED}; kill 1; wait 20ms; timeout 3; wait 2ms"),
+    "split-vote": Run(
+        f"{ELECTED}; kill 1; wait 20ms; delay 2 4 14ms; delay 5 3 14ms; timeout 2 5; wait 4ms"
+    ),
+    "split-result": Run(
+        f"{ELECTED}; kill 1; wait 20ms; delay 2 4 14ms; delay 5 3 14ms; timeout 2 5; wait 40ms"
+    ),
+    "two-leaders": Run(
+        f"{ELECTED}; partition 1 2 | 3 4 5; put x 2 @1 &; timeout 4; wait 100ms; put x 3 @4;"
+        f"wait 100ms; {BEAT}"
+    ),
+    "isolated": Run(f"{ELECTED}; isolate 3; put y 2; wait 400ms"),
+    "faults": Run(
+        f"{ELECTED}; cut 1 -> 2; delay 1 3 80ms; loss 4 5 30%; cut 3 4; pause 5; disk 4 slow 50ms;"
+        "clock 3 x1.5; wait 30ms"
+    ),
+    "held": Run(f"{ELECTED}; hold AppendEntries 1 -> 3; put y 2; wait 60ms; freeze", keys="m"),
+    "joint": Run(
+        f"{ELECTED}; add 4 as learner; add 5 as learner; wait settled; promote 4 5 &; wait 14ms",
+        {"servers": 3},
+    ),
+    "snapshot": Run(
+        f"{ELECTED}; kill 3; load 200/s; wait 300ms; load off; wait 100ms; restart 3;"
+        "wait messages.exists(m, m.kind == 'snapshot'); wait 5ms",
+        {"snapshot_entries": 20},
+    ),
+    "seven": Run(f"{ELECTED}; {BEAT}", {"servers": 7}),
+    "nine-in-three": Run(
+        f"{ELECTED}; partition 1 2 | 3 4 5 6 7 | 8 9; put x 2 @1 &; timeout 4; wait 90ms;"
+        f"put x 3 @4; {BEAT}",
+        {"servers": 9},
+    ),
+    "fifteen-loaded": Run(
+        f"{ELECTED}; load 100/s; wait 1s; kill leader; wait 1500ms", {"servers": 15}, rate=1
+    ),
+    "five-loaded": Run(
+        f"{ELECTED}; load 100/s; wait 2s; kill leader; wait 1s; restart all; wait 1s; kill leader;"
+        "wait 2047ms",
+    ),
+    "twenty-five": Run(f"{ELECTED}; kill 1; timeout 9; wait 14ms", {"servers": 25}),
+    "hundred-and-one": Run("timeout 1; wait 45ms; kill 7 40; wait 30ms", {"servers": 101}),
+    "why": Run(f"{ELECTED}; kill 1; timeout 3; wait 14ms; freeze", keys="2 y"),
+    "diagram": Run(f"{ELECTED}; kill 1; timeout 3; wait 45ms; freeze", keys="o"),
+    "help": Run(ELECTED, keys="question_mark"),
+    "figure-7": Taught("figure-7", "j j j j j j j j", is_lesson=False),
+    "figure-8": Taught("figure-8", "j j j j", is_lesson=False),
+    "lesson": Taught("replication"),
+    "class": Taught("elections", in_class=True),
+}

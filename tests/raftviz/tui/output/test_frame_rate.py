@@ -1,0 +1,52 @@
+"""The frame rate, garbage collection between frames, and the measured rate of time."""
+
+import gc
+import math
+import weakref
+
+from raftviz.tui.output.frame_rate import SLOWEST, FrameRate, ReachedRate, sweep
+
+
+def test_the_pace_gives_way_to_a_busy_processor_and_comes_back() -> None:
+    now, spent = 0.0, 0.0
+    pace = FrameRate(clock=lambda: now, cost=lambda: spent)
+    assert all(pace.tick() for _ in range(10))
+    assert sum(pace.tick(covered=True) for _ in range(10 * SLOWEST)) == 10
+    for _ in range(10):
+        now, spent = now + 1.1, spent + 0.9
+        pace.tick()
+    assert sum(pace.tick() for _ in range(10 * SLOWEST)) == 10
+    for _ in range(10):
+        now, spent = now + 1.1, spent + 0.1
+        pace.tick()
+    assert all(pace.tick() for _ in range(10))
+
+
+def test_new_garbage_goes_at_once_and_old_garbage_in_the_end(monkeypatch) -> None:
+    class Circle:
+        def __init__(self) -> None:
+            self.me = self
+
+    monkeypatch.setattr("raftviz.tui.output.frame_rate.SWEEPS", 3)
+    gc.collect()
+    kept = Circle()
+    new, old = weakref.ref(Circle()), weakref.ref(kept)
+    sweep()
+    assert new() is None
+    del kept
+    for _ in range(3):
+        sweep()
+    assert old() is None
+
+
+def test_a_rate_that_is_not_reached_is_shown() -> None:
+    now = 10.0
+    rate = ReachedRate(clock=lambda: now)
+    assert rate.measure(1.0, 100.0) is None
+    now += 2.0
+    assert rate.measure(1.0, 101.9) is None, "nearly"
+    now += 2.0
+    assert rate.measure(1.0, 102.4) == 0.25
+    assert rate.measure(math.inf, 102.4) is None, "not known yet"
+    now += 2.0
+    assert rate.measure(math.inf, 127.1) == 12.0
