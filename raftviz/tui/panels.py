@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from textual.geometry import Region, Size
@@ -13,9 +13,20 @@ from raftviz.tui.bars.footer import KeysLine
 from raftviz.tui.bars.header import Header
 from raftviz.tui.bars.hint import Hint
 from raftviz.tui.bars.status import Status
-from raftviz.tui.draw.layout import DIAGRAM, TABS, WHY, arrange, arrange_class, tabs
+from raftviz.tui.draw import layout
+from raftviz.tui.draw.layout import (
+    CLUSTER,
+    DIAGRAM,
+    FEED,
+    LESSON,
+    LOGS,
+    WHY,
+    Arrangement,
+    Situation,
+)
 from raftviz.tui.output.cells import write
 from raftviz.tui.output.mirror import Part
+from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.teaching.notes import NotesPanel
@@ -23,11 +34,13 @@ from raftviz.tui.widgets.caption import CaptionLine
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.diagram import Diagram
 from raftviz.tui.widgets.feed import Feed
+from raftviz.tui.widgets.invitation import InvitationPanel
 from raftviz.tui.widgets.logs import LogsPanel
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.server import ServerPanel
 from raftviz.tui.widgets.timeline import Timeline
 from raftviz.tui.widgets.too_small import TooSmall
+from raftviz.tui.widgets.votes import VotesPanel
 from raftviz.tui.widgets.why import WhyPanel
 
 if TYPE_CHECKING:
@@ -37,10 +50,15 @@ if TYPE_CHECKING:
     from raftviz.tui.teaching.lesson import LessonPanel
     from raftviz.tui.teaching.walkthrough import WalkthroughPanel
 
-FROZEN_TITLE = "cluster · ❄ time is frozen"
-PAST_TITLE = "cluster · ◀ THE PAST · , . move · f fork here · Esc"
+TITLE = "Cluster"
+FROZEN_TITLE = f"{TITLE} · frozen"
+PAST_TITLE = f"{TITLE} · ◄ THE PAST · , . move · f fork here · Esc"
 WATCHED_PAST_TITLE = PAST_TITLE.replace(" · f fork here", "")
-ENDED_TITLE = "cluster · last known"
+ENDED_TITLE = f"{TITLE} · last known"
+ENLARGEABLE = CLUSTER, LOGS, LESSON, FEED, layout.SERVER, layout.GRAPHS, layout.TIMELINE
+"""The panels that can fill the screen, in the order in which Tab visits them."""
+NOTES_ROWS = 16
+"""The rows that the teacher's notes ask for."""
 TEXTS_PER_FRAME = 3
 """The most text panels redrawn per animation frame.
 
@@ -52,14 +70,21 @@ class Panels:
     """The panels of the main screen. A panel's id is the name of its region in ``draw.layout``."""
 
     lesson: LessonPanel | WalkthroughPanel | None = None
+    picture_only = False
+    """Whether the lesson, the invitation and the keys are shown elsewhere, as on a phone."""
 
     def __init__(
         self, state: ScreenState, travel: TimeTravel, progress: ProgressStore | None
     ) -> None:
         self.state = state
         self.progress = progress
-        self.tab = TABS[0]
-        self._title = ClusterPanel.BORDER_TITLE
+        self.tab: str | None = None
+        """The panel that the user brought forward, if any."""
+        self.arrangement: Arrangement | None = None
+        self._arranged_for: tuple[Size, Situation] | None = None
+        self._needs: dict[tuple[str, int], int] = {}
+        """The rows that each panel wanted, by name and width, at the last arrangement."""
+        self._title = ""
         self.cluster = ClusterPanel(state, id="cluster")
         self.logs = LogsPanel(state, id="logs")
         self.feed = Feed(state, id="feed")
@@ -69,12 +94,15 @@ class Panels:
         self.server = ServerPanel(state, id="server")
         self.why = WhyPanel(state, id=WHY)
         self.diagram = Diagram(state, id=DIAGRAM)
-        self._previous_tab = self.tab
+        self._previous_tab: str | None = None
         """The tab to return to when the why panel or the diagram closes."""
         self.too_small = TooSmall(state, id="too-small")
         self._header = Header(state, id="header")
         self._keys = KeysLine(state, id="keys")
         self._notes = NotesPanel(state, id="notes")
+        self._votes = VotesPanel(state, id=layout.VOTES)
+        self._invitation = InvitationPanel(state, id=layout.INVITATION)
+        self._scenes_bar: Panel | None = None
         self._panels: list[Panel | LessonPanel | WalkthroughPanel] = [
             self._header,
             CaptionLine(state, id="caption"),
@@ -88,6 +116,8 @@ class Panels:
             self._keys,
             Timeline(state, travel, id="timeline"),
             self._notes,
+            self._votes,
+            self._invitation,
         ]
         self._stale: dict[Panel | LessonPanel | WalkthroughPanel, None] = {}
         """The queue of text panels that are waiting to be redrawn."""
@@ -104,11 +134,15 @@ class Panels:
         """Replace the lesson or walkthrough, and return its panel. The caller mounts the panel."""
         if self.lesson is not None:
             self._panels.remove(self.lesson)
+        if self._scenes_bar is not None:
+            self._panels.remove(self._scenes_bar)
+            self._scenes_bar.remove()
+        self._scenes_bar = None
         self.lesson = None if lesson is None else self._panel_for(lesson)
         if self.lesson is not None:
             self._panels.append(self.lesson)
         self._keys.lesson = self._header.lesson = self.lesson is not None
-        self.tab = TABS[0]
+        self.tab = self.state.enlarged = None
         return self.lesson
 
     def _panel_for(self, lesson: Lesson | Walkthrough) -> LessonPanel | WalkthroughPanel:
@@ -117,7 +151,10 @@ class Panels:
         if isinstance(lesson, Walkthrough):
             from raftviz.tui.teaching.walkthrough import WalkthroughPanel
 
-            return WalkthroughPanel(self.state, lesson, id="lesson")
+            panel = WalkthroughPanel(self.state, lesson, id="lesson")
+            self._scenes_bar = panel.scenes_bar
+            self._panels.append(panel.scenes_bar)
+            return panel
         # The Markdown parser is slow to import, and only lessons need it.
         from raftviz.tui.teaching.lesson import LessonPanel
 
@@ -152,13 +189,14 @@ class Panels:
         ended = self.state.ended is not None and not self.state.starting
         past = self.state.past is not None
         frozen = (self.state.frozen or past) and not ended
-        title = ENDED_TITLE if ended else FROZEN_TITLE if frozen else ClusterPanel.BORDER_TITLE
+        title = ENDED_TITLE if ended else FROZEN_TITLE if frozen else TITLE
         if past:
             title = PAST_TITLE if self.state.can_fork else WATCHED_PAST_TITLE
         if title != self._title:
             self._title = self.cluster.border_title = title
             self.cluster.screen.set_class(frozen, "frozen")
         write(self.cluster, [run for panel in drawn for run in panel.changes()])
+        self._rearrange()
 
     @property
     def has_lesson(self) -> bool:
@@ -170,10 +208,6 @@ class Panels:
         return self.lesson is not None or (
             may_see_notes and state.live.view.lesson_step is not None
         )
-
-    @property
-    def _for_class(self) -> bool:
-        return self.state.in_class and self.lesson is not None
 
     @property
     def places(self) -> tuple[Part, ...]:
@@ -193,17 +227,55 @@ class Panels:
             return self.lesson
         return self.feed if self.feed.display else self.server
 
-    def next_tab(self, size: Size) -> None:
-        """Show the next of the panels that share one region."""
-        order = tabs(size.width, self.has_lesson, in_class=self._for_class)
-        here = order.index(self.tab) if self.tab in order else 0
-        self.tab = order[(here + 1) % len(order)]
+    # --- What the user brings forward ---------------------------------------------------------
+
+    def next_layout(self, size: Size) -> None:
+        """Switch to the next layout, and name it in the status line."""
+        state = self.state
+        names = [name for name in layout.LAYOUTS if name != "lesson" or self.has_lesson]
+        state.layout = _after(state.layout, names)
+        state.notice = f"layout {state.layout}: {layout.LAYOUTS[state.layout]}"
+        state.enlarged = self.tab = None
         self.arrange(size)
+
+    def enlarge(self, size: Size) -> None:
+        """Fill the screen with the panel under the mouse, or else with the main picture.
+
+        If a panel is already enlarged, restore the layout.
+        """
+        if self.state.enlarged is not None:
+            self._enlarge(None, size)
+            return
+        regions = self.arrangement.regions if self.arrangement else {}
+        mouse = self.cluster.app.mouse_position
+        visible = [name for name in (WHY, DIAGRAM, *self._enlargeable) if name in regions]
+        pointed = [name for name in visible if regions[name].contains_point(mouse)]
+        opened = [name for name in visible if name == self.tab]
+        self._enlarge((*pointed, *opened, self._situation().main)[0], size)
+
+    def _enlarge(self, name: str | None, size: Size) -> None:
+        self.state.enlarged = name
+        self.state.notice = "" if name is None else "enlarged · Tab next panel · z or Esc restores"
+        self.arrange(size)
+
+    @property
+    def _enlargeable(self) -> list[str]:
+        return [name for name in ENLARGEABLE if name != LESSON or self.has_lesson]
+
+    def next_tab(self, size: Size) -> None:
+        """Show the next of the panels that share one region, or enlarge the next panel."""
+        if self.state.enlarged is not None:
+            self.tab = None
+            self._enlarge(_after(self.state.enlarged, self._enlargeable), size)
+        elif self.arrangement is not None:
+            tabs = self.arrangement.tabs
+            self.tab = _after(self.tab or tabs[0], tabs) if tabs else None
+            self.arrange(size)
 
     def show_feed(self, size: Size) -> None:
         """Show the event feed, unless it or the diagram is visible."""
         if not (self.feed.display or self.diagram.display):
-            self.tab = self.feed.id or ""
+            self.tab, self.state.enlarged = FEED, None
             self.arrange(size)
 
     def toggle_why(self, size: Size) -> None:
@@ -227,6 +299,7 @@ class Panels:
         self.diagram.select(event)
 
     def _toggle(self, tab: str, size: Size) -> None:
+        self.state.enlarged = None
         if self.tab == tab:
             self.tab = self._previous_tab
         else:
@@ -234,35 +307,85 @@ class Panels:
             self.tab = tab
         self.arrange(size)
 
+    # --- Positions ---------------------------------------------------------------------------
+
+    def _situation(self) -> Situation:
+        state, has_lesson = self.state, self.has_lesson
+        return Situation(
+            layout=state.layout,
+            servers=max(len(state.view.servers), 1),
+            tab=self.tab,
+            enlarged=None if state.enlarged == LESSON and not has_lesson else state.enlarged,
+            has_lesson=has_lesson,
+            is_class=state.in_class and self.lesson is not None,
+            is_walkthrough=self._scenes_bar is not None,
+            main_picture=CLUSTER if self.lesson is None else self.lesson.main_picture,
+            is_past=state.past is not None,
+            is_loaded=bool(state.view.load or state.live.view.load),
+            is_partitioned=len(groups_of(state.view)) > 1,
+            is_inviting=state.inviting,
+            picture_only=self.picture_only,
+        )
+
+    def _rows_wanted(self, name: str, width: int) -> int:
+        match name:
+            case layout.LOGS:
+                return self.logs.rows_wanted()
+            case layout.VOTES:
+                return self._votes.rows_wanted()
+            case layout.INVITATION:
+                return self._invitation.rows_wanted(width)
+        return NOTES_ROWS if self.lesson is None else self.lesson.rows_wanted(width)
+
+    def _ask(self, name: str, width: int) -> int:
+        rows = self._needs[name, width] = self._rows_wanted(name, width)
+        return rows
+
+    def _rearrange(self) -> None:
+        """Arrange the panels again if the situation or a panel's need has changed."""
+        if self._arranged_for is None:
+            return
+        size, situation = self._arranged_for
+        needs = self._needs.items()
+        if situation != self._situation() or any(self._rows_wanted(*key) != n for key, n in needs):
+            self.arrange(size)
+
     def arrange(self, size: Size) -> None:
         """Position every panel for a terminal of this size."""
-        servers = max(len(self.state.view.servers), 1)
-        past = self.state.past is not None
-        if self._for_class:
-            found = arrange_class(*size, self.tab, past=past)
-        else:
-            found = arrange(*size, self.tab, self.has_lesson, servers, past=past)
-        regions = {} if found is None else found.regions
-        if self.lesson is None and "lesson" in regions:
-            regions["notes"] = regions.pop("lesson")
+        situation = self._situation()
+        self._arranged_for, self._needs = (size, situation), {}
+        self.logs.is_main = situation.main == LOGS
+        self.arrangement = found = layout.arrange(*size, situation, self._ask)
+        regions, frames = ({}, {}) if found is None else (dict(found.regions), dict(found.frames))
+        if self.lesson is None and LESSON in regions:
+            regions["notes"], frames["notes"] = regions.pop(LESSON), layout.RULE
+        is_shared = found is not None and found.shares_boundary
+        self.logs.boundary_rows = (
+            getattr(self.cluster, "boundary_rows", tuple) if is_shared else tuple
+        )
         self.too_small.display = found is None
         _place(self.too_small, Region(0, 0, *size))
         for panel in self._panels:
-            region = regions.get(panel.id or "")
-            panel.display = region is not None
-            if region is not None:
-                _place(panel, region)
-        screen = self.cluster.screen
-        screen.set_class(found is not None and found.framed, "framed")
-        screen.set_class(found is not None and not found.framed, "ruled")
+            name = panel.id or ""
+            panel.display = name in regions
+            if name in regions:
+                _place(panel, regions[name])
+                for frame in (layout.BOX, layout.RULE):
+                    panel.set_class(frames.get(name) == frame, frame)
         self.arrange_line(size)
 
     def arrange_line(self, size: Size) -> None:
         """Place the command line over the status line, and the hint above it."""
-        rows = min(self.hint.rows(size.width), max(size.height - 3, 0))
-        _place(self.line, Region(2, size.height - 2, size.width - 2, 1))
-        _place(self.hint, Region(0, size.height - 2 - rows, size.width, rows))
+        y = size.height - (1 if self.picture_only else 2)
+        rows = min(self.hint.rows(size.width), max(y - 1, 0))
+        _place(self.line, Region(2, y, size.width - 2, 1))
+        _place(self.hint, Region(0, y - rows, size.width, rows))
         self.hint.display = self.line.display and rows > 0
+
+
+def _after(current: str, names: Sequence[str]) -> str:
+    """Return the name after ``current`` in a cycle, or the first if it is not among them."""
+    return names[(names.index(current) + 1) % len(names)] if current in names else names[0]
 
 
 def _place(widget: Widget, region: Region) -> None:

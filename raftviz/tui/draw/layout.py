@@ -1,160 +1,348 @@
-"""Computes the region of each panel from the terminal's size.
+"""Computes the region of each panel from the terminal's size and from what the user is doing.
 
-Wide terminals show every panel. Smaller ones keep the cluster and give the remaining space to one
-tab at a time. A lesson stays beside the cluster if the width allows.
+Every layout has a header at the top, and a caption, a status line and a footer at the bottom. Text
+gets the rows that it asks for, and the picture gets the rest. Panels that come and go during a run
+(votes, the invitation) only replace other text, so that the picture stays where it is.
 """
 
 from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
 
 from textual.geometry import Region
 
 from raft.core.value import value
 
-TABS = ("lesson", "logs", "feed", "server")
-"""The names of the panels that become tabs of one region on a small terminal."""
+AUTO = "auto"
+LAYOUTS = {
+    AUTO: "chosen by the terminal's size and the activity",
+    "cluster": "the servers and their messages",
+    "logs": "the logs as the main picture",
+    "lesson": "the picture and the lesson's text",
+    "projector": "the biggest picture",
+    "everything": "all panels that fit",
+}
+"""The name and the description of each layout."""
+CLUSTER, LOGS, FEED, SERVER, LESSON = "cluster", "logs", "feed", "server", "lesson"
+GRAPHS, TIMELINE, VOTES, INVITATION = "graphs", "timeline", "votes", "invitation"
 WHY = "why"
-"""The name of the panel that explains a server's decisions. It replaces another while open."""
+"""The panel that explains a server's decisions. It replaces the text panels while it is open."""
 DIAGRAM = "diagram"
-"""The name of the panel with the sequence diagram of messages.
+"""The panel with the space-time diagram. It replaces the picture while it is open."""
+BOX, RULE = "boxed", "ruled"
+"""The frames that a panel can have: a border on all sides, or a titled rule above it."""
 
-It replaces the cluster panel and, on a small terminal, the tabbed panels too.
-"""
-WHY_ROWS = 12
-"""The rows that the panel for decisions needs to show a broken rule above the correct rule."""
 MIN_WIDTH, MIN_HEIGHT = 40, 12
-WIDE, HIGH = 120, 34
-LESSON_BESIDE_WIDTH = 72
-"""The minimum terminal width, in columns, at which a lesson is shown beside the cluster.
+SIDE_BY_SIDE_WIDTH = 76
+"""The fewest columns in which the cluster and the logs stand side by side."""
+BOXED_WIDTH = 116
+"""The fewest columns in which the panels beside the cluster have borders."""
+WIDE, TALL = 140, 40
+"""The size from which "auto" shows everything. From that width, a lesson is beside the picture."""
+CLUSTER_WIDTH, CLUSTER_ROWS = 54, 13
+"""The smallest cluster panel in which five servers have full cards and wires."""
+FEWEST_ROWS = 4
+"""The fewest rows, with its frame, for which a panel is worth showing."""
+WHY_ROWS = 12
+"""The rows that the why panel needs to show a broken rule above the correct rule."""
+SERVER_ROWS, GRAPHS_ROWS = 10, 15
+TIMELINE_SERVERS = 9
+"""The most servers for which the timeline has a row each."""
 
-On a narrower terminal, the lesson is a tab.
-"""
-TIMELINE_HEIGHT, PAST_TIMELINE_HEIGHT = 40, 20
-"""The minimum terminal heights, in rows, at which the timeline gets a row of its own.
-
-The first applies while the live cluster is shown, and the second while the past is.
-"""
-SIDE_BY_SIDE_WIDTH = 100
-"""The minimum width, in columns, for cluster and logs side by side when presenting to a class."""
-MIN_CLUSTER_ROWS = 8
-"""The fewest rows in which five servers and their messages are distinguishable."""
-SERVER_ROWS, FEED_ROWS, TALL = 8, 7, 30
+RowsWanted = Callable[[str, int], int]
+"""Given a panel's name and the width of its content, returns the rows that the content needs."""
 
 
 @value
+class Situation:
+    """Everything that an arrangement depends on, except the size and the length of the texts."""
+
+    layout: str = AUTO
+    servers: int = 5
+    tab: str | None = None
+    """The panel that the user brought forward: one of the arrangement's tabs, WHY or DIAGRAM."""
+    enlarged: str | None = None
+    has_lesson: bool = False
+    """Whether a lesson, a walkthrough or the teacher's notes need a place."""
+    is_class: bool = False
+    is_walkthrough: bool = False
+    """Whether the lesson is a walkthrough. Its text replaces the caption."""
+    main_picture: str = CLUSTER
+    """The picture that the lesson is about: CLUSTER or LOGS."""
+    is_past: bool = False
+    is_loaded: bool = False
+    is_partitioned: bool = False
+    is_inviting: bool = False
+    picture_only: bool = False
+    """Whether the lesson and the keys are shown outside the terminal, as on a phone."""
+
+    @property
+    def main(self) -> str:
+        """The panel that holds the main picture."""
+        by_layout = {"cluster": CLUSTER, "logs": LOGS}
+        return self.enlarged or by_layout.get(self.layout, self.main_picture)
+
+
+@dataclass(slots=True)
 class Arrangement:
-    """The region of each visible panel. If ``framed``, panels have a border on all sides."""
+    """The region of each visible panel, and the frame of those that have one."""
 
-    regions: dict[str, Region]
-    framed: bool
-
-
-def tabs(width: int, lesson: bool, *, in_class: bool = False) -> tuple[str, ...]:
-    """Return the tabs of a narrow terminal, starting with the default.
-
-    In class mode, the tab "cluster" shows the cluster with nothing beside it.
-    """
-    if in_class:
-        return ("logs", "cluster") if width >= SIDE_BY_SIDE_WIDTH else ("cluster", "logs")
-    return TABS if lesson and width < LESSON_BESIDE_WIDTH else TABS[1:]
+    layout: str
+    """The layout that was applied. It is never "auto"."""
+    regions: dict[str, Region] = field(default_factory=dict)
+    frames: dict[str, str] = field(default_factory=dict)
+    tabs: tuple[str, ...] = ()
+    """The panels that share one region, starting with the default."""
+    shares_boundary: bool = False
+    """Whether a partition's line runs through both the cluster and the logs."""
 
 
-def arrange(
-    width: int, height: int, tab: str, lesson: bool, servers: int, *, past: bool = False
-) -> Arrangement | None:
-    """Arrange the panels for a terminal of this size. Return None if it is too small.
-
-    ``tab`` is the active tab: one of ``TABS``, ``WHY`` or ``DIAGRAM``. ``servers`` determines the
-    height of the logs. If the timeline has no row of its own, it replaces the status line while
-    the ``past`` is shown.
-    """
+def arrange(width: int, height: int, situation: Situation, rows: RowsWanted) -> Arrangement | None:
+    """Arrange the panels for a terminal of this size. Return None if it is too small."""
     if width < MIN_WIDTH or height < MIN_HEIGHT:
         return None
-    wide = width >= WIDE and height >= HIGH
-    head = 2 if wide else 1
-    has_timeline = height >= (PAST_TIMELINE_HEIGHT if past else TIMELINE_HEIGHT)
-    foot = 3 if has_timeline else 2
-    regions = {
-        "header": Region(0, 0, width, head),
-        "status": Region(0, height - foot, width, 1),
-        "keys": Region(0, height - 1, width, 1),
-    }
-    if has_timeline:
-        regions["timeline"] = Region(0, height - foot, width, 1)
-        regions["status"] = Region(0, height - foot + 1, width, 1)
-    elif past:
-        regions["timeline"] = regions.pop("status")
-    body = Region(0, head, width, height - head - foot)
-    if wide:
-        regions["caption"], body = body.split_horizontal(1)
-        regions |= _wide(body, tab == WHY, lesson, servers)
-        if tab == DIAGRAM:
-            regions[DIAGRAM] = regions.pop("cluster")
-    else:
-        regions |= _narrow(body, tab, lesson, servers)
-        if tab != DIAGRAM:  # the caption replaces the cluster's top border
-            regions["caption"], regions["cluster"] = regions["cluster"].split_horizontal(1)
-    return Arrangement(regions, framed=wide)
+    return _Arranger(width, height, situation, rows).arrange()
 
 
-def arrange_class(width: int, height: int, tab: str, *, past: bool = False) -> Arrangement | None:
-    """Arrange the panels for class mode: cluster and logs above the lesson.
-
-    If cluster and logs do not fit side by side, they are tabs.
-    """
-    if width < MIN_WIDTH or height < MIN_HEIGHT:
-        return None
-    body = Region(0, 1, width, height - 3)
-    above, lesson = body.split_horizontal(max(MIN_CLUSTER_ROWS + 2, body.height * 9 // 20))
-    caption, cluster = above.split_horizontal(1)
-    regions = {
-        "header": Region(0, 0, width, 1),
-        "caption": caption,
-        "cluster": cluster,
-        "lesson": lesson,
-        "status": Region(0, height - 2, width, 1),
-    }
-    if past:
-        regions["timeline"] = Region(0, height - 1, width, 1)
-    order = tabs(width, True, in_class=True)
-    shown = tab if tab in (*order, WHY, DIAGRAM) else order[0]
-    if shown != "cluster" and width >= SIDE_BY_SIDE_WIDTH and shown != DIAGRAM:
-        regions["cluster"], regions[shown] = cluster.split_vertical(width * 11 // 20)
-    elif shown != "cluster":
-        regions[shown] = regions.pop("cluster")
-    return Arrangement(regions, framed=False)
+def resolve(width: int, height: int, situation: Situation) -> str:
+    """Return the layout that applies: the user's choice, or else the best one for the situation."""
+    chosen = situation.layout
+    if chosen in LAYOUTS and chosen != AUTO and (chosen != "lesson" or situation.has_lesson):
+        return chosen
+    if situation.has_lesson:
+        return "projector" if situation.is_class or situation.is_walkthrough else "lesson"
+    return "everything" if width >= WIDE and height >= TALL else "cluster"
 
 
-def _wide(body: Region, why: bool, lesson: bool, servers: int) -> dict[str, Region]:
-    left, right = body.split_vertical(round(body.width * 0.54))
-    logs_height = min(2 * servers + 4, right.height // 2)
-    if lesson:
-        rows = left.height * 2 // 5 if why else max(9, left.height // 5)
-        cluster, feed = left.split_horizontal(left.height - rows)
-        text, logs = right.split_horizontal(right.height - logs_height)
-        return {"cluster": cluster, WHY if why else "feed": feed, "lesson": text, "logs": logs}
-    logs, rest = right.split_horizontal(logs_height)
-    if why:
-        explanation, feed = rest.split_horizontal(min(WHY_ROWS + 4, rest.height - FEED_ROWS))
-        return {"cluster": left, "logs": logs, WHY: explanation, "feed": feed}
-    rows = min(SERVER_ROWS + servers, rest.height - FEED_ROWS)
-    server, feed = rest.split_horizontal(rows)
-    return {"cluster": left, "logs": logs, "server": server, "feed": feed}
+class _Arranger:
+    """Cuts the regions of one arrangement out of the screen, from the edges inwards."""
+
+    def __init__(self, width: int, height: int, situation: Situation, rows: RowsWanted) -> None:
+        self._width, self._height = width, height
+        self._situation, self._rows = situation, rows
+        self._layout = resolve(width, height, situation)
+        self._result = Arrangement(self._layout)
+
+    def arrange(self) -> Arrangement:
+        situation = self._situation
+        body = self._bars(Region(0, 0, self._width, self._height))
+        if situation.enlarged is not None:
+            is_bare = situation.enlarged in (CLUSTER, LOGS, LESSON, GRAPHS, TIMELINE)
+            self._put(situation.enlarged, self._strips(body), None if is_bare else RULE)
+        elif situation.picture_only:
+            self._stacked(self._caption(body))
+        elif situation.has_lesson:
+            self._with_lesson(body)
+        elif self._layout == "everything" and body.width >= 100 and body.height >= 24:
+            self._everything(self._caption(body))
+        else:
+            self._picture(self._strips(body))
+        return self._result
+
+    # --- Cutting -----------------------------------------------------------------------------
+
+    def _put(self, name: str, region: Region, frame: str | None = None) -> None:
+        self._result.regions[name] = region
+        if frame is not None:
+            self._result.frames[name] = frame
+
+    def _top(self, name: str, area: Region, rows: int, frame: str | None = None) -> Region:
+        """Give the top rows of an area to a panel, and return the rest."""
+        taken, rest = area.split_horizontal(rows)
+        self._put(name, taken, frame)
+        return rest
+
+    def _bottom(self, name: str, area: Region, rows: int, frame: str | None = None) -> Region:
+        """Give the bottom rows of an area to a panel, and return the rest."""
+        rest, taken = area.split_horizontal(area.height - rows)
+        self._put(name, taken, frame)
+        return rest
+
+    def _wanted(self, name: str, width: int, frame: str | None = None) -> int:
+        """Return the rows that a panel needs with its frame; 0 if it has nothing to show."""
+        rows = self._rows(name, width - 2 * (frame == BOX))
+        return rows and rows + {BOX: 2, RULE: 1, None: 0}[frame]
+
+    def _tab(self, *tabs: str) -> str:
+        """Offer these tabs, and return the one to show."""
+        self._result.tabs = tabs
+        tab = self._situation.tab
+        return tab if tab is not None and tab in (*tabs, WHY) else tabs[0]
+
+    # --- Rows of the full width --------------------------------------------------------------
+
+    def _bars(self, screen: Region) -> Region:
+        body = self._top("header", screen, 1)
+        if not self._situation.picture_only:
+            body = self._bottom("keys", body, 1)
+        body = self._bottom("status", body, 1)
+        if self._situation.is_walkthrough and self._height >= 20:
+            body = self._top("scenes", body, 1)
+        return body
+
+    def _caption(self, area: Region) -> Region:
+        """Place the caption. Its height depends on the size alone, because its text changes."""
+        situation = self._situation
+        is_tight = situation.has_lesson and not situation.picture_only
+        if is_tight and situation.is_walkthrough and situation.enlarged in (None, LESSON):
+            return area
+        if area.width < SIDE_BY_SIDE_WIDTH:
+            has_two = area.height >= 15
+        else:
+            has_two = area.width < WIDE and area.height >= (30 if is_tight else 27)
+        return self._bottom("caption", area, 1 + has_two)
+
+    def _strips(self, area: Region) -> Region:
+        """Place the caption and, where they are needed, the one-row timeline and graphs."""
+        situation, area = self._situation, self._caption(area)
+        if (situation.is_past or self._layout == "everything") and situation.enlarged != TIMELINE:
+            area = self._bottom(TIMELINE, area, 1)
+        if situation.is_loaded and situation.enlarged != GRAPHS and area.height > 8:
+            area = self._bottom(GRAPHS, area, 1)
+        return area
+
+    # --- Layouts -----------------------------------------------------------------------------
+
+    def _with_lesson(self, body: Region) -> None:
+        """Place the lesson beside the picture on a wide terminal, and otherwise under it."""
+        if body.width >= WIDE and body.height >= 30 and self._layout != "projector":
+            self._beside_lesson(self._strips(body))
+            return
+        picture = max(body.height // 2, FEWEST_ROWS)
+        if body.height >= 20:
+            picture = max(picture, CLUSTER_ROWS + 1)
+        rows = min(max(self._wanted(LESSON, body.width), 2), body.height - picture)
+        self._picture(self._strips(self._bottom(LESSON, body, rows)))
+
+    def _beside_lesson(self, body: Region) -> None:
+        left, right = body.split_vertical(body.width - min(body.width * 3 // 8, 76))
+        rows = max(self._wanted(LESSON, right.width), right.height // 2)
+        tab = self._tab(FEED, SERVER)
+        if tab == WHY or self._situation.tab == tab:
+            rows = min(rows, right.height - WHY_ROWS - 2)
+        if right.height - rows <= FEWEST_ROWS:
+            self._put(LESSON, right)
+        else:
+            self._put(tab, self._top(LESSON, right, rows), BOX)
+        self._pictures(left)
+
+    def _pictures(self, area: Region) -> None:
+        """Place the cluster above the logs, in borders."""
+        if self._situation.tab == DIAGRAM:
+            self._put(DIAGRAM, area, BOX)
+            return
+        most = area.height - CLUSTER_ROWS - 2
+        if self._situation.main == CLUSTER:
+            most = min(most, area.height * 2 // 5)
+        if (rows := min(self._wanted(LOGS, area.width, BOX), most)) >= FEWEST_ROWS:
+            area = self._bottom(LOGS, area, rows, BOX)
+        self._put(CLUSTER, area, BOX)
+
+    def _everything(self, body: Region) -> None:
+        situation = self._situation
+        has_lanes = situation.servers <= TIMELINE_SERVERS and body.height >= 31 + situation.servers
+        body = self._bottom(TIMELINE, body, situation.servers + 2 if has_lanes else 1)
+        left, right = body.split_vertical(body.width - min(max(body.width * 13 // 40, 42), 64))
+        self._pictures(left)
+        logs = self._result.regions.get(LOGS)
+        if situation.is_inviting:
+            right = self._bottom(INVITATION, right, self._wanted(INVITATION, right.width))
+        if situation.is_loaded:
+            rows = logs.height if logs and logs.height >= 12 else right.height // 3
+            right = self._bottom(GRAPHS, right, min(rows, GRAPHS_ROWS, right.height // 2))
+        if situation.tab == WHY:
+            rows = WHY_ROWS + 4 if right.height >= WHY_ROWS + 4 + FEWEST_ROWS else right.height
+            right = self._top(WHY, right, rows, BOX)
+        else:
+            rows = min(SERVER_ROWS + situation.servers, right.height // 2)
+            right = self._top(SERVER, right, rows, BOX)
+            if 0 < (votes := self._wanted(VOTES, right.width)) <= right.height - FEWEST_ROWS:
+                right = self._bottom(VOTES, right, votes)
+        if right.height:
+            self._put(FEED, right, BOX)
+
+    def _picture(self, area: Region) -> None:
+        """Place the main picture, and beside or under it the panels that there is room for."""
+        situation = self._situation
+        if situation.tab == DIAGRAM:
+            self._put(DIAGRAM, area, RULE)
+        elif area.width < SIDE_BY_SIDE_WIDTH:
+            self._stacked(self._invite_below(area))
+        elif self._situation.main == LOGS:
+            self._logs_first(self._invite_below(area))
+        else:
+            self._cluster_first(area)
+
+    def _invite_below(self, area: Region) -> Region:
+        if not self._situation.is_inviting or self._situation.has_lesson:
+            return area
+        rows = min(self._wanted(INVITATION, area.width), max(area.height // 3, 3))
+        return self._bottom(INVITATION, area, rows)
+
+    def _stacked(self, area: Region) -> None:
+        """Place one panel under the main picture. If that does not fit, they are all tabs."""
+        main = self._situation.main
+        other = LOGS if main == CLUSTER else CLUSTER
+        spare = area.height - (CLUSTER_ROWS if main == CLUSTER else self._wanted(LOGS, area.width))
+        if self._situation.tab == DIAGRAM:
+            self._put(DIAGRAM, area, RULE)
+        elif spare < 6:
+            tab = self._tab(main, other, FEED, SERVER)
+            self._put(tab, area, None if tab in (CLUSTER, LOGS) else RULE)
+        else:
+            tab = self._tab(other, FEED, SERVER)
+            rows = spare if main == LOGS else min(spare, max(area.height * 2 // 5, WHY_ROWS))
+            self._put(main, self._bottom(tab, area, rows, RULE))
+
+    def _logs_first(self, area: Region) -> None:
+        spare = area.height - self._wanted(LOGS, area.width)
+        if spare >= CLUSTER_ROWS and self._layout != "projector":
+            self._stacked(area)
+            return
+        tab = self._tab(LOGS, CLUSTER, FEED, SERVER)
+        if tab in (LOGS, CLUSTER):
+            self._put(tab, area)
+        else:
+            logs, side = area.split_vertical(area.width - max(area.width * 2 // 5, 40))
+            self._put(LOGS, logs)
+            self._put(tab, side, RULE)
+
+    def _cluster_first(self, area: Region) -> None:
+        situation, tab = self._situation, self._tab(LOGS, FEED, SERVER)
+        width = _side_width(area.width)
+        if tab != LOGS:  # prose needs more columns than log entries do
+            width = max(width, min(area.width // 2, 56 if tab == WHY else 44))
+        cluster, side = area.split_vertical(area.width - width)
+        self._put(CLUSTER, cluster)
+        is_plain = situation.has_lesson or self._layout == "projector"
+        frame = BOX if area.width >= BOXED_WIDTH and not is_plain else RULE
+        if situation.is_inviting and not situation.has_lesson:
+            rows = min(self._wanted(INVITATION, width), side.height - FEWEST_ROWS)
+            self._put(tab, self._bottom(INVITATION, side, rows), frame)
+        elif tab == LOGS and situation.is_partitioned:
+            self._result.shares_boundary = True
+            self._put(LOGS, side)
+        elif tab != LOGS or is_plain:
+            self._put(tab, side, frame)
+        else:
+            self._logs_and_text(side, frame)
+
+    def _logs_and_text(self, side: Region, frame: str) -> None:
+        """Place the logs, and under them the votes of an election or else the events."""
+        rows = self._wanted(LOGS, side.width, frame)
+        if side.height - rows < FEWEST_ROWS:
+            self._put(LOGS, side, frame)
+            return
+        rest = self._top(LOGS, side, rows + (frame == RULE), frame)
+        if self._wanted(VOTES, side.width):
+            self._put(VOTES, rest)
+        else:
+            self._put(FEED, rest, frame)
 
 
-def _narrow(body: Region, tab: str, lesson: bool, servers: int) -> dict[str, Region]:
-    regions = {}
-    order = tabs(body.width, lesson)
-    if lesson and "lesson" not in order:
-        body, regions["lesson"] = body.split_vertical(body.width - max(36, body.width * 2 // 5))
-    if tab == DIAGRAM:
-        return {**regions, DIAGRAM: body}
-    rows = min(servers + 2, body.height // 2 - 1)
-    if body.height >= TALL:
-        rows = max(rows, body.height * 2 // 5)
-    shown = tab if tab in (*order, WHY) else order[0]
-    if shown == WHY:
-        rows = max(rows, body.height // 2, min(WHY_ROWS, body.height - MIN_CLUSTER_ROWS))
-    if shown == "lesson":
-        rows = max(rows, body.height - max(MIN_CLUSTER_ROWS, body.height * 2 // 5))
-    regions["cluster"], regions[shown] = body.split_horizontal(body.height - rows)
-    return regions
+def _side_width(width: int) -> int:
+    """Return the columns beside the cluster: 26 of 80, 38 of 100 and 43 of 120."""
+    if width <= 100:
+        return max(width - CLUSTER_WIDTH - max(width - 80, 0) * 2 // 5, 22)
+    return 38 + (width - 100) // 4

@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from itertools import product
-
 import pytest
-from textual.geometry import Region
 
 from raft.core.events import VoteCast, VoteReceived
 from raft.core.messages import AlreadyVoted, ServerId, Term
 from raftviz.lesson import load
-from raftviz.tui.draw.layout import LESSON_BESIDE_WIDTH, MIN_HEIGHT, MIN_WIDTH, TABS, WHY, arrange
 from tests.cases import only
 from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
@@ -33,31 +29,6 @@ SIZES = [
     (160, 48),
     (300, 100),
 ]
-
-
-@pytest.mark.parametrize("size", SIZES)
-def test_panels_fill_the_screen_and_never_overlap(size: tuple[int, int]) -> None:
-    for lesson, servers, tab in product([False, True], [1, 5, 9], [*TABS, WHY]):
-        check_panels(size, lesson, servers, tab)
-
-
-def check_panels(size: tuple[int, int], lesson: bool, servers: int, tab: str) -> None:
-    found = arrange(*size, tab, lesson, servers)
-    if size[0] < MIN_WIDTH or size[1] < MIN_HEIGHT:
-        assert found is None
-        return
-    assert found is not None
-    regions = list(found.regions.values())
-    assert sum(region.area for region in regions) == size[0] * size[1]
-    screen = Region(0, 0, *size)
-    for place, region in enumerate(regions):
-        assert region.area > 0
-        assert screen.contains_region(region)
-        assert not any(region.overlaps(other) for other in regions[place + 1 :])
-    assert "cluster" in found.regions
-    if lesson:
-        beside = size[0] >= LESSON_BESIDE_WIDTH
-        assert ("lesson" in found.regions) == (beside or tab == "lesson")
 
 
 @pytest.mark.parametrize(

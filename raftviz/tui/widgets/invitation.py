@@ -1,0 +1,81 @@
+"""The "Start here" box, which tells a first-time user what is shown and what to try."""
+
+from __future__ import annotations
+
+from textwrap import wrap
+
+from textual.geometry import Offset, Region
+
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.widgets.panel import Panel
+
+TITLE, HIDE = "Start here", "Esc hides"
+OFFERS = (
+    ("kill", "k", "Kill the leader", " and watch"),
+    ("lessons", "L", "Start lesson 1", " on elections"),
+)
+"""For each offer: the name of its key, the key, its label, and a remark shown if there is room."""
+ROOMY = 36
+"""The width from which the box has margins and blank rows."""
+_NUMBERS = "Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"
+_BOX = "rv-box"
+
+
+def sentence(servers: int) -> str:
+    """Return the sentence that says what the screen shows."""
+    if servers == 1:
+        return "One server keeps a log; more could share it."
+    count = _NUMBERS[servers - 2] if 2 <= servers < 2 + len(_NUMBERS) else str(servers or "The")
+    if servers == 2:
+        return f"{count} servers keep one shared log, as long as both are up."
+    return f"{count} servers keep one shared log, even when some of them fail."
+
+
+class InvitationPanel(Panel):
+    """One sentence about the cluster, and two offers that can be clicked."""
+
+    def __init__(self, state: ScreenState, *, id: str) -> None:
+        super().__init__(state, id=id)
+        self._buttons: dict[str, Region] = {}
+
+    def rows_wanted(self, width: int) -> int:
+        """Return the rows of the title, the sentence and the offers, with blank rows if roomy."""
+        return 1 + len(self._lines(width)) + len(OFFERS) + (3 if width >= ROOMY else 0)
+
+    def _lines(self, width: int) -> list[str]:
+        return wrap(sentence(len(self.state.view.servers)), max(width - 2 * _margin(width), 1))
+
+    def draw(self, canvas: Canvas) -> None:
+        """Draw the box. When rows are short, blank rows go first, and then the sentence."""
+        style, left = self.state.palette.style, _margin(canvas.width)
+        text, strong = style("foreground", on=_BOX), style("foreground", on=_BOX, bold=True)
+        dim, key_style = style("rv-dim", on=_BOX), style("background", on="foreground", bold=True)
+        for y in range(canvas.height):
+            canvas.text(0, y, " " * canvas.width, text)
+        right = canvas.width - left
+        canvas.text(left, 0, TITLE, strong)
+        canvas.text(right - len(HIDE), 0, HIDE, dim)
+        self._buttons = {"leave": Region(right - len(HIDE), 0, len(HIDE), 1)}
+        lines, spare = self._lines(canvas.width), canvas.height - 1 - len(OFFERS)
+        if len(lines) > spare:
+            lines = [" ".join(lines)] if spare > 0 else []
+        for y, line in enumerate(lines, 1):
+            canvas.text(left, y, line, text, right - left)
+        y, gap = len(lines), int(spare - len(lines) >= len(OFFERS))
+        for name, key, label, remark in OFFERS:
+            y += 1 + gap
+            x = canvas.spans(left, y, [(f" {key} ", key_style), (f" {label}", strong)])
+            if x + len(remark) <= right:
+                canvas.text(x, y, remark, dim)
+            self._buttons[name] = Region(0, y, canvas.width, 1)
+
+    def clicked(self, at: Offset) -> None:
+        """Press the key of the offer that was clicked."""
+        for name, region in self._buttons.items():
+            if region.contains_point(at):
+                self.post_message(self.Pressed(name))
+
+
+def _margin(width: int) -> int:
+    return 2 if width >= ROOMY else 1

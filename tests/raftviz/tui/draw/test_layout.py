@@ -1,0 +1,165 @@
+"""The arrangement of the panels, over sizes, layouts and activities."""
+
+from __future__ import annotations
+
+import random
+from dataclasses import replace
+from itertools import combinations
+
+import pytest
+from textual.geometry import Region
+
+from raftviz.tui.draw.layout import (
+    CLUSTER_ROWS,
+    LAYOUTS,
+    MIN_HEIGHT,
+    MIN_WIDTH,
+    Situation,
+    arrange,
+    resolve,
+)
+
+USUAL = [(80, 24), (100, 28), (120, 30), (160, 48)]
+PANELS = ["cluster", "logs", "feed", "server", "why", "diagram"]
+
+
+def needs(**rows):
+    rows = {"logs": 11, "lesson": 7, "votes": 0, "invitation": 8} | rows
+    return lambda name, _width: rows[name]
+
+
+def regions(size, rows=None, **situation):
+    return arrange(*size, Situation(**situation), rows or needs()).regions
+
+
+def random_case(rng):
+    size = rng.choice(
+        [
+            rng.choice([(MIN_WIDTH, MIN_HEIGHT), *USUAL]),
+            (rng.randint(MIN_WIDTH, 130), rng.randint(MIN_HEIGHT, 34)),
+            (rng.randint(MIN_WIDTH, 300), rng.randint(MIN_HEIGHT, 100)),
+        ]
+    )
+    text = rng.choice([None, None, "lesson", "class", "walkthrough"])
+    servers = rng.choice([1, 3, 5, 5, 9, 25, 101])
+    situation = Situation(
+        layout=rng.choice(list(LAYOUTS)),
+        servers=servers,
+        tab=rng.choice([None] * 6 + PANELS),
+        enlarged=rng.choice([None] * 24 + PANELS + ["graphs", "timeline"]),
+        has_lesson=text is not None,
+        is_class=text == "class",
+        is_walkthrough=text == "walkthrough",
+        main_picture=rng.choice(["cluster", "logs"]) if text else "cluster",
+        is_past=rng.random() < 0.3,
+        is_loaded=rng.random() < 0.3,
+        is_partitioned=rng.random() < 0.3,
+        is_inviting=rng.random() < 0.3,
+        picture_only=rng.random() < 0.1,
+    )
+    rows = needs(
+        logs=(4 if situation.main == "logs" else 2) * servers + 1,
+        lesson=rng.randint(3, 40),
+        votes=rng.choice([0, 2, 6, 11]),
+        invitation=rng.randint(4, 8),
+    )
+    return size, situation, rows
+
+
+def check(size, situation, rows):
+    found = arrange(*size, situation, rows)
+    placed = found.regions
+    assert sum(region.area for region in placed.values()) == size[0] * size[1]
+    assert not any(one.overlaps(two) for one, two in combinations(placed.values(), 2))
+    for name, region in placed.items():
+        assert Region(0, 0, *size).contains_region(region)
+        assert region.height > {"boxed": 2, "ruled": 1, None: 0}[found.frames.get(name)], name
+    assert {"header", "status"} <= placed.keys()
+    assert ("keys" in placed) != situation.picture_only
+    assert "caption" in placed or (situation.is_walkthrough and "lesson" in placed)
+    if situation.enlarged is not None:
+        assert situation.enlarged in placed
+    elif situation.tab is None:
+        assert situation.main in placed
+    if situation.enlarged is None and situation.tab in ("why", "diagram", *found.tabs):
+        assert situation.tab in placed
+    if situation.enlarged is None and not situation.picture_only:
+        assert ("lesson" in placed) == situation.has_lesson
+        assert "timeline" in placed or not situation.is_past
+        if size[0] >= 80 and size[1] >= 24:
+            assert "graphs" in placed or not situation.is_loaded
+            if situation.is_inviting and not situation.has_lesson and situation.tab is None:
+                assert "invitation" in placed
+    if found.shares_boundary:
+        assert placed["cluster"].right == placed["logs"].x
+        assert placed["cluster"].line_span == placed["logs"].line_span
+
+
+@pytest.mark.parametrize("cases", [2_000, pytest.param(100_000, marks=pytest.mark.slow)])
+def test_panels_tile_the_screen_and_the_essential_ones_are_never_dropped(cases):
+    rng = random.Random(cases)
+    for _ in range(cases):
+        size, situation, rows = random_case(rng)
+        try:
+            check(size, situation, rows)
+        except AssertionError as error:
+            error.add_note(f"{size} {situation}")
+            raise
+
+
+def test_an_election_never_moves_the_picture():
+    rng = random.Random(1)
+    for _ in range(500):
+        size, situation, _ = random_case(rng)
+        calm, voting = (arrange(*size, situation, needs(votes=n)).regions for n in (0, 6))
+        for name in ("cluster", "logs", "caption"):
+            assert calm.get(name) == voting.get(name), (size, situation)
+
+
+@pytest.mark.parametrize("size", [(MIN_WIDTH - 1, 50), (200, MIN_HEIGHT - 1), (1, 1)])
+def test_a_terminal_below_the_minimum_has_no_arrangement(size):
+    assert arrange(*size, Situation(), needs()) is None
+
+
+@pytest.mark.parametrize(
+    ("size", "cluster"), list(zip(USUAL, [(54, 20), (62, 24), (77, 25), (108, 24)], strict=True))
+)
+def test_the_cluster_keeps_its_size_through_invitation_and_partition(size, cluster):
+    for activity in ({}, {"is_inviting": True}, {"is_partitioned": True}):
+        assert regions(size, **activity)["cluster"].size == cluster
+
+
+@pytest.mark.parametrize("is_class", [False, True])
+def test_a_lesson_takes_the_rows_it_needs_and_the_picture_gets_the_rest(is_class):
+    def heights(wanted):
+        placed = regions((100, 28), needs(lesson=wanted), has_lesson=True, is_class=is_class)
+        return placed["lesson"].height, placed["cluster"].height
+
+    assert heights(4) == (4, 20)
+    assert heights(9) == (9, 15)
+    assert heights(40) == (11, CLUSTER_ROWS)
+
+
+def test_a_lesson_is_beside_the_picture_on_a_wide_terminal_unless_it_is_presented():
+    assert regions((160, 48), has_lesson=True)["lesson"].x == 100
+    assert regions((160, 48), has_lesson=True, is_class=True)["lesson"].width == 160
+
+
+def test_auto_follows_size_and_activity():
+    lesson = Situation(has_lesson=True)
+    assert [resolve(*size, Situation()) for size in USUAL] == ["cluster"] * 3 + ["everything"]
+    assert resolve(160, 48, lesson) == "lesson"
+    assert resolve(160, 48, replace(lesson, is_class=True)) == "projector"
+    assert resolve(160, 48, replace(lesson, is_walkthrough=True)) == "projector"
+    assert resolve(80, 24, Situation(layout="lesson")) == "cluster"
+
+
+def test_the_projector_shows_nothing_but_the_pictures():
+    placed = regions((160, 48), needs(votes=6), layout="projector")
+    assert placed.keys() == {"header", "cluster", "logs", "caption", "status", "keys"}
+
+
+def test_a_phone_shows_the_picture_without_the_lesson():
+    placed = regions((54, 30), has_lesson=True, is_inviting=True, picture_only=True)
+    assert placed.keys() == {"header", "cluster", "logs", "caption", "status"}
+    assert placed["cluster"].width == 54
