@@ -3,7 +3,6 @@
 import asyncio
 import time
 from contextlib import asynccontextmanager
-from dataclasses import replace
 from functools import partial
 from itertools import groupby
 
@@ -11,7 +10,7 @@ from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lab.launch.embedded import EmbeddedLab
 from raftviz.lesson.options import with_lesson
-from raftviz.model.events import ClockChanged
+from raftviz.model.events import CommandGiven
 from raftviz.script.loader import load_script
 from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.tui.explorer import Explorer
@@ -32,7 +31,7 @@ async def record(scene, frames):
 
         async def collect():
             while batch := await lab.next_events():
-                events.extend(batch)
+                events.extend(event for event in batch if not _is_wait(event.what))
 
         tasks.append(asyncio.create_task(collect()))
         for command in map(str.strip, scene.commands.split(";")):
@@ -46,32 +45,30 @@ async def record(scene, frames):
         await asyncio.sleep(frames * FRAME * scene.rate)
         for task in tasks:
             task.cancel()
-        return [_paced(event, scene.rate) for event in events], moment / scene.rate
+        return list(events), moment
 
-    return await run_batch(LabOptions(seed=7, in_process=True, **scene.options), play)
+    options = LabOptions(seed=7, rate=scene.rate, in_process=True, **scene.options)
+    return await run_batch(options, play)
 
 
-def _paced(event, rate):
-    """Return an event of a run at full speed as a lab at ``rate`` would have emitted it."""
-    what = event.what
-    if isinstance(what, ClockChanged):
-        what = replace(what, monotonic=what.monotonic / rate, rate=what.rate and rate)
-    return replace(event, monotonic_time=event.monotonic_time / rate, what=what)
+def _is_wait(what):
+    return isinstance(what, CommandGiven) and what.text.startswith("wait")
 
 
 class Playback:
     """Folds recorded events into an explorer frame by frame, as a live run would."""
 
-    def __init__(self, events):
+    def __init__(self, events, rate):
         self.now = 0.0
+        self.step = FRAME * rate
         self._events = list(events)
 
     def advance(self, app, until):
         due = [event for event in self._events if event.monotonic_time <= until]
         del self._events[: len(due)]
-        for frame, group in groupby(due, key=lambda event: event.monotonic_time // FRAME):
+        for frame, group in groupby(due, key=lambda event: event.monotonic_time // self.step):
             events = list(group)
-            self.now = min((frame + 1) * FRAME, until)
+            self.now = min((frame + 1) * self.step, until)
             app.state.fold(events, self.now)
             app.travel.add_events(events)
         self.now = until
@@ -83,14 +80,14 @@ class Playback:
 @asynccontextmanager
 async def _recorded(scene, recording, size):
     events, moment = recording
-    playback = Playback(events)
+    playback = Playback(events, scene.rate)
     app = Explorer(promise(FakeLab()), now=lambda: playback.now)
     async with app.run_test(size=size) as pilot:
         app.state.layout, app.state.inviting = scene.layout, scene.inviting
         playback.advance(app, moment)
         await show(pilot)
         await pilot.press(*scene.keys.split())
-        yield pilot, lambda: playback.advance(app, playback.now + FRAME)
+        yield pilot, lambda: playback.advance(app, playback.now + playback.step)
 
 
 @asynccontextmanager

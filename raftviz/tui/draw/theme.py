@@ -1,16 +1,14 @@
-"""Colours: a dark and a light theme, and the styles that the panels draw with.
+"""The themes, and the styles that the panels draw with.
 
-The term colours derive from Okabe and Ito's palette, which stays distinguishable with any kind of
-colour blindness. Each theme has its own set, because colours that are bright on black vanish on
-white. Every text colour has a contrast ratio of at least 4.5 against its background, which a test
-checks. Colour is never the only cue: roles have shapes and names, terms have numbers, and messages
-have glyphs.
+Each theme has its own term colours, because colours that are bright on black vanish on white. Every
+text colour has a contrast ratio of at least 4.5 against its background, which a test checks. Colour
+is never the only cue: roles have shapes and names, terms have numbers, and messages have labels.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cached_property
 
 from rich.color import Color, blend_rgb
@@ -87,7 +85,49 @@ LIGHT = Theme(
     },
 )
 
-THEMES = (DARK, LIGHT)
+
+def _terms(*colours: str) -> dict[str, str]:
+    return {f"rv-term-{number}": colour for number, colour in enumerate(colours, 1)}
+
+
+HIGH_CONTRAST = replace(
+    DARK,
+    name="raftviz-high-contrast",
+    primary="#9AD7FF",
+    foreground="#FFFFFF",
+    background="#000000",
+    surface="#000000",
+    panel="#1C1C1C",
+    success="#5CF2BE",
+    warning="#FFC857",
+    error="#FFA08C",
+    variables=DARK.variables
+    | _terms("#7FD0FF", "#FFB83D", "#CDBFFF", "#F7EB55", "#4DEBB8", "#FFADD8")
+    | {"rv-dim": "#DADFE8", "rv-faint": "#C3CAD6", "rv-line": "#98A2B3", "rv-link": "#98A2B3"}
+    | {"rv-ink": "#000000", "rv-box": "#1C1C1C"},
+)
+"""For washed-out projectors and low vision: text has a contrast ratio of at least 7."""
+
+COLOUR_BLIND = replace(
+    DARK,
+    name="raftviz-colour-blind",
+    success="#7CC4F5",
+    warning="#F4E184",
+    error="#FF9447",
+    variables=DARK.variables
+    | _terms("#6C9EFF", "#D9A200", "#C2CDFF", "#F4E184", "#8EFFDE", "#FF6D82"),
+)
+"""All six terms, and success and failure, differ with protanopia, deuteranopia and tritanopia."""
+
+THEMES = (DARK, LIGHT, HIGH_CONTRAST, COLOUR_BLIND)
+_COMMITTED_IN_256 = {
+    True: ("#005f87", "#875f00", "#5f5f87", "#5f5f00", "#005f5f", "#87005f"),
+    False: ("#87d7ff", "#ffd787", "#d7afff", "#ffff87", "#afffd7", "#ffafd7"),
+}
+"""The fills of committed entries with 256 colours, by whether the theme is dark.
+
+Rounding a mixed colour to the nearest of them would turn a dark orange into red.
+"""
 _NAMED = ("primary", "foreground", "background", "panel", "success", "warning", "error")
 
 
@@ -100,6 +140,10 @@ def mix(ground: str, colour: str, share: float) -> str:
     """Return ``ground`` with ``share`` (0 to 1) of ``colour`` mixed in."""
     start, end = (Color.parse(one).get_truecolor() for one in (ground, colour))
     return blend_rgb(start, end, share).hex
+
+
+def _grey(colour: str) -> str:
+    return "#" + f"{sum(Color.parse(colour).get_truecolor()) // 3:02x}" * 3
 
 
 @dataclass(frozen=True)
@@ -133,14 +177,16 @@ class Palette:
     is_dark: bool = True
     ascii: bool = False
     """Whether the terminal gets only ASCII characters, so that block digits cannot be drawn."""
+    has_256_colours: bool = False
+    """Whether the terminal lacks true colour, so that mixed colours would shift their hue."""
     _styles: dict[tuple[str, str, bool], Style] = field(default_factory=dict, compare=False)
 
     @classmethod
-    def of(cls, theme: Theme, *, ascii: bool = False) -> Palette:
+    def of(cls, theme: Theme, *, ascii: bool = False, has_256_colours: bool = False) -> Palette:
         """Return a theme's palette. Colours that the theme lacks come from raftviz's own."""
         ours = DARK if theme.dark else LIGHT
         variables = {**_named(ours), **ours.variables, **_named(theme), **theme.variables}
-        return cls(variables, theme.dark, ascii)
+        return cls(variables, theme.dark, ascii, has_256_colours)
 
     def style(self, ink: str, *, on: str = "background", bold: bool = False) -> Style:
         """Return the style of one colour on another: each a variable's name, or ``#RRGGBB``."""
@@ -155,15 +201,15 @@ class Palette:
 
     @cached_property
     def _colours(self) -> tuple[TermColours, ...]:
-        names = ("rv-dim", *(f"rv-term-{n + 1}" for n in range(TERM_COLOURS)))
-        return tuple(map(self._mixed, names))
+        return tuple(map(self._mixed, range(TERM_COLOURS + 1)))
 
-    def _mixed(self, name: str) -> TermColours:
+    def _mixed(self, number: int) -> TermColours:
+        name = f"rv-term-{number}" if number else "rv-dim"
         ground, full = self.variables["background"], self.variables[name]
         # Tints of a light theme's own term colours would be muddy.
         pigment = full if self.is_dark else DARK.variables[name]
         tint, committed = (0.18, 0.38) if self.is_dark else (0.22, 0.51)
-        return TermColours(
+        colours = TermColours(
             full=full,
             tint=mix(ground, pigment, tint),
             committed=mix(ground, pigment, committed),
@@ -172,6 +218,10 @@ class Palette:
             track=mix(ground, pigment, committed * 0.8),
             ahead=mix(ground, full, 0.5),
         )
+        if not self.has_256_colours or not number:
+            return colours
+        greys = {part: _grey(getattr(colours, part)) for part in ("tint", "faded", "track")}
+        return replace(colours, committed=_COMMITTED_IN_256[self.is_dark][number - 1], **greys)
 
     @cached_property
     def text(self) -> Style:

@@ -1,0 +1,68 @@
+"""Text is legible and terms are distinguishable in every theme."""
+
+from functools import cached_property
+from itertools import combinations
+
+import pytest
+from rich.color import Color, ColorSystem
+
+from raftviz.tui.draw.theme import COLOUR_BLIND, HIGH_CONTRAST, TERM_COLOURS, THEMES, Palette
+from tests.raftviz.tui.colour import DEFICIENCIES, contrast, difference
+
+TERMS = range(1, TERM_COLOURS + 1)
+NOT_TEXT = {"line", "link"}
+DISTINCT = 25
+"""A colour difference that is obvious from across a room."""
+each_theme = pytest.mark.parametrize("theme", THEMES, ids=lambda theme: theme.name)
+
+
+def text_styles(palette):
+    for name, member in vars(Palette).items():
+        if isinstance(member, cached_property) and name not in NOT_TEXT and name[0] != "_":
+            yield name, getattr(palette, name)
+    for ink in ("foreground", "rv-dim", "success", "warning", "error", "primary"):
+        for ground in ("panel", "rv-box"):
+            yield f"{ink} on {ground}", palette.style(ink, on=ground)
+    for term in (0, *TERMS):
+        colours = palette.colours(term)
+        yield f"term {term}", palette.style(colours.full)
+        yield f"leader {term}", palette.style("rv-ink", on=colours.full)
+        yield f"follower {term}", palette.style(colours.full, on=colours.tint)
+        yield f"committed {term}", palette.style("foreground", on=colours.committed)
+        yield f"faded {term}", palette.style("rv-dim", on=colours.faded)
+
+
+@each_theme
+def test_text_has_enough_contrast(theme):
+    least = 7 if theme is HIGH_CONTRAST else 4.5
+    styles = dict(text_styles(Palette.of(theme)))
+    assert len(styles) > 50
+    assert {name: round(contrast(s), 1) for name, s in styles.items() if contrast(s) < least} == {}
+
+
+@each_theme
+def test_terms_differ_and_repeat(theme):
+    palette = Palette.of(theme)
+    for one, other in combinations(TERMS, 2):
+        assert difference(palette.colours(one).full, palette.colours(other).full, "none") > DISTINCT
+    assert palette.colours(1) is palette.colours(1 + TERM_COLOURS)
+
+
+@pytest.mark.parametrize("deficiency", DEFICIENCIES)
+def test_the_colour_blind_theme_keeps_terms_and_outcomes_apart(deficiency):
+    palette = Palette.of(COLOUR_BLIND)
+    pairs = [*combinations((palette.colours(term).full for term in TERMS), 2)]
+    for one, other in [*pairs, (COLOUR_BLIND.success, COLOUR_BLIND.error)]:
+        assert difference(one, other, deficiency) > DISTINCT
+
+
+@each_theme
+def test_committed_entries_keep_their_term_with_256_colours(theme):
+    palette = Palette.of(theme, has_256_colours=True)
+    fills = [palette.colours(term).committed for term in TERMS]
+    shown = [
+        Color.parse(fill).downgrade(ColorSystem.EIGHT_BIT).get_truecolor().hex for fill in fills
+    ]
+    assert shown == fills
+    assert len(set(fills)) == TERM_COLOURS
+    assert all(contrast(palette.style("foreground", on=fill)) >= 4.5 for fill in fills)

@@ -1,0 +1,22 @@
+"""ASCII mode keeps the layout and all text, and sends no other character."""
+
+from hypothesis import given
+from hypothesis import strategies as st
+from rich.cells import cell_len
+
+from raftviz.tui.draw.canvas import glyphs
+from raftviz.tui.output.ascii import to_ascii
+
+SYMBOLS = "★✓×●○◇■▲▼◄►…–·─│╭┼━┃╌▀▄█▏"
+
+
+def test_every_symbol_of_the_picture_has_a_replacement():
+    assert "?" not in to_ascii(SYMBOLS.replace("◇", ""))
+    assert len({*to_ascii("★✓×●○◇")}) == 6
+
+
+@given(st.text())
+def test_the_width_of_any_drawn_text_is_kept(text):
+    drawn = "".join(glyph for glyph, _ in glyphs(text))
+    assert to_ascii(drawn).isascii()
+    assert len(to_ascii(drawn)) == sum(map(cell_len, drawn))
