@@ -14,7 +14,7 @@ from functools import lru_cache
 from typing import Any
 
 from raft.core.events import ConfigurationChanged, MessageIgnored, Role, VoteReceived
-from raft.core.messages import Index, Message, RequestVoteReply, ServerId, Term
+from raft.core.messages import Index, InstallSnapshot, Message, RequestVoteReply, ServerId, Term
 from raft.core.value import value
 from raft.wire.frames import Consistency
 from raftviz.model import events as ev
@@ -115,6 +115,10 @@ class OperationView:
     answer: bytes = b""
     detail: str = ""
     returned: float | None = None
+    asked: ServerId | None = field(default=None, compare=False, repr=False)
+    """The server that the client asked, as far as a viewer can tell; None if there was no leader."""
+    returned_in: int = field(default=0, compare=False, repr=False)
+    """The ``sequence`` of the event that set ``outcome``."""
 
 
 _NO_SETTINGS = ev.LabStarted("", (), 0.0, 0.0, 0.0, 0)
@@ -157,6 +161,10 @@ class ClusterView:
         default_factory=lambda: deque(maxlen=LANDED_KEPT), compare=False, repr=False
     )
     """The last messages that arrived or were lost, newest last; ``as_events`` leaves them out."""
+    chunks: dict[ServerId, InstallSnapshot] = field(default_factory=dict, compare=False, repr=False)
+    """The last snapshot chunk that was delivered to each server; ``as_events`` leaves them out."""
+    rewired_in: int = field(default=0, compare=False, repr=False)
+    """The ``sequence`` of the last event that blocked or unblocked a link between servers."""
 
     @property
     def leader(self) -> ServerId | None:
@@ -223,6 +231,15 @@ class ClusterView:
         """Return the operation with this id, or None if it is no longer kept."""
         newest = reversed(self.operations)
         return next((known for known in newest if known.id == operation_id), None)
+
+    def snapshot_received(self, server_id: ServerId) -> float | None:
+        """Return the share of a snapshot that a server has received; None outside a transfer."""
+        if (chunk := self.chunks.get(server_id)) is None:
+            return None
+        server = self.servers[server_id]
+        if chunk.term != server.term or chunk.last_index <= server.commit_index:
+            return None
+        return min((chunk.offset + len(chunk.data)) / chunk.size, 1.0)
 
     # --- Converting back to events -----------------------------------------------------------
 
@@ -311,6 +328,7 @@ class ClusterView:
         self.clock = ClockView()
         self.time = self.monotonic = 0.0
         self.recent.clear()
+        self.chunks, self.rewired_in = {}, 0
 
     def _clock_changed(self, event: ev.Event, what: ev.ClockChanged) -> None:
         self.clock = ClockView(what.virtual, what.monotonic, what.rate)
@@ -318,6 +336,8 @@ class ClusterView:
     def _server_changed(self, event: ev.Event, what: _ServerEvent) -> None:
         if (server := self.servers.get(what.server)) is not None:
             server.apply(what)
+            if not server.alive:
+                self.chunks.pop(server.id, None)
 
     def _server_clock_changed(self, event: ev.Event, what: ev.ServerClockChanged) -> None:
         if (server := self.servers.get(what.server)) is not None:
@@ -353,7 +373,10 @@ class ClusterView:
     def _link_changed(self, event: ev.Event, what: ev.LinkChanged) -> None:
         link = (what.src, what.dst)
         if link in self.links:
-            self.links[link] = _with_rules(self.links[link], what)
+            before = self.links[link]
+            self.links[link] = _with_rules(before, what)
+            if self.links[link].blocked != before.blocked:
+                self.rewired_in = event.sequence
         elif CLIENT in link:
             ruled = _with_rules(self.client_links.pop(link, LinkView()), what)
             if ruled != LinkView():
@@ -413,6 +436,9 @@ class ClusterView:
     def _land(self, message_id: int, at: float, lost: ev.DropReason | None) -> None:
         if (flight := self.flights.pop(message_id, None)) is not None:
             self.recent.append(Landed(flight, at, lost))
+            message = flight.message
+            if isinstance(message, InstallSnapshot) and lost is None and message.data and message.size:
+                self.chunks[message.dst] = message
         else:
             self.requests.pop(message_id, None)
 
@@ -426,6 +452,7 @@ class ClusterView:
                 what.server,
                 event.virtual_time,
                 what.consistency,
+                asked=what.server or self.leader,
             )
         )
         del self.operations[:-OPERATIONS_KEPT]
@@ -435,14 +462,24 @@ class ClusterView:
         ids = (index for index in newest if self.operations[index].id == what.operation_id)
         if (index := next(ids, None)) is None:
             return
+        known = self.operations[index]
         self.operations[index] = replace(
-            self.operations[index],
+            known,
             outcome=what.outcome,
             found=what.found,
             answer=what.value,
             detail=what.detail,
             returned=event.virtual_time,
+            asked=self._answerer(known) if what.outcome is ev.Outcome.OK else known.asked,
+            returned_in=event.sequence,
         )
+
+    def _answerer(self, operation: OperationView) -> ServerId | None:
+        """Return the server that answered. A client that names none follows a change of leader."""
+        asked = self.servers.get(operation.asked or LAB)
+        if operation.server or (asked is not None and asked.role is Role.LEADER):
+            return operation.asked
+        return self.leader or operation.asked
 
 
 def _with_rules(link: LinkView, what: ev.LinkChanged) -> LinkView:

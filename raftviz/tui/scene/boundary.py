@@ -1,0 +1,48 @@
+"""The dashed line between the sides of a partition, and each side's label."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from textual.geometry import Region
+
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.cards.parts import fitting
+from raftviz.tui.scene.sides import Side
+
+DASH = "━━━ "
+TITLE = " partition "
+
+
+def draw_dashes(canvas: Canvas, y: int, palette: Palette, phase: int = 0) -> None:
+    """Draw a boundary across a canvas whose left edge is at the screen's column ``phase``."""
+    canvas.text(-(phase % len(DASH)), y, DASH * (canvas.width // len(DASH) + 2), palette.bad)
+
+
+def draw_title(canvas: Canvas, y: int, palette: Palette) -> None:
+    """Name a boundary, at the rightmost place where the line carries nothing else."""
+    if not 0 <= y < canvas.height:
+        return
+    for x in range(canvas.width - len(TITLE) - len(DASH), 0, -1):
+        under = canvas.read(y, x - 1, x + len(TITLE) + 1)
+        if DASH in under and set(under) <= set(DASH):
+            canvas.text(x, y, TITLE, palette.bad_bold)
+            return
+
+
+def draw_label(
+    canvas: Canvas, region: Region, side: Side, arrow: str, palette: Palette
+) -> None:
+    """Draw a side's count: green for a majority, otherwise red."""
+    forms = [form for label in side.labels for form in (f"{arrow} {label}".strip(), label)]
+    text = fitting(forms, region.width)
+    style = palette.style("success" if side.is_majority else "error", bold=True)
+    canvas.text(region.x, region.y, f"{text} "[: region.width], style)
+
+
+def arrow_to(label: Region, cards: Sequence[Region]) -> str:
+    """Return the arrow that points from a label to the cards of its side."""
+    if all(card.bottom <= label.y for card in cards):
+        return "▲"
+    return "▼" if all(card.y > label.y for card in cards) else ""

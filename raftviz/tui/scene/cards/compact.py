@@ -1,0 +1,77 @@
+"""Cards of one or two rows, for large clusters and small panels."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from textual.geometry import Region
+
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.cards import parts
+from raftviz.tui.scene.cards.face import Face, Look
+from raftviz.tui.scene.cards.parts import Inks, Spans
+
+
+def flat_inks(face: Face, palette: Palette) -> Inks:
+    """Return the styles of a card without a frame. A stronger tint stands in for a heavy frame."""
+    inks = parts.inks_of(face, palette)
+    if face.status.look is Look.FRAMED:
+        fill = palette.colours(face.term).committed
+        ink = palette.style("foreground", on=fill, bold=True)
+        inks = Inks(fill, ink, ink, ink, ink, inks.edge)
+    return replace(inks, name=palette.fill_ask) if face.is_subject else inks
+
+
+def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Region:
+    """Draw the id and term above the role or tally, and return the place of the timer."""
+    inks = _cleared(card, face, palette)
+    name = [(f"S{face.id}", inks.name), *_fault_mark(face, palette)]
+    room = card.width - 2 - parts.length(name)
+    term = parts.fitting((f" term {face.term}", f" t{face.term}"), room)
+    card.spans(1, 0, name)
+    card.text(card.width - 1 - len(term), 0, term, inks.term)
+    if face.tally:
+        sign = f"{face.status.sign} "
+        line: Spans = [(sign, inks.role), *parts.tally_spans(face, inks, card.width - 5)]
+    else:
+        line = [(face.status.label, inks.role)]
+    end = card.spans(1, 1, line)
+    start = min(max(end + 1, card.width - 3), card.width - 1)
+    timer = Region(start, 1, card.width - start, 1)
+    if face.is_paused:
+        card.text(start, 1, "■".center(timer.width), parts.paused_style(palette))
+    return timer
+
+
+def draw_one_row(card: Canvas, face: Face, palette: Palette) -> Region:
+    """Draw as much as fits before a timer of one cell, and return the place of the timer."""
+    inks = _cleared(card, face, palette)
+    last = card.width - 1
+    sign, fault = (face.status.sign or " ", inks.role), _fault_mark(face, palette)
+    if fault and not face.status.sign:
+        sign, fault = fault[0], []
+    names = (f"S{face.id}", inks.name), (str(face.id), inks.name)
+    term = f" t{face.term}", inks.term
+    details: list[Spans] = [[term], []]
+    if face.tally:
+        tally, votes = f" {parts.fractions(face.tally)}", f"●{face.tally[0].have}"
+        details = [[term, (tally, inks.role)], [(tally, inks.role)]]
+        details += [[(votes, inks.role)], []] if len(face.tally) == 1 else [[]]
+    forms = [[sign, name, *fault, *detail] for detail in details for name in names]
+    room = last if face.has_timer or face.is_paused else card.width
+    card.spans(0, 0, parts.fitting_spans([*forms, [sign, names[1]]], room))
+    if face.is_paused:
+        card.text(last, 0, "■", parts.paused_style(palette))
+    return Region(last, 0, 1, 1)
+
+
+def _cleared(card: Canvas, face: Face, palette: Palette) -> Inks:
+    inks = flat_inks(face, palette)
+    for y in range(card.height):
+        card.text(0, y, " " * card.width, inks.role)
+    return inks
+
+
+def _fault_mark(face: Face, palette: Palette) -> Spans:
+    return [("!", palette.fill_bad)] if face.faults else []

@@ -1,0 +1,172 @@
+"""What a server's card says, whatever its size."""
+
+from __future__ import annotations
+
+import enum
+
+from raft.core.events import Role, TimerKind
+from raft.core.messages import Granted, ServerId, Term
+from raft.core.value import value
+from raft.core.words import short_vote_refusal
+from raftviz.model.text.faults import disk_mark
+from raftviz.model.view import ClusterView, ServerView
+from raftviz.tui.scene.sides import Count, cluster_configuration, count
+
+
+class Look(enum.Enum):
+    """The body of a card."""
+
+    SOLID = enum.auto()
+    TINTED = enum.auto()
+    FRAMED = enum.auto()
+    """A heavy frame with a tab."""
+    OUTLINED = enum.auto()
+    """A light frame: the server takes no part in elections."""
+    DASHED = enum.auto()
+
+
+class Status(enum.Enum):
+    """A server's role or, if it has none, the state of its process.
+
+    ``mark`` goes with ``word``. ``sign`` is one character that stands for both.
+    """
+
+    LEADER = "LEADER", "★", "★", Look.SOLID
+    FOLLOWER = "follower", "", "", Look.TINTED
+    CANDIDATE = "CANDIDATE", "◇", "◇", Look.FRAMED
+    PRE_CANDIDATE = "PRE-VOTE", "◇", "?", Look.FRAMED
+    LEARNER = "learner", "", "L", Look.OUTLINED
+    NON_MEMBER = "non-member", "", "–", Look.OUTLINED
+    STARTING = "starting", "", "…", Look.DASHED
+    STOPPED = "stopped", "■", "■", Look.DASHED
+    CRASHED = "crashed", "×", "×", Look.DASHED
+
+    def __init__(self, word: str, mark: str, sign: str, look: Look) -> None:
+        self.word, self.mark, self.sign, self.look = word, mark, sign, look
+        self.label = f"{mark} {word}".strip()
+
+
+@value
+class Note:
+    """A remark on the edge of a card, in several ``forms``, longest first."""
+
+    forms: tuple[str, ...]
+    is_fault: bool = False
+
+
+@value
+class Face:
+    """Everything on a card except the timer, which changes in every frame."""
+
+    id: ServerId
+    term: Term
+    status: Status
+    is_paused: bool
+    has_timer: bool
+    tally: tuple[Count, ...]
+    notes: tuple[Note, ...]
+    """Faults first."""
+    is_subject: bool
+
+    @property
+    def faults(self) -> int:
+        return sum(note.is_fault for note in self.notes)
+
+
+def face_of(server: ServerView, view: ClusterView, *, is_subject: bool = False) -> Face:
+    """Return what the server's card says."""
+    status = status_of(server)
+    has_timer = server.is_running and server.is_armed and server.timer_kind is TimerKind.ELECTION
+    return Face(
+        id=server.id,
+        term=server.term,
+        status=status,
+        is_paused=server.paused,
+        has_timer=has_timer and status is not Status.LEADER,
+        tally=tally_of(server, view),
+        notes=(*_faults(server), *_activities(server, view)),
+        is_subject=is_subject,
+    )
+
+
+_ACTIVE = {
+    Role.LEADER: Status.LEADER,
+    Role.CANDIDATE: Status.CANDIDATE,
+    Role.PRE_CANDIDATE: Status.PRE_CANDIDATE,
+}
+
+
+def status_of(server: ServerView) -> Status:
+    """Return the server's status. Membership is judged by the server's own configuration."""
+    if not server.alive:
+        if server.exit is None:
+            return Status.STARTING
+        return Status.STOPPED if server.exit == "exit status 0" else Status.CRASHED
+    if server.role is not Role.FOLLOWER:
+        return _ACTIVE[server.role]
+    known = server.configuration
+    if not known.voters or server.id in known.voters or server.id in known.outgoing:
+        return Status.FOLLOWER
+    return Status.LEARNER if server.id in known.learners else Status.NON_MEMBER
+
+
+def tally_of(server: ServerView, view: ClusterView) -> tuple[Count, ...]:
+    """Return the votes of a candidate or pre-candidate; the old and the new voters' if joint."""
+    if server.role not in (Role.CANDIDATE, Role.PRE_CANDIDATE):
+        return ()
+    known = server.configuration
+    return count(set(server.granted), known if known.voters else cluster_configuration(view))
+
+
+def time_left(server: ServerView, virtual: float) -> float:
+    """Return how much of the server's timer is left, from 1 (just reset) to 0 (due)."""
+    if not server.alive or not server.is_armed:
+        return 0.0
+    return min(max((server.timer_deadline - virtual) / server.timer_interval, 0.0), 1.0)
+
+
+def _faults(server: ServerView) -> list[Note]:
+    found: list[tuple[str, ...]] = []
+    if server.broken:
+        found.append(("breaks a rule" if len(server.broken) == 1 else "breaks rules", "broken"))
+    if server.forgotten:
+        found.append(("lost its state", "state lost", "wiped"))
+    if server.disk is not None:
+        found.append((disk_mark(server.disk).replace("✗", " ×"), "disk fault", "disk"))
+    if server.clock != 1:
+        found.append((f"clock ×{server.clock:g}", "clock"))
+    return [Note(forms, is_fault=True) for forms in found]
+
+
+def _activities(server: ServerView, view: ClusterView) -> list[Note]:
+    """Return notes on what a live server is in the middle of, the most important first."""
+    if not server.alive:
+        return []
+    found: list[tuple[str, ...]] = []
+    if (target := server.transferee) is not None:
+        found.append((f"transfer to S{target}", f"► S{target}"))
+    if (share := view.snapshot_received(server.id)) is not None:
+        found.append((f"snapshot {share:.0%}", f"snap {share:.0%}", "snap"))
+    if _is_removed(server, view):
+        found.append(("removed",))
+    if server.role is Role.CANDIDATE:
+        for voter, outcome in reversed(server.votes.items()):
+            if not isinstance(outcome, Granted):
+                found.append((f"× S{voter}: {short_vote_refusal(outcome)}", f"× S{voter}"))
+    elif server.leader is None and server.voted_for not in (None, server.id):
+        found.append((f"voted for S{server.voted_for}", f"voted S{server.voted_for}"))
+    return [Note(forms) for forms in found]
+
+
+def _is_removed(server: ServerView, view: ClusterView) -> bool:
+    """Return whether a server still acts as a member, although a leader has removed it."""
+    own = server.configuration
+    if server.role is Role.LEADER:
+        latest = own
+    elif server.id in own.voters or server.id in own.outgoing or server.id in own.learners:
+        latest = view.configuration
+    else:
+        return False
+    members = (latest.voters, latest.outgoing, latest.learners)
+    is_known = bool(latest.voters) and latest.index >= own.index
+    return is_known and not any(server.id in some for some in members)

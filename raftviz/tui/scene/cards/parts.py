@@ -1,0 +1,173 @@
+"""The parts that cards of several sizes share: colours, body, tally, notes, timer and brackets."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from rich.style import Style
+from textual.geometry import Region
+
+from raft.core.value import value
+from raftviz.tui.draw.canvas import Canvas, clip, width_of
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.cards.face import Face, Look, Status
+from raftviz.tui.scene.sides import Count
+
+Spans = Sequence[tuple[str, Style]]
+
+_EIGHTHS = " ▏▎▍▌▋▊▉"
+_LEVELS = " ▁▂▃▄▅▆▇█"
+
+# The top, middle and bottom rows of a box, each as its left, inner and right character.
+ROUNDED = ("╭─╮", "│ │", "╰─╯")
+_FILLED = ("▗▄▖", "▐ ▌", "▝▀▘")
+_HALO = ("▛▀▜", "▌ ▐", "▙▄▟")
+_EDGES = {
+    Look.SOLID: _FILLED,
+    Look.TINTED: _FILLED,
+    Look.FRAMED: ("┏━┓", "┃ ┃", "┗━┛"),
+    Look.OUTLINED: ROUNDED,
+    Look.DASHED: ("╭╌╮", "╎ ╎", "╰╌╯"),
+}
+
+
+@value
+class Inks:
+    """The styles of one card. ``fill`` is the colour that they are drawn on."""
+
+    fill: str
+    name: Style
+    role: Style
+    term: Style
+    accent: Style
+    """The style of the block digits and of the tally's dots."""
+    edge: Style
+
+
+def inks_of(face: Face, palette: Palette) -> Inks:
+    """Return the styles for a card's text."""
+    colours, look, style = palette.colours(face.term), face.status.look, palette.style
+    if look is Look.SOLID:
+        ink = style("rv-ink", on=colours.full, bold=True)
+        return Inks(colours.full, ink, ink, ink, ink, style(colours.full))
+    if look is Look.DASHED:
+        role = palette.bad if face.status is Status.CRASHED else palette.dim
+        return Inks("background", palette.dim, role, palette.dim, palette.faint, palette.faint)
+    fill = colours.tint if look is Look.TINTED else "background"
+    is_loud = look is Look.FRAMED
+    return Inks(
+        fill=fill,
+        name=style("foreground", on=fill, bold=True),
+        role=style(colours.full, bold=True) if is_loud else style("foreground", on=fill),
+        term=style(colours.full, on=fill, bold=is_loud),
+        accent=style(colours.full, on=fill),
+        edge=style(colours.tint if look is Look.TINTED else colours.full),
+    )
+
+
+def draw_box(
+    canvas: Canvas, region: Region, rows: Sequence[str], edge: Style, inside: Style
+) -> None:
+    """Draw a box, such as ``ROUNDED``, and clear its inside."""
+    x, top, width, height = region
+    for y in range(height):
+        left, inner, right = rows[0 if y == 0 else 2 if y == height - 1 else 1]
+        between = inner * (width - 2), inside if inner == " " else edge
+        canvas.spans(x, top + y, ((left, edge), between, (right, edge)))
+
+
+def draw_body(canvas: Canvas, region: Region, face: Face, inks: Inks, palette: Palette) -> None:
+    """Draw an empty card. The subject of a lesson step gets a thick border."""
+    if face.is_subject:
+        draw_box(canvas, region, _HALO, palette.style("foreground", on=inks.fill), inks.name)
+    else:
+        draw_box(canvas, region, _EDGES[face.status.look], inks.edge, inks.name)
+
+
+def fitting(forms: Iterable[str], width: int) -> str:
+    """Return the first form that fits, or else the last one, shortened."""
+    form = ""
+    for form in forms:
+        if width_of(form) <= width:
+            return form
+    return clip(form, width)
+
+
+def length(spans: Spans) -> int:
+    """Return the number of cells that the spans take."""
+    return sum(width_of(text) for text, _ in spans)
+
+
+def fitting_spans(forms: Sequence[Spans], width: int) -> Spans:
+    """Return the first form that fits, or else the last one."""
+    return next((form for form in forms if length(form) <= width), forms[-1])
+
+
+def fractions(tally: Sequence[Count]) -> str:
+    """Return the votes received over the votes needed, such as "2/3", or "2/2+1/3" if joint."""
+    return "+".join(f"{half.have}/{half.needed}" for half in tally)
+
+
+def tally_spans(face: Face, inks: Inks, width: int) -> Spans:
+    """Return a candidate's tally. It has one dot for each vote needed, filled once received."""
+    dots = [("●" * half.have).ljust(half.needed, "○") for half in face.tally]
+    brief = fractions(face.tally)
+    forms: list[Spans]
+    if len(dots) == 1:
+        have, needed = face.tally[0].have, face.tally[0].needed
+        votes = f"{have} vote{'' if have == 1 else 's'}"
+        forms = [[(f"{text} ", inks.name), (dots[0], inks.accent)] for text in (votes, brief)]
+        forms += [[(f"{votes} of {needed}", inks.name)], [(f"{have} of {needed}", inks.name)]]
+    else:
+        old, new = ((half, inks.accent) for half in dots)
+        forms = [
+            [("old ", inks.name), old, (" new ", inks.name), new],
+            [old, (" + ", inks.name), new],
+        ]
+    return fitting_spans([*forms, [(clip(brief, width), inks.name)]], width)
+
+
+def note_spans(face: Face, palette: Palette, width: int) -> Spans:
+    """Return the first note as a badge, with the number of further faults."""
+    if not face.notes:
+        return ()
+    note = face.notes[0]
+    more = f" +{face.faults - 1}" if face.faults > 1 else ""
+    forms = [f"{pad}{form}{more}{pad}" for form in note.forms for pad in (" ", "")]
+    if note.is_fault:
+        return [(fitting([*forms, f"!{more}", "!"], width), palette.fill_bad)]
+    style = palette.style("foreground", on=palette.colours(face.term).committed)
+    return [(fitting(forms, width), style)]
+
+
+def paused_style(palette: Palette) -> Style:
+    """Return the style of the badge that takes the place of a paused server's timer."""
+    return palette.style("rv-ink", on="warning", bold=True)
+
+
+def bar(share: float, width: int) -> str:
+    """Return a bar ``width`` cells wide, filled to ``share``, in steps of an eighth of a cell."""
+    full, part = divmod(round(min(max(share, 0.0), 1.0) * width * 8), 8)
+    return ("█" * full + (_EIGHTHS[part] if part else "")).ljust(width)
+
+
+def timer_style(term: int, palette: Palette) -> Style:
+    """Return the style of an election timer."""
+    colours = palette.colours(term)
+    return palette.style(colours.bar, on=colours.track)
+
+
+def timer_text(share: float, width: int) -> str:
+    """Return an election timer. In a single cell it drains downwards."""
+    return _LEVELS[round(share * 8)] if width == 1 else bar(share, width)
+
+
+def draw_brackets(canvas: Canvas, region: Region, palette: Palette) -> None:
+    """Mark the selected card: beside its corners or, where those cells are taken, on them."""
+    left, top, right, bottom = region.x, region.y, region.right - 1, region.bottom - 1
+    for y, pair in ((top, "[]"),) if top == bottom else ((top, "┏┓"), (bottom, "┗┛")):
+        for x, step, bracket in ((left, -1, pair[0]), (right, 1, pair[1])):
+            if canvas.is_free(x + step, y, 1):
+                canvas.text(x + step, y, bracket, palette.strong)
+            elif region.height > 2:  # the corners of a lower card hold text
+                canvas.text(x, y, bracket, palette.strong)

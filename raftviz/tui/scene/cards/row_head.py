@@ -1,0 +1,58 @@
+"""The card at the head of a server's row of log entries."""
+
+from __future__ import annotations
+
+from textual.geometry import Region
+
+from raftviz.model.view import ServerView
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.cards import parts
+from raftviz.tui.scene.cards.compact import flat_inks
+from raftviz.tui.scene.cards.face import Face, face_of
+from raftviz.tui.scene.cards.parts import Inks, Spans
+from raftviz.tui.state.screen import ScreenState
+
+
+def draw_row_head(canvas: Canvas, region: Region, server: ServerView, state: ScreenState) -> None:
+    """Draw a server's id, role and term on one line. With three rows, the line is in a card."""
+    palette = state.palette
+    face = face_of(server, state.view, is_subject=server.id in state.subject.servers)
+    x, y, width, height = region
+    if height >= 3:
+        inks = parts.inks_of(face, palette)
+        parts.draw_body(canvas, region, face, inks, palette)
+        _draw_line(canvas, Region(x + 2, y + height // 2, width - 4, 1), face, inks, ())
+        edge = _edge(face, palette, width - 4)
+        canvas.spans(x + width - 2 - parts.length(edge), y + height - 1, edge)
+    else:
+        inks = flat_inks(face, palette)
+        canvas.text(x, y, " " * width, inks.role)
+        marks = [("■", parts.paused_style(palette))] if face.is_paused else []
+        marks += [("!", palette.fill_bad)] if face.faults else []
+        margin = 1 if width > 8 else 0
+        _draw_line(canvas, Region(x + margin, y, width - 2 * margin, 1), face, inks, marks)
+    if server.id == state.chosen:
+        parts.draw_brackets(canvas, region, palette)
+
+
+def _draw_line(canvas: Canvas, line: Region, face: Face, inks: Inks, marks: Spans) -> None:
+    name, status = [(f"S{face.id}", inks.name), *marks], face.status
+    long, short = f" term {face.term}", f" t{face.term}"
+    forms = [(role, term) for term in (long, short) for role in (status.label, status.word)]
+    forms += [(status.sign, term) for term in (long, short, "")]
+    room = line.width - parts.length(name)
+    fits = (form for form in forms if len(f" {form[0]}".rstrip() + form[1]) <= room)
+    role, term = next(fits, ("", ""))
+    canvas.spans(line.x, line.y, [*name, (f" {role}".rstrip(), inks.role)])
+    canvas.text(line.right - len(term), line.y, term, inks.term)
+
+
+def _edge(face: Face, palette: Palette, width: int) -> Spans:
+    """Return the text on the bottom edge: the pause, a fault, the tally, or another note."""
+    if face.is_paused:
+        return [(parts.fitting((" PAUSED ", "■"), width), parts.paused_style(palette))]
+    if face.tally and not face.faults:
+        inks = parts.inks_of(face, palette)
+        return [(" ", inks.name), *parts.tally_spans(face, inks, width - 2), (" ", inks.name)]
+    return parts.note_spans(face, palette, width)
