@@ -116,7 +116,7 @@ class OperationView:
     detail: str = ""
     returned: float | None = None
     asked: ServerId | None = field(default=None, compare=False, repr=False)
-    """The server that the client asked, as far as a viewer can tell; None if there was no leader."""
+    """The server that the client asked, as far as a viewer can tell; None without a leader."""
     returned_in: int = field(default=0, compare=False, repr=False)
     """The ``sequence`` of the event that set ``outcome``."""
 
@@ -437,7 +437,12 @@ class ClusterView:
         if (flight := self.flights.pop(message_id, None)) is not None:
             self.recent.append(Landed(flight, at, lost))
             message = flight.message
-            if isinstance(message, InstallSnapshot) and lost is None and message.data and message.size:
+            if (
+                isinstance(message, InstallSnapshot)
+                and lost is None
+                and message.data
+                and message.size
+            ):
                 self.chunks[message.dst] = message
         else:
             self.requests.pop(message_id, None)

@@ -31,9 +31,7 @@ def draw_title(canvas: Canvas, y: int, palette: Palette) -> None:
             return
 
 
-def draw_label(
-    canvas: Canvas, region: Region, side: Side, arrow: str, palette: Palette
-) -> None:
+def draw_label(canvas: Canvas, region: Region, side: Side, arrow: str, palette: Palette) -> None:
     """Draw a side's count: green for a majority, otherwise red."""
     forms = [form for label in side.labels for form in (f"{arrow} {label}".strip(), label)]
     text = fitting(forms, region.width)
