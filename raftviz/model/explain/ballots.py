@@ -20,7 +20,7 @@ from raft.core.value import value
 from raftviz.model.view import ClusterView, ServerView
 
 
-class Stage(enum.Enum):
+class BallotStage(enum.Enum):
     """How far the exchange between a candidate and one voter has come."""
 
     OWN = enum.auto()
@@ -35,17 +35,19 @@ class Stage(enum.Enum):
 
 
 @value
-class Ballot:
+class BallotState:
     """One voter's part in an election. ``outcome`` is None until the voter has replied."""
 
     voter: ServerId
-    stage: Stage
+    stage: BallotStage
     outcome: VoteOutcome | None = None
 
     @property
     def is_counted(self) -> bool:
         """Whether the candidate has received this vote."""
-        return self.stage in (Stage.OWN, Stage.ANSWERED) and isinstance(self.outcome, Granted)
+        return self.stage in (BallotStage.OWN, BallotStage.ANSWERED) and isinstance(
+            self.outcome, Granted
+        )
 
 
 def candidates_of(view: ClusterView) -> list[ServerView]:
@@ -73,9 +75,9 @@ def voters_of(server: ServerView, view: ClusterView) -> list[ServerId]:
     return sorted({voter for half in electorates(server, view) for voter in half})
 
 
-def ballots_of(candidate: ServerView, view: ClusterView) -> list[Ballot]:
+def ballots_of(candidate: ServerView, view: ClusterView) -> list[BallotState]:
     """Return a ballot for each voter of the candidate's configuration."""
-    in_flight: dict[ServerId, Ballot] = {}
+    in_flight: dict[ServerId, BallotState] = {}
     for flight in view.flights.values():
         ballot = _carried_by(flight.message, candidate)
         if ballot is not None and (ballot.outcome is not None or ballot.voter not in in_flight):
@@ -83,37 +85,39 @@ def ballots_of(candidate: ServerView, view: ClusterView) -> list[Ballot]:
     return [_ballot(one, candidate, view, in_flight.get(one)) for one in voters_of(candidate, view)]
 
 
-def _carried_by(message: Message, candidate: ServerView) -> Ballot | None:
+def _carried_by(message: Message, candidate: ServerView) -> BallotState | None:
     """Return the ballot that a message stands for, if it belongs to the candidate's election."""
     me, term = candidate.id, election_term(candidate)
     is_trial = candidate.role is Role.PRE_CANDIDATE
     match message:
         case RequestVote() | RequestPreVote() if (message.src, message.term) == (me, term):
             if isinstance(message, RequestPreVote) == is_trial:
-                return Ballot(message.dst, Stage.REQUEST_IN_FLIGHT)
+                return BallotState(message.dst, BallotStage.REQUEST_IN_FLIGHT)
         case RequestVoteReply() if message.dst == me and message.term >= term and not is_trial:
-            return Ballot(message.src, Stage.REPLY_IN_FLIGHT, message.outcome)
+            return BallotState(message.src, BallotStage.REPLY_IN_FLIGHT, message.outcome)
         case RequestPreVoteReply() if (message.dst, message.election_term) == (me, term):
             if is_trial:
-                return Ballot(message.src, Stage.REPLY_IN_FLIGHT, message.outcome)
+                return BallotState(message.src, BallotStage.REPLY_IN_FLIGHT, message.outcome)
     return None
 
 
 def _ballot(
-    voter: ServerId, candidate: ServerView, view: ClusterView, in_flight: Ballot | None
-) -> Ballot:
+    voter: ServerId, candidate: ServerView, view: ClusterView, in_flight: BallotState | None
+) -> BallotState:
     if (outcome := candidate.votes.get(voter)) is not None:
-        return Ballot(voter, Stage.OWN if voter == candidate.id else Stage.ANSWERED, outcome)
-    if in_flight is not None and in_flight.stage is Stage.REPLY_IN_FLIGHT:
+        return BallotState(
+            voter, BallotStage.OWN if voter == candidate.id else BallotStage.ANSWERED, outcome
+        )
+    if in_flight is not None and in_flight.stage is BallotStage.REPLY_IN_FLIGHT:
         return in_flight
     server = view.servers.get(voter)
     if server is None or not server.alive:
-        return Ballot(voter, Stage.CRASHED)
+        return BallotState(voter, BallotStage.CRASHED)
     if server.paused:
-        return Ballot(voter, Stage.PAUSED)
+        return BallotState(voter, BallotStage.PAUSED)
     if not is_connected(view, candidate.id, voter):
-        return Ballot(voter, Stage.CUT_OFF)
-    return in_flight or Ballot(voter, Stage.SILENT)
+        return BallotState(voter, BallotStage.CUT_OFF)
+    return in_flight or BallotState(voter, BallotStage.SILENT)
 
 
 def is_connected(view: ClusterView, one: ServerId, other: ServerId) -> bool:

@@ -11,8 +11,8 @@ from raft.core.events import Role
 from raft.core.messages import Granted
 from raft.core.words import short_vote_refusal
 from raftviz.model.explain.ballots import (
-    Ballot,
-    Stage,
+    BallotState,
+    BallotStage,
     ballots_of,
     candidates_of,
     election_term,
@@ -28,11 +28,11 @@ MAX_VOTERS = 9
 MIN_COLUMN = 10
 """The width that one of several candidates needs for a mark and a short text."""
 WAITING = {
-    Stage.REQUEST_IN_FLIGHT: ("○", "request in flight", "asked"),
-    Stage.CRASHED: ("×", "crashed", "crashed"),
-    Stage.PAUSED: ("○", "paused", "paused"),
-    Stage.CUT_OFF: ("×", "unreachable", "cut off"),
-    Stage.SILENT: ("○", "no reply", "no reply"),
+    BallotStage.REQUEST_IN_FLIGHT: ("○", "request in flight", "asked"),
+    BallotStage.CRASHED: ("×", "crashed", "crashed"),
+    BallotStage.PAUSED: ("○", "paused", "paused"),
+    BallotStage.CUT_OFF: ("×", "unreachable", "cut off"),
+    BallotStage.SILENT: ("○", "no reply", "no reply"),
 }
 """The mark, the text and the short text for a voter that has not replied."""
 
@@ -120,12 +120,12 @@ class VotesPanel(Panel):
             text += f" t{term}"
         canvas.text(x, 1, text, self.state.palette.term(term, bold=True), width=width)
 
-    def _look(self, ballot: Ballot, candidate: ServerView, room: int) -> _Look:
+    def _look(self, ballot: BallotState, candidate: ServerView, room: int) -> _Look:
         palette = self.state.palette
         coloured, style = palette.term(election_term(candidate)), palette.text
         if ballot.outcome is None:
             (mark, text, short), style = WAITING[ballot.stage], palette.dim
-        elif ballot.stage is Stage.OWN:
+        elif ballot.stage is BallotStage.OWN:
             mark, text, short = "●", "its own vote", "own vote"
         elif ballot.is_counted:
             mark, text, short = "●", "granted", "granted"
