@@ -14,6 +14,7 @@ from raft.process.signals import interruptible
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.cli.console import fail, printable_lines, progress_bar, require_terminal
+from raftviz.cli.explorer import appearance_options, overrides
 from raftviz.cli.usage import Subcommand, examples
 
 if TYPE_CHECKING:
@@ -40,6 +41,7 @@ _lab_option = click.option(
 
 @click.command(cls=Subcommand, short_help="Open the lab in this terminal as well.")
 @_lab_option
+@appearance_options
 @click.pass_context
 def attach(context: click.Context, lab: str | None) -> None:
     """Open a running lab in this terminal as well.
@@ -55,6 +57,7 @@ def attach(context: click.Context, lab: str | None) -> None:
 @click.option(
     "--plain", is_flag=True, help="Print plain sentences, at the pace of a screen reader."
 )
+@appearance_options
 @click.pass_context
 def watch(context: click.Context, lab: str | None, plain: bool) -> None:
     """Watch a running lab without being able to change it."""
@@ -104,7 +107,7 @@ def _open(lab: str | None, *, watching: bool) -> int:
     socket = _find_socket(lab)
     from raftviz.tui import app
 
-    return app.attach(socket, watching=watching)
+    return app.attach(socket, watching=watching, overrides=overrides())
 
 
 def _find_socket(name: str | None) -> Path:

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
@@ -15,10 +17,14 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.console import require_terminal
 from raftviz.cli.usage import Subcommand, examples
+from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES, alternatives
+from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.script.walkthrough import Walkthrough
+
+_Command = TypeVar("_Command", bound=Callable[..., Any])
 
 page_option = click.option(
     "--page",
@@ -26,6 +32,48 @@ page_option = click.option(
     type=click.Path(exists=True, file_okay=False),
     help="Also let guests inspect the cluster on their own. Create DIR with `raftviz page DIR`.",
 )
+
+
+def overrides() -> Preferences:
+    """Return the appearance options that were typed. Those after a subcommand's name win."""
+    chosen: Preferences = click.get_current_context().meta.get(__name__, NO_PREFERENCES)
+    return chosen
+
+
+def _remember(context: click.Context, parameter: click.Parameter, given: Any) -> None:
+    if given is not None:
+        context.meta[__name__] = replace(overrides(), **{parameter.name or "": given})
+
+
+def _choice(flag: str, names: tuple[str, ...], purpose: str) -> Callable[[Any], Any]:
+    return click.option(
+        flag,
+        type=click.Choice(names, case_sensitive=False),
+        metavar="NAME",
+        expose_value=False,
+        callback=_remember,
+        help=f"{purpose}: {alternatives(names)}.",
+    )
+
+
+_APPEARANCE = (
+    _choice("--theme", THEME_NAMES, "Use these colours instead of the saved ones"),
+    _choice("--layout", LAYOUT_NAMES, "Use this layout instead of the saved one"),
+    click.option(
+        "--ascii/--no-ascii",
+        default=None,
+        expose_value=False,
+        callback=_remember,
+        help="Draw with ASCII characters only. This is the default without a UTF-8 terminal.",
+    ),
+)
+
+
+def appearance_options(command: _Command) -> _Command:
+    """Add ``--theme``, ``--layout`` and ``--ascii`` to a command. ``overrides`` reads them."""
+    for option in reversed(_APPEARANCE):  # decorators apply bottom-up
+        command = option(command)
+    return command
 
 
 @click.command(
@@ -38,6 +86,7 @@ page_option = click.option(
 )
 @click.argument("address", default="")
 @page_option
+@appearance_options
 @lab_options
 @click.pass_context
 def share(context: click.Context, /, address: str, page: str | None, **given: Any) -> None:
@@ -63,6 +112,7 @@ def share(context: click.Context, /, address: str, page: str | None, **given: An
 )
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @click.option("--in-process", is_flag=True, help="Run the servers of a fork in one process.")
+@appearance_options
 @click.pass_context
 def replay(context: click.Context, /, file: Path, in_process: bool) -> None:
     """Open a recording in the explorer.
@@ -74,7 +124,7 @@ def replay(context: click.Context, /, file: Path, in_process: bool) -> None:
     from raftviz.lab.launch.playback import RecordedLab
     from raftviz.tui import app
 
-    context.exit(app.show(RecordedLab.open(file, in_process=in_process)))
+    context.exit(app.show(RecordedLab.open(file, in_process=in_process), overrides=overrides()))
 
 
 def share_command(address: str, page: str | None) -> Trusted[str]:
@@ -105,16 +155,16 @@ def explore(
     require_terminal("raftviz run FILE")
     from raftviz.tui import app
 
+    run = partial(app.run, options, guide, in_class=in_class, first=first, overrides=overrides())
     if options.in_process:
         from raftviz.lab.launch.embedded import EmbeddedLab
 
-        return app.run(options, guide, EmbeddedLab().start, in_class=in_class, first=first)
+        return run(EmbeddedLab().start)
     try:
         from raftviz.api.client import LabClient
         from raftviz.lab.__main__ import run_forked
 
-        start = partial(LabClient.spawn, forked=run_forked)
-        return app.run(options, guide, start, in_class=in_class, first=first)
+        return run(partial(LabClient.spawn, forked=run_forked))
     finally:
         remove_stale_labs()
 

@@ -13,7 +13,13 @@ from raft.printable import printable
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.flags import lab_options, on_command_line, resolve_options
 from raftviz.cli.console import fail, print_error
-from raftviz.cli.explorer import explore, page_option, protect_input, share_command
+from raftviz.cli.explorer import (
+    appearance_options,
+    explore,
+    page_option,
+    protect_input,
+    share_command,
+)
 from raftviz.cli.usage import Subcommand, examples
 from raftviz.model.simulation import version_notice
 
@@ -63,6 +69,7 @@ def _complete_lesson(
     help="Let the class watch and vote in their browsers, as `raftviz share` does.",
 )
 @page_option
+@appearance_options
 @lab_options
 @click.pass_context
 def lesson(

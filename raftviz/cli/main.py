@@ -11,7 +11,7 @@ from raftviz.api.flags import lab_options, on_command_line, resolve_options
 from raftviz.cli.attach import attach, do, watch
 from raftviz.cli.compare import compare
 from raftviz.cli.experiments import experiment
-from raftviz.cli.explorer import explore, replay, share
+from raftviz.cli.explorer import appearance_options, explore, replay, share
 from raftviz.cli.export import export
 from raftviz.cli.lessons import lesson, lessons
 from raftviz.cli.page import page
@@ -55,6 +55,7 @@ def _show_version(context: click.Context, parameter: click.Parameter, wanted: bo
     callback=_show_version,
     help="Show the version and exit.",
 )
+@appearance_options
 @lab_options
 @click.pass_context
 def main(context: click.Context, /, **given: Any) -> None:

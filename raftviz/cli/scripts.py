@@ -19,7 +19,7 @@ from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
 from raftviz.api.flags import lab_options, on_command_line
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, print_error
-from raftviz.cli.explorer import explore, protect_input, remove_stale_labs
+from raftviz.cli.explorer import appearance_options, explore, protect_input, remove_stale_labs
 from raftviz.cli.usage import Subcommand, examples
 from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model.simulation import version_notice
@@ -114,6 +114,7 @@ def run(
     ),
 )
 @click.argument("file", required=False, shell_complete=_complete_file)
+@appearance_options
 @lab_options
 @click.pass_context
 def play(context: click.Context, /, file: str | None, **given: Any) -> None:

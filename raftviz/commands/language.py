@@ -22,6 +22,7 @@ from raftviz.commands import (
     messages,
     network,
     rules,
+    screen,
     scripts,
     servers,
     teach,
@@ -85,6 +86,11 @@ from raftviz.commands.network import Stall as Stall
 from raftviz.commands.rules import Break as Break
 from raftviz.commands.rules import Mend as Mend
 from raftviz.commands.rules import RuleCommand as RuleCommand
+from raftviz.commands.screen import ScreenCommand as ScreenCommand
+from raftviz.commands.screen import Screenshot as Screenshot
+from raftviz.commands.screen import SetAscii as SetAscii
+from raftviz.commands.screen import SetLayout as SetLayout
+from raftviz.commands.screen import SetTheme as SetTheme
 from raftviz.commands.scripts import Expect as Expect
 from raftviz.commands.scripts import ScriptCommand as ScriptCommand
 from raftviz.commands.scripts import Until as Until
@@ -164,6 +170,7 @@ TABLE: tuple[CommandSpec[Command], ...] = (
     *begin.SPECS,
     *teach.SPECS,
     *viewer.SPECS,
+    *screen.SPECS,
     *scripts.SPECS,
 )
 """The syntax, help text and parser of every command, with related commands next to each other."""

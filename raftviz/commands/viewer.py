@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from raft.core.value import value
+from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.syntax.reader import Reader, quote
 from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Scope, Takes, alone
 
@@ -130,7 +131,7 @@ _PAGE = re.compile(r"(page|tls)(\s|$)")
 
 ViewerCommand = (
     Select | Learn | Help | Quit | Back | Live | Share | ShareCommands | Find | Save | Compare
-)
+) | ScreenCommand
 
 
 def _back(reader: Reader) -> Back:

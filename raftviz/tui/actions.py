@@ -27,7 +27,12 @@ from raftviz.commands.language import (
     Live,
     Quit,
     Save,
+    ScreenCommand,
+    Screenshot,
     Select,
+    SetAscii,
+    SetLayout,
+    SetTheme,
     Share,
     ShareCommands,
     Until,
@@ -37,16 +42,17 @@ from raftviz.commands.targets import select
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.text.events import settings_text
 from raftviz.model.view import Flight
-from raftviz.tui.draw.theme import DARK, LIGHT
 from raftviz.tui.file_actions import FileActions
 from raftviz.tui.panels import Panels
 from raftviz.tui.scene.links import mark_of
-from raftviz.tui.screens.help import HelpScreen
+from raftviz.tui.screens.help import HelpScreen, TopicScreen
 from raftviz.tui.screens.main import COPIED
 from raftviz.tui.screens.messages import MessagesScreen
+from raftviz.tui.screens.palette import PaletteActions, PaletteScreen, palette_entries
 from raftviz.tui.screens.text import AnswerScreen
 from raftviz.tui.sharing import NO_LAB, Sharing
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, offered
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, Key, offered
+from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.screen import CommandStatus, PendingCut
 from raftviz.tui.state.time_travel import TimeTravel
 
@@ -78,6 +84,7 @@ class Actions:
         travel: TimeTravel,
         sharing: Sharing,
         files: FileActions,
+        appearance: Appearance,
         *,
         end: Callable[[], None],
         open_line: Callable[[str], None],
@@ -89,6 +96,7 @@ class Actions:
         self._travel = travel
         self._sharing = sharing
         self._files = files
+        self._appearance = appearance
         self._end = end
         self._open_line = open_line
         self._open_lesson = open_lesson
@@ -105,7 +113,8 @@ class Actions:
     def run_typed(self, line: Trusted[str], *more: Trusted[str]) -> None:
         """Run commands that the user typed, in order. Raises CommandError.
 
-        Commands that open a port or write to a path can be run only through this method.
+        Commands that open a port or write to a path can be run only through this method, and those
+        that write the settings or a screenshot only through it, a key or the palette.
         """
         text = line.value
         match language.parse(text):
@@ -115,6 +124,8 @@ class Actions:
                 self._report(text, self._sharing.allow_commands(on=on))
             case Save():
                 self._app.run_worker(self._save(line), group="save", exclusive=True)
+            case SetLayout() | SetTheme() | SetAscii() | Screenshot() as command:
+                self._run_on_screen(command)
             case _:
                 self.run(text, then=partial(self.run_typed, *more) if more else _nothing)
                 return
@@ -132,10 +143,18 @@ class Actions:
             case Select(servers):
                 self._select(select(servers, self._state.view), text)
             case Learn(""):
-                self._press_lessons()
+                self._list_lessons()
             case Learn(name):
                 self._load_lesson(name, text)
-            case Share() | ShareCommands() | Save():
+            case (
+                Share()
+                | ShareCommands()
+                | Save()
+                | SetLayout()
+                | SetTheme()
+                | SetAscii()
+                | Screenshot()
+            ):
                 self._report(text, Answer(False, "this command must be typed on the : line"))
             case Compare():
                 self._app.run_worker(self._compare(text), group="save", exclusive=True)
@@ -200,10 +219,51 @@ class Actions:
         if self._panels.status.is_cut:
             self._show_answer()
 
+    # --- The look of the screen --------------------------------------------------------------
+
+    def _run_on_screen(self, command: ScreenCommand) -> None:
+        if isinstance(command, Screenshot):
+            # A dialog or the command line that has just closed must not be in the screenshot.
+            self._app.call_after_refresh(self._files.screenshot, command.part)
+            return
+        self._report(str(command), Answer(True, ""))
+        match command:
+            case SetLayout(name):
+                self._panels.tab = None
+                self._appearance.set_layout(name)
+            case SetTheme(name):
+                self._appearance.set_theme(name)
+            case SetAscii(on):
+                self._appearance.set_ascii(on=on)
+
+    def _press_layout(self) -> None:
+        self._panels.next_layout(self._app.size)
+        self._appearance.set_layout(self._state.layout)
+
+    def _press_enlarge(self) -> None:
+        self._panels.enlarge(self._app.size)
+
+    def _press_theme(self) -> None:
+        self._run_on_screen(SetTheme(self._appearance.next_theme))
+
+    def _press_light(self) -> None:
+        self._run_on_screen(SetTheme("dark" if self._appearance.theme == "light" else "light"))
+
+    def _press_picture(self) -> None:
+        self._files.screenshot(None)
+
     # --- Lessons -----------------------------------------------------------------------------
 
     def _press_lessons(self) -> None:
-        """Open the list of lessons."""
+        """Open the list of lessons or, as the invitation offers, the first lesson."""
+        if self._state.inviting:
+            from raftviz.lesson import outlines
+
+            self.run(f"lesson {outlines()[0].name}")
+        else:
+            self._list_lessons()
+
+    def _list_lessons(self) -> None:
         from raftviz.tui.teaching.lessons import LessonsScreen
 
         screen = LessonsScreen(self._panels.progress, is_open=self._panels.lesson is not None)
@@ -274,6 +334,7 @@ class Actions:
             self._report(text, Answer(False, "there is no such server now"))
         else:
             self._state.chosen = server
+            self._appearance.hide_invitation()  # k no longer means the leader
 
     def toggle_link(self, one: ServerId, two: ServerId) -> None:
         """Heal a link that has a fault in either direction; otherwise cut it both ways."""
@@ -288,9 +349,13 @@ class Actions:
         key = self._keys.get(name)
         if key is None:
             return
-        self._state.pending_cut = None
+        pending_cut, self._state.pending_cut = self._state.pending_cut, None
+        if name == "leave" and pending_cut is not None:
+            return
         if name in ("step", "event") and self._state.past is not None:
             self._step_in_past(name)
+        elif name == "kill" and self._state.inviting:
+            self.run("kill leader", then=self._appearance.dismiss_invitation)
         elif key.command is None:
             getattr(self, f"_press_{name}")()
         elif (text := key.command(self._state)) is not None:
@@ -298,12 +363,28 @@ class Actions:
 
     def help(self, topic: str = "") -> None:
         """Open the help screen, for one topic or for everything."""
+        if topic:
+            self._app.push_screen(TopicScreen(topic))
+            return
         state = self._state
-        keys = offered(lesson=self._panels.lesson is not None, watching=state.watching)
-        about = [f"{state.lab} (raftviz do --lab {state.lab} COMMAND)"] if state.lab else []
-        if not state.starting:
-            about.append(settings_text(state.view.settings))
-        self._app.push_screen(HelpScreen(keys, state.palette, topic, ", ".join(about)))
+        settings = "" if state.starting else settings_text(state.view.settings)
+        screen = HelpScreen(self._offered, state.palette, lab=state.lab, settings=settings)
+        self._app.push_screen(screen)
+
+    @property
+    def _offered(self) -> tuple[Key, ...]:
+        return offered(lesson=self._panels.lesson is not None, watching=self._state.watching)
+
+    def _press_palette(self) -> None:
+        actions = PaletteActions(self.press, self._run_from_palette, self._open_line)
+        entries = palette_entries(self._offered, self._state, actions)
+        self._app.push_screen(PaletteScreen(entries, self._state.palette, self._open_line))
+
+    def _run_from_palette(self, text: str) -> None:
+        if isinstance(command := language.parse(text), ScreenCommand):
+            self._run_on_screen(command)
+        else:
+            self.run(text)
 
     def _press_help(self) -> None:
         self.help()
@@ -337,7 +418,8 @@ class Actions:
     def _press_leave(self) -> None:
         """Handle Esc: cancel a fork, close a panel, clear the search, or return to the present.
 
-        Only the first of these that applies happens. ``press`` has cancelled any pending cut.
+        Only the first of these that applies happens. If none does, Esc restores an enlarged panel,
+        or else dismisses the invitation.
         """
         if self._state.forking != NOT_FORKING and not self._state.watching:
             self._app.run_worker(self.perform("fork off"), group="commands")
@@ -348,7 +430,16 @@ class Actions:
         elif self._state.search:
             self._state.search = ""
         else:
+            if self._state.past is None:
+                self._restore_or_dismiss()
             self._show_present()
+
+    def _restore_or_dismiss(self) -> None:
+        if self._state.enlarged is None:
+            self._appearance.dismiss_invitation()
+        else:
+            self._state.enlarged = None
+            self._panels.arrange(self._app.size)
 
     # --- The past ----------------------------------------------------------------------------
 
@@ -403,7 +494,7 @@ class Actions:
         if state.watching:
             state.notice = state.refusal
         elif not state.frozen:
-            state.notice = "press ␣ first: messages can be picked only while time is frozen"
+            state.notice = "press Space first: messages can be picked only while time is frozen"
         elif not state.view.flights:
             state.notice = "no message is in flight"
         else:
@@ -482,12 +573,6 @@ class Actions:
 
     def _press_noise(self) -> None:
         self._state.verbose = not self._state.verbose
-
-    def _press_light(self) -> None:
-        self._app.theme = (DARK if self._app.theme == LIGHT.name else LIGHT).name
-
-    def _press_picture(self) -> None:
-        self._files.screenshot()
 
     def _press_back(self) -> None:
         if self._panels.lesson is not None:

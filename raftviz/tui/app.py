@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import codecs
 import gc
 import os
 import signal
@@ -19,6 +20,7 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lesson.progress import ProgressStore
 from raftviz.model.simulation import SIMULATION_VERSION
+from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
@@ -34,33 +36,43 @@ def run(
     *,
     in_class: bool = False,
     first: Trusted[str] | None = None,
+    overrides: Preferences = NO_PREFERENCES,
 ) -> int:
     """Start a lab with ``start``, show it until the user quits, and return the exit status.
 
-    ``in_class`` presents the lesson as slides. ``first`` is a command to run at startup. Every
-    process that was started has exited on return, however the explorer ended.
+    ``in_class`` presents the lesson as slides. ``first`` is a command to run at startup.
+    ``overrides`` replaces saved settings for this session. Every process that was started has
+    exited on return, however the explorer ended.
     """
     return asyncio.run(
         _explore(
-            start(options), lesson, in_class=in_class, first=first, simulation=options.simulation
+            start(options),
+            lesson,
+            overrides,
+            invite=lesson is None and first is None,
+            in_class=in_class,
+            first=first,
+            simulation=options.simulation,
         )
     )
 
 
-def attach(socket: Path, *, watching: bool = False) -> int:
+def attach(socket: Path, *, watching: bool = False, overrides: Preferences = NO_PREFERENCES) -> int:
     """Show a lab that is already running, as ``run`` does. The lab keeps running afterwards."""
-    return asyncio.run(_explore(LabClient.attach(socket, watching=watching), None))
+    return asyncio.run(_explore(LabClient.attach(socket, watching=watching), None, overrides))
 
 
-def show(lab: Coroutine[Any, Any, Lab]) -> int:
+def show(lab: Coroutine[Any, Any, Lab], *, overrides: Preferences = NO_PREFERENCES) -> int:
     """Show the lab that a coroutine returns, as ``run`` does."""
-    return asyncio.run(_explore(lab, None))
+    return asyncio.run(_explore(lab, None, overrides))
 
 
 async def _explore(
     start: Coroutine[Any, Any, Lab],
     lesson: Lesson | Walkthrough | None,
+    overrides: Preferences,
     *,
+    invite: bool = False,
     in_class: bool = False,
     first: Trusted[str] | None = None,
     simulation: int = SIMULATION_VERSION,
@@ -74,7 +86,8 @@ async def _explore(
     gc.disable()  # as in raftviz.__main__
     from raftviz.tui.explorer import Explorer
     from raftviz.tui.output.frame_rate import FrameRate
-    from raftviz.tui.output.terminal import Terminal
+    from raftviz.tui.output.terminal import ENCODING, Terminal
+    from raftviz.tui.state.preferences.file import SettingsFile
 
     gc.freeze()
     gc.enable()
@@ -82,6 +95,10 @@ async def _explore(
         lab,
         lesson,
         progress=ProgressStore(),
+        preferences=SettingsFile(),
+        overrides=overrides,
+        is_utf8=codecs.lookup(ENCODING).name == "utf-8",
+        invite=invite,
         in_class=in_class,
         first=first,
         simulation=simulation,

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import re
 import time
 from collections.abc import Awaitable, Callable, Iterator
@@ -28,17 +27,22 @@ from raftviz.commands.language import CommandError
 from raftviz.model.events import CommandGiven, Event
 from raftviz.model.simulation import SIMULATION_VERSION, version_notice
 from raftviz.tui.actions import Actions
-from raftviz.tui.draw.theme import DARK, THEMES, Palette
+from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.file_actions import FileActions
+from raftviz.tui.output.ascii import use_ascii
 from raftviz.tui.output.frame_rate import AWAKE, DOZE, TICK, FrameRate, ReachedRate, sweep
 from raftviz.tui.output.observed_app import ObservedApp
 from raftviz.tui.panels import Panels
 from raftviz.tui.screens.main import MainScreen
 from raftviz.tui.screens.messages import MessagesScreen
+from raftviz.tui.screens.palette import PaletteScreen
 from raftviz.tui.screens.text import AnswerScreen
 from raftviz.tui.sharing import Sharing
 from raftviz.tui.state.keyboard import is_foreign, shortcut_of
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
+from raftviz.tui.state.preferences.appearance import Appearance
+from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
+from raftviz.tui.state.preferences.store import MemoryStore, PreferenceStore
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.cluster import ClusterPanel
@@ -58,8 +62,8 @@ User input is handled between batches.
 """
 CHOICES = "abcde"
 """The keys that answer a lesson's question. No other shortcut may use them, in either case."""
-LINE_KEYS = ("command", "put", "get", "find")
-"""The keys that open the command line."""
+LINE_KEYS = ("command", "put", "get", "find", "palette")
+"""The keys that open the command line or the palette, after which keys are text."""
 FIND = re.compile(r"\s*find\s(.*)", re.IGNORECASE)
 TYPING_KEYS = ("enter", "tab", "escape")
 """The keys that submit, complete and close the command line."""
@@ -101,11 +105,15 @@ class Explorer(ObservedApp):
     ``simulation`` is the simulation version that the seed was chosen for. ``now`` replaces the
     lab's monotonic clock. ``pace`` schedules the frames; without it, only ``frame`` draws.
     ``before_exit`` is called when the user quits. ``driver`` replaces Textual's default driver.
+
+    ``preferences`` keeps the user's settings, and ``overrides`` replaces some for this session.
+    ``is_utf8`` describes the terminal. ``invite`` allows the invitation for first-time users; by
+    default it needs ``preferences``, and a start without a lesson or a command.
     """
 
     CSS = (files(__package__) / "explorer.tcss").read_text(encoding="utf-8")
     TITLE = "raftviz"
-    ENABLE_COMMAND_PALETTE = False
+    ENABLE_COMMAND_PALETTE = False  # the table of keys opens PaletteScreen instead
     AUTO_FOCUS = None
     BINDINGS: ClassVar[list[BindingType]] = _bindings()
 
@@ -115,6 +123,10 @@ class Explorer(ObservedApp):
         lesson: Lesson | Walkthrough | None = None,
         *,
         progress: ProgressStore | None = None,
+        preferences: PreferenceStore | None = None,
+        overrides: Preferences = NO_PREFERENCES,
+        is_utf8: bool = True,
+        invite: bool | None = None,
         in_class: bool = False,
         first: Trusted[str] | None = None,
         simulation: int = SIMULATION_VERSION,
@@ -126,6 +138,10 @@ class Explorer(ObservedApp):
         super().__init__(driver)
         self.state = ScreenState(animated=self.animation_level != "none")
         self.state.in_class = in_class
+        self.appearance = Appearance(self, self.state, preferences or MemoryStore(), self._restyle)
+        if invite is None:
+            invite = preferences is not None and lesson is None and first is None
+        self.appearance.restore(overrides, is_utf8=is_utf8, may_invite=invite)
         self.travel = TimeTravel(self.state)
         self.panels = Panels(self.state, self.travel, progress)
         self.panels.set_lesson(lesson)
@@ -136,6 +152,7 @@ class Explorer(ObservedApp):
             self.travel,
             self.sharing,
             FileActions(self, self.state, self.deliver_file),
+            self.appearance,
             end=self.end,
             open_line=self.open_line,
             open_lesson=self.open_lesson,
@@ -148,10 +165,7 @@ class Explorer(ObservedApp):
         self._pace = pace
         self._ticks: Timer | None = None
         self._idle_ticks = 0
-        """The number of timer ticks since the last event, input or visible change.
-
-        The timer slows down once this exceeds ``AWAKE``.
-        """
+        """Ticks since the last event, input or visible change; the timer slows after ``AWAKE``."""
         self._reached = ReachedRate()
         self._before_exit = before_exit
         self._unread: list[Event] = []
@@ -162,10 +176,6 @@ class Explorer(ObservedApp):
         self._drew_past = False
         self._layout_notice = ""
         """The last notice about the keyboard layout, which the next valid key clears."""
-        for theme in THEMES:
-            self.register_theme(theme)
-        theme_name = os.environ.get("TEXTUAL_THEME", "")
-        self.theme = theme_name if theme_name in self.available_themes else DARK.name
 
     def get_theme_variable_defaults(self) -> dict[str, str]:
         """Supply raftviz's own colour variables to Textual's built-in themes."""
@@ -199,8 +209,16 @@ class Explorer(ObservedApp):
             self._ticks.resume()
 
     def _apply_theme(self) -> None:
-        self.state.palette = Palette.of(self.current_theme)
+        is_ascii = self.appearance.is_ascii
+        if is_ascii and not self.state.palette.ascii:
+            use_ascii(self)
+        has_256 = self.console.color_system == "256" and not self.is_headless
+        self.state.palette = Palette.of(self.current_theme, ascii=is_ascii, has_256_colours=has_256)
         self.panels.repaint()
+
+    def _restyle(self) -> None:
+        self.panels.arrange(self.size)
+        self._apply_theme()
 
     def on_resize(self, event: Resize) -> None:
         self.panels.arrange(event.size)
@@ -217,6 +235,8 @@ class Explorer(ObservedApp):
             return
         self.state.lab, self.state.watching = lab.name, lab.watching
         self.state.recorded = lab.recorded
+        if lab.watching or lab.recorded:
+            self.appearance.hide_invitation()
         while events := await lab.next_events():
             self._unread += events
             self._wake()
@@ -226,6 +246,8 @@ class Explorer(ObservedApp):
 
     def open_lesson(self, lesson: Lesson | None) -> None:
         """Open a lesson in this lab, replacing the current one. None only closes it."""
+        if lesson is not None:
+            self.appearance.dismiss_invitation()
         self.run_worker(self._switch_lesson(lesson), group="lesson", exclusive=True)
 
     async def _switch_lesson(self, lesson: Lesson | None) -> None:
@@ -310,6 +332,7 @@ class Explorer(ObservedApp):
             self.run_worker(self._catch_up())
         self.sharing.add_events(events)
         if self._custom_now is None:
+            state.real_now = time.monotonic()
             runs = not state.recorded and state.forking == NOT_FORKING
             state.reached = self._reached.measure(state.view.clock.rate if runs else 0.0, now)
         self._has_new_events |= bool(events)
@@ -367,8 +390,10 @@ class Explorer(ObservedApp):
         opens = action == "press" and parameters[0] in LINE_KEYS
         return not (opens and (self.state.typing or covered))
 
-    def action_press(self, name: str) -> None:
+    async def action_press(self, name: str) -> None:
         self.actions.press(name)
+        if name == "palette" and isinstance(self.screen, PaletteScreen):
+            await self.screen.ready()  # in a burst, the next key is already its input
 
     def action_point_at(self, number: int) -> None:
         self.actions.point_at(ServerId(number))
@@ -450,7 +475,7 @@ class Explorer(ObservedApp):
             event = self._as_shortcut(event)
         if isinstance(event, Key) and event.key not in COPY and self.screen.selections:
             self.screen.clear_selection()
-        if not isinstance(event, Paste):
+        if not isinstance(event, Paste) or isinstance(self.screen, PaletteScreen):
             await super().on_event(event)
         elif len(self.screen_stack) == 1:
             await self._paste(event.text)
@@ -458,6 +483,7 @@ class Explorer(ObservedApp):
     def _as_shortcut(self, event: Key) -> Key:
         """Return the key that the user means, whatever the layout and the state of Caps Lock."""
         is_text = self.state.typing and len(self.screen_stack) == 1
+        is_text |= isinstance(self.screen, PaletteScreen)
         if is_text and not event.key.startswith("ctrl+"):
             return event
         shortcut = shortcut_of(event)

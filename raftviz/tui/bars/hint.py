@@ -7,6 +7,7 @@ import textwrap
 from rich.style import Style
 
 from raftviz.commands import language
+from raftviz.commands.groups import INTERACTIVE_GROUPS
 from raftviz.commands.language import CommandError
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.screen import ScreenState
@@ -15,6 +16,8 @@ from raftviz.tui.widgets.panel import Panel
 Span = tuple[str, Style]
 PROMPT = 2
 MAX_COMPLETIONS = 40
+TOPIC_WIDTH = 14
+USAGE = "  Enter runs the command · Tab completes · Up recalls · Esc closes"
 
 
 class Hint(Panel):
@@ -49,7 +52,7 @@ class Hint(Panel):
         assert error is not None
         lines = [
             [(f"  {line}", palette.fill_error)]
-            for line in textwrap.wrap(f"✗ {error.reason}", max(width - 4, 10))
+            for line in textwrap.wrap(f"× {error.reason}", max(width - 4, 10))
         ]
         lines.append(
             [
@@ -71,6 +74,8 @@ class Hint(Panel):
         """Return the syntax of the command being typed, and its completions."""
         palette = self.state.palette
         words = self._text.split()
+        if not words:
+            return self._verb_lines(width)
         spec = next((s for s in language.TABLE if words and s.name == words[0].lower()), None)
         found = self.state.completions(self._text)[:MAX_COMPLETIONS]
         lines: list[list[Span]] = []
@@ -85,8 +90,27 @@ class Hint(Panel):
         if found:
             names = "  ".join(text.split()[-1] if text.split() else text for text in found)
             lines += self._wrapped(names, width, most=2)
-        return lines or [
-            [("  Enter runs the command · Tab completes · ↑ history · Esc", palette.fill_panel)]
+        return lines or [[(USAGE, palette.fill_panel)]]
+
+    def _verb_lines(self, width: int) -> list[list[Span]]:
+        """Return the verbs by topic, in two columns if these fit."""
+        palette = self.state.palette
+        room = max(width - TOPIC_WIDTH - 3, 10)
+        rows = [
+            (f"  {'' if index else topic:<{TOPIC_WIDTH}}", verbs)
+            for topic, specs in INTERACTIVE_GROUPS.items()
+            for index, verbs in enumerate(textwrap.wrap(" ".join(one.name for one in specs), room))
+        ]
+        half = (len(rows) + 1) // 2
+        left, right = (max(len(verbs) for _, verbs in side) for side in (rows[:half], rows[half:]))
+        height = half if left + right + 2 * (TOPIC_WIDTH + 2) <= width else len(rows)
+        return [
+            [
+                span
+                for topic, verbs in rows[y::height]
+                for span in ((topic, palette.fill_faint), (verbs.ljust(left), palette.fill_panel))
+            ]
+            for y in range(height)
         ]
 
     def _wrapped(self, text: str, width: int, most: int | None = None) -> list[list[Span]]:

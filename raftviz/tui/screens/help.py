@@ -1,58 +1,124 @@
-"""The help screen, generated from the table of keys and the table of commands."""
+"""The help screen: a first page for newcomers, then all keys and commands, searchable."""
 
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 
 from rich.text import Text
+from textual import events
 
 from raft.printable import printable
 from raftviz.commands import language
+from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.legend import link_rows, message_rows, server_rows
 from raftviz.tui.screens.text import TextScreen
-from raftviz.tui.state.keys import Key
+from raftviz.tui.state.keys import Key, by_topic
 
 KEY_WIDTH, SYNTAX_WIDTH = 8, 32
 INDENT = 4
+GUTTER = 2
+MAX_QUERY = 30
+FIRST_KEY_COUNT = 6
+FIRST_KEYS = {
+    "kill": "kill the selected server",
+    "restart": "restart it",
+    "put": "write a value",
+    "freeze": "freeze or resume time",
+    "lessons": "take a lesson",
+    "palette": "search all commands",
+    "before": "go back in time",
+    "why": "explain a decision",
+    "diagram": "show messages over time",
+    "layout": "change the layout",
+    "quit": "quit",
+}
+"""The keys for the first page, which shows the first six that the viewer may use."""
 
 
 class HelpScreen(TextScreen):
-    """Lists all keys, commands and symbols, or shows the help for one topic."""
+    """Explains the symbols, keys and commands. Typing filters them.
+
+    ``lab`` is the lab's name, and ``settings`` describes its cluster.
+    """
 
     def __init__(
-        self, keys: Iterable[Key], palette: Palette, topic: str = "", settings: str = ""
+        self, keys: Iterable[Key], palette: Palette, *, lab: str = "", settings: str = ""
     ) -> None:
-        super().__init__("help")
+        super().__init__(f"Help · lab {printable(lab)}" if lab else "Help", fills_screen=True)
         self._keys = tuple(keys)
         self._palette = palette
-        self._topic = topic
-        self._settings = settings
+        self._about = [f"from another terminal: raftviz do --lab {lab} COMMAND"] if lab else []
+        self._about += [settings] if settings else []
+        self._query: str | None = None
+        """The search text, or None if the user is not searching."""
+
+    @property
+    def subtitle(self) -> str:
+        if self._query is None:
+            return "▼ all keys and commands · type to search · Esc closes"
+        return "Esc ends the search"
+
+    def on_key(self, event: events.Key) -> None:
+        """Edit the search text. Before a search, ``q`` and ``?`` close the help."""
+        query = self._query
+        if query is not None and event.key in ("escape", "backspace"):
+            self._query = (query[:-1] or None) if event.key == "backspace" else None
+        elif query is None and event.character == "/":
+            self._query = ""
+        elif event.is_printable and (query is not None or event.character not in ("q", "?", " ")):
+            self._query = f"{query or ''}{event.character}"[:MAX_QUERY]
+        else:
+            return
+        event.stop()
+        event.prevent_default()
+        self.rewrite()
 
     def lines(self, width: int) -> Iterator[Text]:
-        if self._topic:
-            lines = language.help_text(self._topic).splitlines()
-            yield from (Text(printable(line), self._palette.text) for line in lines)
+        if self._query is None:
+            yield from self._first_page(width)
+            yield from self._reference(width, [])
             return
-        if self._settings:
-            yield Text.assemble(("this lab: ", self._palette.key), self._settings)
-        yield self._heading("keys (the status line shows the command that a key runs)")
-        for key in self._keys:
-            yield self._pair(key.shown, key.help, KEY_WIDTH, width)
-        for scope in language.Scope:
-            yield self._heading(f"commands {scope.value}")
-            for spec in (spec for spec in language.TABLE if spec.scope is scope):
-                yield self._pair(spec.syntax, spec.summary, SYNTAX_WIDTH, width)
-        yield self._heading("servers, messages and links")
+        yield Text.assemble(("Search: ", self._palette.key), self._query, "█")
+        found = list(self._reference(width, self._query.lower().split()))
+        yield from found or [Text("\nNo key, command or symbol matches.", self._palette.dim)]
+
+    def _first_page(self, width: int) -> Iterator[Text]:
+        palette, shown = self._palette, {key.name: key.shown for key in self._keys}
+        keys = [
+            Text.assemble((f"{shown[name]:<{KEY_WIDTH}}", palette.strong), text)
+            for name, text in FIRST_KEYS.items()
+            if name in shown
+        ]
+        yield Text("Six keys to start with", palette.key)
+        yield from _columns(keys[:FIRST_KEY_COUNT], width)
+        yield self._heading("Symbols")
+        yield from _columns(self._symbols(), width)
+
+    def _symbols(self) -> list[Text]:
         palette = self._palette
         rows = [*server_rows(palette), *message_rows(palette), *link_rows(palette)]
-        yield from (Text.assemble("  ", *row) for row in rows)
-        yield self._heading("in the logs")
-        yield Text("  solid: committed · ▒hatched▒: not committed · – a leader's no-op")
-        yield Text(
-            "  ◆ commitIndex · ◇ lastApplied · ▲ matchIndex · ▷ nextIndex (as the leader sees it)"
-        )
+        return [Text.assemble(*row) for row in rows]
+
+    def _reference(self, width: int, words: list[str]) -> Iterator[Text]:
+        """Yield the sections, with only the rows that contain all ``words``."""
+        for title, column, rows in self._sections():
+            if found := [row for row in rows if _contains(f"{title} {' '.join(row)}", words)]:
+                yield self._heading(title)
+                yield from (self._pair(left, right, column, width) for left, right in found)
+        if words and (symbols := [one for one in self._symbols() if _contains(one.plain, words)]):
+            yield self._heading("Symbols")
+            yield from symbols
+        if about := [line for line in self._about if _contains(f"this lab {line}", words)]:
+            yield self._heading("This lab")
+            yield from (Text(f"  {printable(line)}") for line in about)
+
+    def _sections(self) -> Iterator[tuple[str, int, list[tuple[str, str]]]]:
+        for topic, keys in by_topic(self._keys).items():
+            yield f"Keys: {topic}", KEY_WIDTH, [(key.shown, key.help) for key in keys]
+        for topic, specs in COMMAND_GROUPS.items():
+            yield f"Commands: {topic}", SYNTAX_WIDTH, [(one.syntax, one.summary) for one in specs]
 
     def _heading(self, text: str) -> Text:
         return Text(f"\n{text}", self._palette.key)
@@ -67,3 +133,33 @@ class HelpScreen(TextScreen):
         return Text.assemble(
             (f"  {left:<{column}}", self._palette.strong), (right, self._palette.text)
         )
+
+
+class TopicScreen(TextScreen):
+    """Shows the help for one command, for conditions or for rules."""
+
+    def __init__(self, topic: str) -> None:
+        super().__init__("Help")
+        self._topic = topic
+
+    def lines(self, width: int) -> Iterator[Text]:
+        return (Text(printable(line)) for line in language.help_text(self._topic).splitlines())
+
+
+def _contains(text: str, words: Iterable[str]) -> bool:
+    return all(word in text.lower() for word in words)
+
+
+def _columns(rows: Sequence[Text], width: int) -> Iterator[Text]:
+    """Yield the rows in two columns if these fit, and otherwise in one."""
+    half = (len(rows) + 1) // 2
+    left, right = rows[:half], rows[half:]
+    left_width, right_width = (
+        max((row.cell_len for row in side), default=0) for side in (left, right)
+    )
+    if left_width + GUTTER + right_width > width:
+        yield from rows
+        return
+    start = min(max(width // 2 + 1, left_width + GUTTER), width - right_width)
+    for index, row in enumerate(left):
+        yield Text.assemble(row, " " * (start - row.cell_len), *right[index : index + 1])

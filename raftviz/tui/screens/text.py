@@ -23,7 +23,7 @@ FRAME = 6
 
 
 class TextScreen(ModalScreen[None]):
-    """A dialog that shows the text from ``lines``."""
+    """A dialog that shows the text from ``lines``. With ``fills_screen`` its height is fixed."""
 
     AUTO_FOCUS = "VerticalScroll"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -32,10 +32,21 @@ class TextScreen(ModalScreen[None]):
         Binding("down,j", "scroll(1)", show=False),
     ]
 
-    def __init__(self, title: str) -> None:
+    def __init__(self, title: str, *, fills_screen: bool = False) -> None:
         super().__init__()
         self._title = title
         self._text = Static(markup=False)
+        self._body = VerticalScroll(self._text)
+        self._percent = 100 if fills_screen else 90
+        self._width = WIDEST
+        if fills_screen:
+            styles = self._body.styles
+            styles.width = styles.height = styles.max_height = "100%"
+
+    @property
+    def subtitle(self) -> str:
+        """The text in the bottom border."""
+        return "Esc closes"
 
     def lines(self, width: int) -> Iterable[Text]:
         """Return the text, wrapped to ``width`` cells. Subclasses override this."""
@@ -48,18 +59,26 @@ class TextScreen(ModalScreen[None]):
         return f"{self._title}: {'. '.join(filter(None, lines))}. Escape closes."
 
     def compose(self) -> ComposeResult:
-        body = VerticalScroll(self._text)
-        body.border_title = Text(self._title)
-        body.border_subtitle = "Esc closes"
-        yield body
+        self._body.border_title = Text(self._title)
+        self._body.border_subtitle = self.subtitle
+        yield self._body
 
     def on_resize(self, event: events.Resize) -> None:
         """Rewrap the text."""
-        width = min(event.size.width * 9 // 10, WIDEST) - FRAME
-        self._text.update(Text("\n").join(self.lines(max(width, 10))))
+        self._width = max(min(event.size.width * self._percent // 100, WIDEST) - FRAME, 10)
+        self._fill()
+
+    def rewrite(self) -> None:
+        """Show the text from its beginning, after it has changed."""
+        self._fill()
+        self._body.border_subtitle = self.subtitle
+        self._body.scroll_home(animate=False)
+
+    def _fill(self) -> None:
+        self._text.update(Text("\n").join(self.lines(self._width)))
 
     def action_scroll(self, lines: int) -> None:
-        self.query_one(VerticalScroll).scroll_relative(y=lines, animate=False)
+        self._body.scroll_relative(y=lines, animate=False)
 
     def on_click(self) -> None:
         """Close the dialog, unless the click ends a text selection."""

@@ -6,7 +6,7 @@ shows that command, so pressing keys teaches the command language.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from raft.core.value import value
@@ -50,6 +50,29 @@ def offered(*, lesson: bool, watching: bool) -> tuple[Key, ...]:
     if watching:
         keys = tuple(key for key in keys if key.command is None and key.name not in PROMPTING)
     return keys
+
+
+_TOPICS = {
+    "general": "help lessons command palette leave read copy suspend quit",
+    "lesson": "next back answer hint steps again",
+    "servers": "select leader kill restart pause timeout",
+    "network": "cut cut_one_way isolate heal",
+    "clients": "put get",
+    "time": "freeze step event messages slower faster",
+    "runs": "before mark_before fork without",
+    "panels": "why diagram find noise tab older newer up down earlier later",
+    "screen": "layout enlarge theme light picture",
+}
+
+
+def by_topic(keys: Iterable[Key]) -> dict[str, list[Key]]:
+    """Group keys for the help screen and the command palette. Empty topics are omitted."""
+    named = {key.name: key for key in keys}
+    return {
+        topic: group
+        for topic, names in _TOPICS.items()
+        if (group := [named[name] for name in names.split() if name in named])
+    }
 
 
 def in_the_past(*, can_fork: bool) -> tuple[Key, ...]:
@@ -96,14 +119,37 @@ KEYS: tuple[Key, ...] = (
     Key("select", (), "1-9", "select", "select a server; or click on it", 3),
     Key("leader", ("0",), "0", "leader", "select the leader, and follow it across elections", 12),
     Key("kill", ("k",), "k", "kill", "kill the selected server", 0, _selected("kill")),
-    Key("restart", ("r",), "r", "restart", "restart it from its disk", 0, _selected("restart")),
-    Key("pause", ("p",), "p", "pause", "pause it, or resume it", 2, _pause),
-    Key("cut", ("x",), "x", "cut", "cut its link to the server you select next, both ways", 1),
-    Key("cut_one_way", ("X",), "X", "one way", "cut that link in the outgoing direction only", 11),
-    Key("isolate", ("i",), "i", "isolate", "cut all its links", 5, _selected("isolate")),
+    Key("restart", ("r",), "r", "restart", "restart the selected server", 0, _selected("restart")),
+    Key("pause", ("p",), "p", "pause", "pause or resume the selected server", 2, _pause),
+    Key(
+        "cut",
+        ("x",),
+        "x",
+        "cut",
+        "cut the link from the selected server to the one you select next",
+        1,
+    ),
+    Key("cut_one_way", ("X",), "X", "one way", "like x, but cut only the outgoing direction", 11),
+    Key(
+        "isolate",
+        ("i",),
+        "i",
+        "isolate",
+        "cut all links of the selected server",
+        5,
+        _selected("isolate"),
+    ),
     Key("heal", ("h",), "h", "heal", "heal every link", 1, lambda _: "heal all"),
-    Key("timeout", ("t",), "t", "time out", "make it start an election", 5, _selected("timeout")),
-    Key("freeze", ("space",), "␣", "freeze", "freeze time, or resume it", 0, _freeze),
+    Key(
+        "timeout",
+        ("t",),
+        "t",
+        "time out",
+        "make the selected server start an election",
+        5,
+        _selected("timeout"),
+    ),
+    Key("freeze", ("space",), "Space", "freeze", "freeze time, or resume it", 0, _freeze),
     Key(
         "step",
         ("full_stop",),
@@ -148,18 +194,21 @@ KEYS: tuple[Key, ...] = (
         "in the past: replay the run without the last command before here",
         HELP_ONLY,
     ),
-    Key("slower", ("minus",), "−", "slower", "slow time down", 2, _slower),
+    Key("slower", ("minus",), "-", "slower", "slow time down", 2, _slower),
     Key("faster", ("plus", "equals_sign"), "+", "faster", "speed time up", 2, _faster),
     Key("put", ("w",), "w", "write", "write a key: type its name and its value", 1),
     Key("get", ("g",), "g", "read", "read a key: type its name", 7),
     Key("command", ("colon",), ":", "command", "type any command", 0),
+    Key("palette", ("ctrl+p",), "Ctrl-P", "palette", "search all keys and commands", 8),
     Key("find", ("slash",), "/", "find", "filter the events by the words you type", 6),
     Key("lessons", ("L",), "L", "lessons", "open or close a lesson", 9),
-    Key("tab", ("tab",), "⇥", "panel", "switch panels when they do not all fit", 6),
-    Key("older", ("left",), "←", "older", "scroll to older log entries", HELP_ONLY),
-    Key("newer", ("right",), "→", "newer", "scroll to newer log entries", HELP_ONLY),
-    Key("up", ("up",), "↑", "up", "scroll up in the lesson or the events", HELP_ONLY),
-    Key("down", ("down",), "↓", "down", "scroll down", HELP_ONLY),
+    Key("tab", ("tab",), "Tab", "panel", "switch panels when they do not all fit", 6),
+    Key("layout", ("V",), "V", "layout", "switch to the next layout", 6),
+    Key("enlarge", ("z",), "z", "enlarge", "enlarge a panel, or restore the layout", 7),
+    Key("older", ("left",), "Left", "older", "scroll to older log entries", HELP_ONLY),
+    Key("newer", ("right",), "Right", "newer", "scroll to newer log entries", HELP_ONLY),
+    Key("up", ("up",), "Up", "up", "scroll up in the lesson or the events", HELP_ONLY),
+    Key("down", ("down",), "Down", "down", "scroll down", HELP_ONLY),
     Key("earlier", ("left_square_bracket",), "[", "earlier", "scroll to earlier events", HELP_ONLY),
     Key("later", ("right_square_bracket",), "]", "later", "scroll to later events", HELP_ONLY),
     Key("why", ("y",), "y", "why", "explain a server's decision: the rule and its inputs", 3),
@@ -173,6 +222,7 @@ KEYS: tuple[Key, ...] = (
     ),
     Key("noise", ("v",), "v", "every message", "show or hide routine messages", 8),
     Key("light", ("l",), "l", "light", "switch between the light and the dark theme", 10),
+    Key("theme", ("T",), "T", "theme", "switch to the next theme", 12),
     Key(
         "picture",
         ("P",),
@@ -186,10 +236,10 @@ KEYS: tuple[Key, ...] = (
         ("escape",),
         "Esc",
         "leave",
-        "close the command line or a panel, cancel a cut or a fork, leave the past",
+        "close the command line, a panel or the invitation; cancel a cut or a fork; leave the past",
         HELP_ONLY,
     ),
-    Key("read", ("enter",), "⏎", "read", "show the full text of the status line", HELP_ONLY),
+    Key("read", ("enter",), "Enter", "read", "show the full text of the status line", HELP_ONLY),
     Key(
         "copy",
         ("ctrl+c", "super+c"),
@@ -209,6 +259,6 @@ LESSON_KEYS: tuple[Key, ...] = (
     Key("hint", ("m",), "m", "hint", "show a hint; press again for the next", HELP_ONLY),
     Key("steps", ("j",), "j", "jump", "jump to any step", 6),
     Key("again", ("s",), "s", "again", "restart this step", 0),
-    Key("answer", (), "a b …", "answer", "answer a question; or click on the answer", HELP_ONLY),
+    Key("answer", (), "a-e", "answer", "answer a question; or click on the answer", HELP_ONLY),
 )
 """The keys of a lesson. The footer omits those that the lesson panel shows itself."""

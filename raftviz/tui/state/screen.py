@@ -61,6 +61,10 @@ class ScreenState:
     """The earlier cluster state that the user went back to; None while the present is shown."""
     palette: Palette = field(default_factory=lambda: Palette.of(DARK))
     now: float = 0.0
+    real_now: float | None = None
+    """The real time of this frame, for animations. None if the caller controls the clock."""
+    gliding: bool = False
+    """Whether servers are moving to new seats, which takes real time even while time is frozen."""
     layout: str = "auto"
     """The name of the layout that the user chose. With "auto", size and activity decide."""
     enlarged: str | None = None
@@ -212,7 +216,11 @@ class ScreenState:
     @property
     def time_key(self) -> object:
         """The clocks that affect drawing. While this value is constant, nothing moves."""
-        return self.virtual, self.now if self.traffic.ended else None
+        return (
+            self.virtual,
+            self.now if self.traffic.ended else None,
+            self.real_now if self.gliding else None,
+        )
 
     @property
     def virtual(self) -> float:

@@ -37,12 +37,14 @@ class Screen(ModuleType):
         *,
         in_class: bool,
         first: str,
+        overrides,
     ) -> int:
         self.shown.append((options, lesson))
-        self.in_class, self.first = in_class, first
+        self.in_class, self.first, self.overrides = in_class, first, overrides
         return 7
 
-    def attach(self, socket: Path, *, watching: bool = False) -> int:
+    def attach(self, socket: Path, *, watching: bool = False, overrides) -> int:
+        self.overrides = overrides
         self.attached.append((socket, watching))
         return 7
 

@@ -178,8 +178,9 @@ async def test_the_screen_says_by_which_name_others_find_the_lab(
     lab = lab_of(replication())
     lab.name = "k3x9q"
     async with explorer(lab, size) as pilot:
-        assert size == NARROW or "raftviz k3x9q" in text_of(pilot).splitlines()[0]
         await press(pilot, "question_mark")
+        assert "lab k3x9q" in text_of(pilot)
+        await press(pilot, *"--lab")
         assert "raftviz do --lab k3x9q" in text_of(pilot)
 
 

@@ -74,7 +74,7 @@ def test_help_fits_into_its_width_and_leaves_nothing_out(width: int) -> None:
         assert spec.summary in words
     for key in KEYS:
         assert key.help in words
-    table = text[: text.index("servers, messages and links")]
+    table = text[text.index("Keys: ") :]
     syntax = {f"  {spec.syntax}" for spec in language.TABLE}
     rows = {row for row in table.splitlines() if row.startswith("  ")}
     assert {row for row in rows - syntax if width_of(row) > width} == set()

@@ -1,0 +1,112 @@
+"""Commands for the look of the screen: layout, theme, ascii and screenshot.
+
+They write the settings file or a screenshot, so only the user can run them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from raft.core.value import value
+from raftviz.commands.syntax.reader import Reader
+from raftviz.commands.syntax.spec import CommandSpec, Scope, Takes
+
+LAYOUT_NAMES = ("auto", "cluster", "logs", "lesson", "projector", "everything")
+THEME_NAMES = ("dark", "light", "high-contrast", "colour-blind")
+SCREENSHOT_PARTS = ("cluster", "logs")
+
+
+@value
+class SetLayout:
+    """``layout logs``: arrange the panels for one purpose."""
+
+    name: str
+
+    def __str__(self) -> str:
+        return f"layout {self.name}"
+
+
+@value
+class SetTheme:
+    """``theme light``: change the colours."""
+
+    name: str
+
+    def __str__(self) -> str:
+        return f"theme {self.name}"
+
+
+@value
+class SetAscii:
+    """``ascii on`` · ``ascii off``: draw with ASCII characters only, or with all."""
+
+    on: bool
+
+    def __str__(self) -> str:
+        return "ascii on" if self.on else "ascii off"
+
+
+@value
+class Screenshot:
+    """``screenshot`` · ``screenshot logs``: save the screen, or one panel, as an image."""
+
+    part: str | None = None
+
+    def __str__(self) -> str:
+        return f"screenshot {self.part}" if self.part else "screenshot"
+
+
+ScreenCommand = SetLayout | SetTheme | SetAscii | Screenshot
+
+
+def alternatives(names: Sequence[str]) -> str:
+    """Format at least two names as "a, b or c"."""
+    return f"{', '.join(names[:-1])} or {names[-1]}"
+
+
+def _one_of(reader: Reader, names: tuple[str, ...]) -> str:
+    return reader.choice({name: name for name in names}, alternatives(names))
+
+
+SPECS: tuple[CommandSpec[ScreenCommand], ...] = (
+    CommandSpec(
+        "layout",
+        "layout NAME",
+        f"arrange the panels: {alternatives(LAYOUT_NAMES)}",
+        "layout logs",
+        Takes.NOTHING,
+        lambda reader: SetLayout(_one_of(reader, LAYOUT_NAMES)),
+        Scope.VIEWER,
+        words=LAYOUT_NAMES,
+    ),
+    CommandSpec(
+        "theme",
+        "theme NAME",
+        f"change the colours: {alternatives(THEME_NAMES)}",
+        "theme light",
+        Takes.NOTHING,
+        lambda reader: SetTheme(_one_of(reader, THEME_NAMES)),
+        Scope.VIEWER,
+        words=THEME_NAMES,
+    ),
+    CommandSpec(
+        "ascii",
+        "ascii on | off",
+        "draw with ASCII characters only, for a font that lacks the symbols",
+        "ascii on",
+        Takes.NOTHING,
+        lambda reader: SetAscii(_one_of(reader, ("on", "off")) == "on"),
+        Scope.VIEWER,
+        words=("on", "off"),
+    ),
+    CommandSpec(
+        "screenshot",
+        "screenshot [cluster | logs]",
+        "save the screen as an image, or only the cluster or the logs, for a slide",
+        "screenshot cluster",
+        Takes.NOTHING,
+        lambda reader: Screenshot(None if reader.at_end else _one_of(reader, SCREENSHOT_PARTS)),
+        Scope.VIEWER,
+        words=SCREENSHOT_PARTS,
+    ),
+)

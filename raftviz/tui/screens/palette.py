@@ -1,0 +1,224 @@
+"""The command palette: Textual's, fed by the table of keys and the table of commands."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from typing import ClassVar, NamedTuple
+
+from rich.text import Text
+from textual.binding import Binding, BindingType
+from textual.command import CommandInput, CommandList, CommandPalette, Hit, Hits, Provider
+from textual.fuzzy import FuzzySearch
+from textual.widget import Widget
+
+from raft.printable import printable
+from raftviz.commands import language, screen
+from raftviz.commands.groups import INTERACTIVE_GROUPS
+from raftviz.commands.language import CommandSpec, Scope
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.state.keys import Key, by_topic
+from raftviz.tui.state.screen import ScreenState
+
+TOPIC_WIDTH, NAME_WIDTH, KEY_WIDTH = 13, 21, 7
+TYPED = "…"
+"""The mark of a command that opens the command line for its arguments."""
+UNLISTED_KEYS = ("palette", "select", "answer", "copy", "up", "down", "put", "get", "find")
+"""The keys that make no sense in the palette, or that only open the line for a listed command."""
+FORK_KEYS = ("fork", "without")
+
+
+class PaletteEntry(NamedTuple):
+    """One row of the palette. ``key`` is the shortcut that does the same, if any."""
+
+    topic: str
+    name: str
+    key: str
+    summary: str
+    choose: Callable[[], object]
+
+
+class PaletteActions(NamedTuple):
+    """What an entry can do: press a key by name, run a command, or open the line with a text."""
+
+    press: Callable[[str], object]
+    run: Callable[[str], object]
+    open_line: Callable[[str], object]
+
+
+def palette_entries(
+    keys: Sequence[Key], state: ScreenState, actions: PaletteActions
+) -> list[PaletteEntry]:
+    """Return the keys and the commands that this viewer may use, by topic."""
+    topics: dict[str, list[PaletteEntry]] = {}
+    for topic, group in by_topic(keys).items():
+        topics[topic] = [
+            PaletteEntry(topic, key.label, key.shown, key.help, partial(actions.press, key.name))
+            for key in group
+            if key.name not in UNLISTED_KEYS and (state.can_fork or key.name not in FORK_KEYS)
+        ]
+    for topic, specs in INTERACTIVE_GROUPS.items():
+        listed = topics.setdefault(topic, [])
+        listed += [
+            entry
+            for spec in specs
+            if _is_allowed(spec, state)
+            for entry in _command_entries(topic, spec, actions)
+            if entry.name not in {one.name for one in listed}
+        ]
+    return [entry for listed in topics.values() for entry in listed]
+
+
+def _is_allowed(spec: CommandSpec[language.Command], state: ScreenState) -> bool:
+    if spec.name == "fork":
+        return state.can_fork
+    return not state.watching or (spec.scope is Scope.VIEWER and spec.name != "lesson")
+
+
+def _command_entries(
+    topic: str, spec: CommandSpec[language.Command], actions: PaletteActions
+) -> Iterator[PaletteEntry]:
+    if spec in screen.SPECS:
+        for text in (f"{spec.name} {word}" for word in spec.words):
+            summary = spec.summary.partition(":")[0]
+            yield PaletteEntry(topic, text, "", summary, partial(actions.run, text))
+    elif spec.syntax == spec.name:
+        yield PaletteEntry(topic, spec.name, "", spec.summary, partial(actions.run, spec.name))
+    else:
+        begin = partial(actions.open_line, f"{spec.name} ")
+        yield PaletteEntry(topic, f"{spec.name} {TYPED}", "", spec.summary, begin)
+
+
+class PaletteScreen(CommandPalette):
+    """Searches ``entries``. A query that is a command with arguments leads to ``open_line``."""
+
+    DEFAULT_CSS = """
+    PaletteScreen > Vertical, PaletteScreen > Vertical:dark {
+        margin-top: 1;
+        max-width: 120;
+        background: $background;
+    }
+    PaletteScreen #--container { display: block; }
+    PaletteScreen #--input { border: round $primary; }
+    PaletteScreen #--input.--list-visible { border-bottom: solid $primary; }
+    PaletteScreen SearchIcon { display: none; }
+    PaletteScreen CommandInput, PaletteScreen CommandInput:focus {
+        border: none;
+        height: 1;
+        padding: 0 1;
+    }
+    PaletteScreen CommandInput > .input--placeholder { color: $rv-dim; }
+    PaletteScreen CommandList {
+        border: round $primary;
+        border-top: none;
+        text-wrap: nowrap;
+        text-overflow: ellipsis;
+        scrollbar-size-vertical: 1;
+        scrollbar-color: $rv-line;
+        scrollbar-background: $background;
+    }
+    PaletteScreen CommandList > .option-list--option { padding: 0 1; text-style: none; }
+    PaletteScreen CommandList > .option-list--option-highlighted {
+        color: $foreground;
+        background: $primary 25%;
+        text-style: bold;
+    }
+    """
+    BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "choose", priority=True)]
+
+    def __init__(
+        self, entries: Sequence[PaletteEntry], palette: Palette, open_line: Callable[[str], object]
+    ) -> None:
+        super().__init__([_Entries], placeholder="Search keys and commands · Enter runs · Esc")
+        self._entries = entries
+        self._colours = palette
+        self._open_line = open_line
+        self._fuzzy = FuzzySearch()
+        self._listed_query = ""
+
+    async def ready(self) -> None:
+        """Wait until the input field receives keys."""
+        await _caught_up(self)
+        self.set_focus(self.query_one(CommandInput))
+
+    def hits(self, query: str) -> list[Hit]:
+        """Return the rows for a query, the best first."""
+        self._listed_query = query
+        return [Hit(0, self._row(one), one.choose, one.name) for one in self._matches(query)]
+
+    def _matches(self, query: str) -> list[PaletteEntry]:
+        words = query.lower().split()
+        if not words:
+            return list(self._entries)
+        ranks = [(self._rank(entry, words), entry) for entry in self._entries]
+        found = [entry for rank, entry in sorted(ranks, key=lambda pair: -pair[0]) if rank]
+        typed = next((one for one in self._entries if one.name == f"{words[0]} {TYPED}"), None)
+        if typed is not None and words[1:]:
+            line = typed._replace(name=printable(query), choose=partial(self._open_line, query))
+            found.insert(0 if _is_command(query) else len(found), line)
+        return found
+
+    def _rank(self, entry: PaletteEntry, words: list[str]) -> int:
+        """Return how well an entry matches, or 0. Only its name may match with gaps."""
+        query, name = " ".join(words), entry.name.removesuffix(f" {TYPED}")
+        everything = f"{entry.topic} {name} {entry.key} {entry.summary}".lower()
+        if name.startswith(query):
+            return 5 if name == query else 4
+        if all(word in name for word in words):
+            return 3
+        if all(word in everything for word in words):
+            return 2
+        return int(len(query) <= len(name) and self._fuzzy.match(query, name)[0] > 0)
+
+    def _row(self, entry: PaletteEntry) -> Text:
+        # Only foreground colours, so that the highlight shows through.
+        colours = self._colours.variables
+        return Text.assemble(
+            (f"{entry.topic:<{TOPIC_WIDTH}}", colours["rv-dim"]),
+            (f"{entry.name} ".ljust(NAME_WIDTH), "bold"),
+            (f"{entry.key:<{KEY_WIDTH}}", f"bold {colours['primary']}"),
+            entry.summary,
+        )
+
+    async def action_choose(self) -> None:
+        """Run the highlighted entry or, if the list lags behind the input, the best match.
+
+        Textual searches in the background. In a burst of keys it would run an entry that was found
+        for an earlier query.
+        """
+        field = self.query_one(CommandInput)
+        await _caught_up(field)
+        query = field.value.strip()
+        row = self.query_one(CommandList).highlighted if query == self._listed_query else 0
+        for entry in self._matches(query)[row or 0 :][:1]:
+            await self.dismiss()
+            entry.choose()
+
+
+async def _caught_up(widget: Widget) -> None:
+    """Wait until a widget has handled every message that was sent to it before."""
+    done = asyncio.Event()
+    if widget.call_later(done.set):
+        await done.wait()
+
+
+def _is_command(text: str) -> bool:
+    try:
+        language.parse(text)
+    except language.CommandError:
+        return False
+    return True
+
+
+class _Entries(Provider):
+    """Supplies the hits of the ``PaletteScreen`` that is open."""
+
+    async def discover(self) -> Hits:
+        async for hit in self.search(""):
+            yield hit
+
+    async def search(self, query: str) -> Hits:
+        if isinstance(palette := self.app.screen, PaletteScreen):
+            for hit in palette.hits(query):
+                yield hit

@@ -1,0 +1,1 @@
+"""What has the user chosen for the screen, and how is it remembered?"""

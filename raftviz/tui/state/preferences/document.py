@@ -1,0 +1,143 @@
+"""The format of the settings file: reads its TOML, and changes one value without losing text."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any
+
+from raft.core.value import value
+from raft.printable import printable
+from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES, alternatives
+
+VERSION = 1
+"""The version of the format. A file that states none has version 1."""
+
+Value = str | bool
+
+CHOICES: dict[str, tuple[Value, ...]] = {
+    "theme": THEME_NAMES,
+    "layout": LAYOUT_NAMES,
+    "ascii": (True, False),
+    "invitation": (True, False),
+}
+_NEW_FILE = f"""\
+# The settings of raftviz. The explorer saves your choices here, and keeps your comments.
+version = {VERSION}
+"""
+_POSITION = re.compile(r"(.*) \(at (?:line (\d+), column \d+|end of document)\)", re.DOTALL)
+_SCALAR = r"""(?:"[^"\r\n]*"|'[^'\r\n]*'|[^\s#]+)"""
+
+
+@value
+class Preferences:
+    """The user's choices for the screen. None means that the user has made no choice."""
+
+    theme: str | None = None
+    layout: str | None = None
+    ascii: bool | None = None
+    invitation: bool | None = None
+    """False once the user has dismissed the invitation for first-time users."""
+
+
+NO_PREFERENCES = Preferences()
+
+
+class PreferencesError(Exception):
+    """The settings cannot be read or saved. The message says why, and names the line if any."""
+
+
+def parse(text: str) -> tuple[Preferences, list[str]]:
+    """Return the valid settings, and a message for each invalid one. Raises PreferencesError."""
+    table = _table(text)
+    valid = {key: table[key] for key in CHOICES if _is_valid(key, table.get(key))}
+    mistakes = [
+        f"line {_line_of(key, text)}: {_mistake(key, found)}"
+        for key, found in table.items()
+        if key != "version" and key not in valid
+    ]
+    return Preferences(**valid), mistakes
+
+
+def updated(text: str, key: str, new: Value) -> str:
+    """Return ``text`` with one setting changed, and nothing else. Raises PreferencesError."""
+    text = text if text.strip() else _NEW_FILE
+    wanted = _table(text) | {key: new}
+    for candidate in _edits(text, key, json.dumps(new)):
+        # An edit may have hit a lookalike in a string or a table. repr makes nan equal to itself.
+        with suppress(PreferencesError):
+            if repr(sorted(_table(candidate).items())) == repr(sorted(wanted.items())):
+                return candidate
+    raise PreferencesError(f"line {_line_of(key, text)}: expected {key} = {_expected(key)}")
+
+
+def _edits(text: str, key: str, literal: str) -> Iterator[str]:
+    """Yield the texts that may set ``key``: in place, as the last line, or as the first."""
+    for match in re.finditer(rf"^({_key_pattern(key)}=[ \t]*){_SCALAR}", text, re.MULTILINE):
+        yield text[: match.end(1)] + literal + text[match.end() :]
+    newline = "\r\n" if "\r\n" in text else "\n"
+    line = f"{key} = {literal}{newline}"
+    yield text + ("" if text.endswith("\n") else newline) + line
+    yield line + text
+
+
+def _table(text: str) -> dict[str, Any]:
+    """Parse the TOML and check its version. Raises PreferencesError."""
+    if not text:
+        return {}
+    import tomllib  # a start without settings does not need it
+
+    try:
+        table = tomllib.loads(text)
+    except (ValueError, RecursionError) as error:
+        raise PreferencesError(_syntax_error(text, error)) from None
+    version = table.get("version", VERSION)
+    if type(version) is not int or version != VERSION:
+        is_newer = type(version) is int and version > VERSION
+        found = "a newer raftviz wrote this file" if is_newer else f"found {_shown(version)}"
+        line = _line_of("version", text)
+        raise PreferencesError(f"line {line}: expected version = {VERSION}, but {found}")
+    return table
+
+
+def _syntax_error(text: str, error: Exception) -> str:
+    position = _POSITION.fullmatch(str(error))
+    if position is None:
+        return "expected TOML, but a value is too long or too deeply nested"
+    lines = text.rstrip().split("\n")
+    number = min(int(position[2] or len(lines)), len(lines))
+    key = re.split(r"[\s=:]", lines[number - 1].strip())[0]
+    expected = f"{key} = {_expected(key)}" if key in CHOICES else 'TOML, such as theme = "light"'
+    return f"line {number}: {printable(position[1].lower(), 60)}; expected {expected}"
+
+
+def _is_valid(key: str, found: object) -> bool:
+    return isinstance(found, Value) and found in CHOICES[key]
+
+
+def _mistake(key: str, found: object) -> str:
+    if key in CHOICES:
+        return f"expected {key} = {_expected(key)}, found {_shown(found)}"
+    return f"expected {alternatives(list(CHOICES))}, found the unknown setting {_shown(key)}"
+
+
+def _expected(key: str) -> str:
+    return alternatives([json.dumps(choice) for choice in CHOICES[key]])
+
+
+def _shown(found: object) -> str:
+    if isinstance(found, dict | list):
+        return "a table" if isinstance(found, dict) else "an array"
+    return printable(json.dumps(found, default=str, ensure_ascii=False), 40)
+
+
+def _key_pattern(key: str) -> str:
+    return rf"""[ \t]*["']?{re.escape(key)}["']?[ \t]*"""
+
+
+def _line_of(key: str, text: str) -> int:
+    """Return the number of the first line that defines a top-level key or table."""
+    match = re.search(rf"^[ \t]*\[*{_key_pattern(key)}[=.\]]", text, re.MULTILINE)
+    return text.count("\n", 0, match.start() if match else 0) + 1

@@ -1,0 +1,133 @@
+"""The settings file: ``settings.toml`` in the platform's configuration folder."""
+
+from __future__ import annotations
+
+import codecs
+import errno
+import fcntl
+import os
+import shutil
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+import platformdirs
+
+from raft.printable import printable
+from raftviz.tui.state.preferences.document import PreferencesError
+from raftviz.tui.state.preferences.store import PreferenceStore
+
+MAX_BYTES = 16 * 1024
+LOCK_ATTEMPTS, LOCK_PAUSE = 100, 0.005
+"""How often a save tries to take the lock, and the seconds between two attempts."""
+
+_ENCODINGS = {
+    codecs.BOM_UTF8: "utf-8",
+    codecs.BOM_UTF16_LE: "utf-16-le",
+    codecs.BOM_UTF16_BE: "utf-16-be",
+    b"": "utf-8",
+}
+
+
+class SettingsFile(PreferenceStore):
+    """The user's settings file, unless ``path`` names another.
+
+    A save rereads the file under a lock and replaces it atomically, so that explorers keep each
+    other's changes. It preserves the encoding, the permissions and a symbolic link.
+    """
+
+    def __init__(self, path: Path | None = None) -> None:
+        self.path = (
+            path or platformdirs.user_config_path("raftviz", appauthor=False) / "settings.toml"
+        )
+
+    def _located(self, problem: str) -> str:
+        # The folder comes last, because the status line may cut off the end.
+        return printable(f"{self.path.name}: {problem} (in {self.path.parent})")
+
+    def _read(self) -> str:
+        with _reporting_os_errors():
+            return _decode(_content(self.path))[1]
+
+    def _edit(self, change: Callable[[str], str]) -> None:
+        with _reporting_os_errors():
+            path = Path(os.path.realpath(self.path))
+            path.parent.mkdir(parents=True, exist_ok=True)
+            with _locked(path.parent):
+                mark, text = _decode(_content(path))
+                if (changed := change(text)) != text:
+                    _replace(path, _within_limit(mark + changed.encode(_ENCODINGS[mark])))
+
+
+@contextmanager
+def _reporting_os_errors() -> Iterator[None]:
+    try:
+        yield
+    except OSError as error:
+        raise PreferencesError(error.strerror) from None
+
+
+def _content(path: Path) -> bytes:
+    if not path.exists():
+        return b""
+    if not path.is_file():  # reading a pipe would block
+        raise PreferencesError("expected a regular file")
+    with path.open("rb") as stream:
+        return _within_limit(stream.read(MAX_BYTES + 1))
+
+
+def _within_limit(content: bytes) -> bytes:
+    if len(content) > MAX_BYTES:
+        raise PreferencesError(f"expected at most {MAX_BYTES // 1024} KiB")
+    return content
+
+
+def _decode(content: bytes) -> tuple[bytes, str]:
+    """Return the byte-order mark, which may be empty, and the text after it."""
+    mark = next(mark for mark in _ENCODINGS if content.startswith(mark))
+    content, encoding = content.removeprefix(mark), _ENCODINGS[mark]
+    try:
+        return mark, content.decode(encoding)
+    except UnicodeDecodeError as error:
+        line = content[: error.start].decode(encoding).count("\n") + 1
+        raise PreferencesError(f"line {line}: expected text in UTF-8") from None
+
+
+@contextmanager
+def _locked(folder: Path) -> Iterator[None]:
+    """Lock the folder. The wait is bounded: the holder may be a suspended explorer."""
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        for _ in range(LOCK_ATTEMPTS):
+            try:
+                fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                time.sleep(LOCK_PAUSE)
+                continue
+            except OSError:
+                pass  # some network file systems cannot lock; the replacement is still atomic
+            break
+        else:
+            raise PreferencesError("another explorer is saving it")
+        yield
+    finally:
+        os.close(descriptor)
+
+
+def _replace(path: Path, content: bytes) -> None:
+    if path.exists() and not os.access(path, os.W_OK):  # a rename would ignore the protection
+        raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
+    descriptor, temporary = tempfile.mkstemp(prefix=f"{path.name}.", dir=path.parent)
+    try:
+        with open(descriptor, "wb") as stream:
+            stream.write(content)
+            stream.flush()
+            os.fsync(descriptor)
+        with suppress(FileNotFoundError):
+            shutil.copymode(path, temporary)
+        os.replace(temporary, path)
+    except BaseException:
+        os.unlink(temporary)
+        raise

@@ -1,0 +1,61 @@
+"""Loads and saves the settings, wherever their text is kept."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+
+from raftviz.tui.state.preferences.document import (
+    NO_PREFERENCES,
+    Preferences,
+    PreferencesError,
+    Value,
+    parse,
+    updated,
+)
+
+
+class PreferenceStore(ABC):
+    """A place for the settings. The explorer works without them, so no public method raises."""
+
+    def load(self) -> tuple[Preferences, str]:
+        """Return the usable settings, and a message about all mistakes (empty if none)."""
+        try:
+            preferences, mistakes = parse(self._read())
+        except PreferencesError as error:
+            preferences, mistakes = NO_PREFERENCES, [str(error)]
+        return preferences, self._located("; ".join(mistakes)) if mistakes else ""
+
+    def save(self, key: str, new: Value) -> str:
+        """Change one setting. Return why it was not saved, or an empty string."""
+        try:
+            self._edit(lambda text: updated(text, key, new))
+        except PreferencesError as error:
+            return f"not saved: {self._located(str(error))}"
+        return ""
+
+    def _located(self, problem: str) -> str:
+        return f"settings: {problem}"
+
+    @abstractmethod
+    def _read(self) -> str:
+        """Return the text, which is empty if nothing was saved yet. Raises PreferencesError."""
+
+    @abstractmethod
+    def _edit(self, change: Callable[[str], str]) -> None:
+        """Replace the text by the result of ``change``. Raises PreferencesError."""
+
+
+class MemoryStore(PreferenceStore):
+    """Settings in a string. ``keep`` receives each new text, for instance for browser storage."""
+
+    def __init__(self, text: str = "", keep: Callable[[str], object] = lambda text: None) -> None:
+        self._text = text
+        self._keep = keep
+
+    def _read(self) -> str:
+        return self._text
+
+    def _edit(self, change: Callable[[str], str]) -> None:
+        self._text = change(self._text)
+        self._keep(self._text)
