@@ -41,6 +41,7 @@ for _number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
 def _own_data(tmp_path_factory: pytest.TempPathFactory) -> None:
     """Let no test see, or change, what whoever runs it has done of the lessons."""
     os.environ["XDG_DATA_HOME"] = str(tmp_path_factory.mktemp("data"))
+    os.environ["XDG_CONFIG_HOME"] = str(tmp_path_factory.mktemp("settings"))
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -40,6 +40,7 @@ class Shell:
         }
         environment["PATH"] = f"{Path(sys.executable).parent}:{os.environ['PATH']}"
         environment["TMPDIR"] = environment["XDG_DATA_HOME"] = self._scratch.name
+        environment["XDG_CONFIG_HOME"] = self._scratch.name
         self._bash = subprocess.Popen(
             ["bash"],
             cwd=folder,

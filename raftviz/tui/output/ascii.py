@@ -8,6 +8,7 @@ from rich.segment import Segment
 from textual.app import App
 from textual.color import Color
 from textual.filter import LineFilter
+from textual.widget import Widget
 
 from raft.process.streams import PLAIN_CELLS
 
@@ -33,6 +34,11 @@ class _AsciiFilter(LineFilter):
         return [Segment(to_ascii(text), style, control) for text, style, control in segments]
 
 
-def use_ascii(app: App[Any]) -> None:
-    """Restrict all that the app draws to ASCII. Call it before the app's first frame."""
-    app._filters.append(_AsciiFilter())
+def use_ascii(app: App[Any], is_on: bool = True) -> None:
+    """Restrict all that the app draws to ASCII, or lift the restriction."""
+    others = [one for one in app._filters if not isinstance(one, _AsciiFilter)]
+    if is_on != (len(others) < len(app._filters)):
+        app._filters[:] = [*others, _AsciiFilter()] if is_on else others
+        for screen in app.screen_stack:
+            for widget in screen.walk_children(Widget, with_self=True):
+                widget.refresh()
