@@ -44,7 +44,7 @@ CHIP_GAP, WIRE_GAP = 18, 6
 MAX_WIDTH, MAX_GAP = 124, 9
 """The widest ring, and the most rows between its cards. A larger panel gets margins."""
 CLIENT = Size(22, 3)
-LABEL_WIDTH, COUNTS_WIDTH = 26, 16
+LABEL_WIDTH, COUNTS_WIDTH = 32, 16
 
 
 @dataclass(frozen=True, eq=False)
@@ -168,7 +168,7 @@ def _ring_seats(card: Size, shape: Shape, area: Region) -> list[Region]:
 def _corners(top: Region, area: Region) -> tuple[Region, Region]:
     """Return the regions left and right of a ring's top card: for the client, and the counts."""
     room = top.x - area.x
-    width = min(max(room - 12, 13), CLIENT.width + 2)
+    width = min(max(room - 12, 14), CLIENT.width + 2)
     rows = 1 if top.height < CLIENT.height else 5 if width > CLIENT.width else 4
     client = Region(area.x, top.y, width if rows > 1 else room - 3, min(rows, top.height))
     counts = Region(top.right + 2, top.y, area.right - top.right - 2, 2 if top.height > 4 else 1)
@@ -180,7 +180,7 @@ def _corners(top: Region, area: Region) -> tuple[Region, Region]:
 
 def _partition(groups: Groups, size: Size) -> Seating | None:
     """Give each side a band, or return None if the bands do not fit."""
-    if size.width < LABEL_WIDTH + COUNTS_WIDTH:
+    if size.width < 2 * CLIENT.width:
         return None
     for bands in _plans(groups, size.width):
         has_wires = all(band.shape for band in bands)
@@ -218,6 +218,9 @@ def _rings(group: Group, card: Size, width: int) -> list[_Band]:
 def _stack(groups: Groups, size: Size, bands: Sequence[_Band], spare: int) -> Seating:
     """Place the bands from top to bottom. Spare rows go to client boxes first, then to gaps."""
     has_wires = all(band.shape for band in bands)
+    legend = None
+    if spare and not has_wires and bands[0].card.height == 1:  # such cards cannot show their term
+        legend, spare = Region(1, size.height - 1, size.width - 2, 1), spare - 1
     boxes = []
     for band in bands:
         has_corner = band.shape[:1] == (1,)
@@ -241,7 +244,7 @@ def _stack(groups: Groups, size: Size, bands: Sequence[_Band], spare: int) -> Se
     width = max(size.width // 3, COUNTS_WIDTH) if has_wires else size.width - 2
     counts = Region(size.width - 1 - width, ends[1 if has_wires else -1], width, 1)
     return Seating(
-        groups, size, cards, (*clients,), (*labels,), (*ends[1:-1],), None, counts, has_wires
+        groups, size, cards, (*clients,), (*labels,), (*ends[1:-1],), legend, counts, has_wires
     )
 
 
@@ -255,7 +258,7 @@ def _place_band(
         client, _ = _corners(seat, area)
         label = Region(area.x, row, min(seat.x - area.x - 1, LABEL_WIDTH), 1)
         return [seat], client._replace(x=area.right - client.width), label
-    label = Region(area.x, row, min(area.width // 2 - 2, LABEL_WIDTH), 1)
+    label = Region(area.x, row, min(area.width // 2 - 4, LABEL_WIDTH), 1)
     width = min(area.width // 2 - 4, CLIENT.width)
     client = Region(area.right - width, row, width, 1)
     area = area.shrink((0, 0, 1, 0) if is_first else (1, 0, 0, 0))
@@ -279,18 +282,21 @@ def _one_grid(groups: Groups, size: Size) -> Seating:
     servers = [server for group in groups for server in group]
 
     def fits(card: Size, strip: int) -> bool:
-        return _columns(card, size.width) * ((size.height - strip) // card.height) >= len(servers)
+        rows = (size.height - strip - (card.height == 1)) // card.height
+        return _columns(card, size.width) * rows >= len(servers)
 
     choices = ((card, strip) for card in CARDS for strip in (4, 2, 1) if fits(card, strip))
     card, strip = next(choices, (CARDS[-1], 1))
-    area = Region(0, 0, size.width, size.height - strip)
+    has_legend = card.height == 1 and fits(card, strip)
+    legend = Region(1, size.height - 1, size.width - 2, 1) if has_legend else None
+    area = Region(0, 0, size.width, size.height - strip - has_legend)
     cards = dict(zip(servers, _grid_seats(card, len(servers), area), strict=False))
     width = CLIENT.width if size.width >= 2 * CLIENT.width else 0
     client = Region(1, area.bottom, width, strip if strip >= CLIENT.height else 1)
     counts = Region(width + 2, area.bottom, size.width - width - 3, strip)
     empty = (NULL_REGION,) * len(groups)
     clients = (client if width else NULL_REGION, *empty[1:])
-    return Seating(groups, size, cards, clients, empty, counts=counts)
+    return Seating(groups, size, cards, clients, empty, (), legend, counts)
 
 
 def _columns(card: Size, width: int) -> int:

@@ -1,16 +1,17 @@
 """How messages look, and which ones have just been delivered or dropped.
 
 The view forgets a message as soon as it arrives, which at rate 1 is after a fifth of a frame.
-Ended messages are therefore kept briefly, to draw their trail, arrival or loss.
+Ended messages are therefore kept briefly, to draw their arrival or loss.
 """
 
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass, field
+import math
+from collections import Counter
+from dataclasses import dataclass, field, replace
 
 from raft.core.messages import (
-    AlreadyVoted,
     Appended,
     AppendEntries,
     AppendEntriesReply,
@@ -27,30 +28,35 @@ from raft.core.messages import (
     RequestVoteReply,
     ServerId,
     TimeoutNow,
+    VoteOutcome,
 )
 from raft.core.value import value
-from raft.core.words import short_vote_refusal, vote_refusal
+from raft.core.words import short_vote_refusal
 from raft.printable import printable
 from raftviz.model.events import (
+    ClockChanged,
     DropReason,
     Event,
     MessageDelivered,
     MessageDropped,
+    MessageDuplicated,
     MessageSent,
 )
 from raftviz.model.key_value import command_text
-from raftviz.model.view import ClusterView, Flight, RequestFlight
+from raftviz.model.view import ClockView, ClusterView, Flight, RequestFlight
 
 BLINK, GLANCE, LOOK = 0.15, 0.35, 0.8
 """Real seconds that a message stays visible after it is delivered or dropped.
 
-The three values are for a heartbeat, a message in slow motion, and any other message.
+The first two apply to messages delivered in slow motion: routine ones, and the others.
 """
 SLOW = 0.2
 """The highest speed, in simulated seconds per real second, at which messages can be followed."""
 MAX_ENDED = 400
-FACE_LIMIT = 14
+COMMAND_LIMIT = 14
 """The most characters of a log entry's command that are drawn on the message that carries it."""
+LOST = "lost"
+"""The key under which ``MessageLooks.rates`` counts dropped messages."""
 
 
 class LookKind(enum.Enum):
@@ -68,78 +74,120 @@ class LookKind(enum.Enum):
 
 @value
 class Look:
-    """How a message is drawn. ``face`` is the text on its badge, and ``label`` that beside it."""
+    """The label and the colour of a message's chip."""
 
     kind: LookKind
-    face: str
-    label: str
     term: int
+    brief: tuple[str, ...]
+    """The forms of the label without details, longest first."""
+    detailed: tuple[str, ...] = ()
+    is_copy: bool = False
+
+    @property
+    def name(self) -> str:
+        """The name under which the message is counted."""
+        return self.brief[0]
+
+    @property
+    def labels(self) -> tuple[str, ...]:
+        """All forms of the label, longest first."""
+        return self.detailed + self.brief
+
+    @property
+    def face(self) -> str:
+        return self.labels[0]
+
+    @property
+    def label(self) -> str:
+        return ""
+
+    @property
+    def is_request(self) -> bool:
+        return self.kind in (LookKind.ASK, LookKind.BEAT, LookKind.ENTRIES)
+
+    @property
+    def is_routine(self) -> bool:
+        """Whether the message is a heartbeat, or a reply that reports nothing new."""
+        return self.kind in (LookKind.BEAT, LookKind.BEAT_ANSWER)
+
+    @property
+    def is_refusal(self) -> bool:
+        return self.kind in (LookKind.REFUSE, LookKind.MISMATCH)
+
+    @property
+    def weight(self) -> int:
+        """The message's claim to a wire's only chip. Routine messages and replies come last."""
+        return 2 * (not self.is_routine) + self.is_request
+
+
+_OK = ("✓ ok", "✓")
+_REJECTED = ("× rejected", "× no", "×")
 
 
 def look_of(message: Message, view: ClusterView) -> Look:
     """Return how to draw a message; ``view`` is the cluster at the time it is sent."""
+    term = message.term
     match message:
         case RequestVote():
-            return Look(LookKind.ASK, "?", "vote for me", message.term)
-        case RequestVoteReply(outcome=Granted()):
-            return Look(LookKind.GRANT, "+", "yes", message.term)
-        case RequestVoteReply(outcome=AlreadyVoted() as outcome):
-            return Look(LookKind.REFUSE, "−", vote_refusal(outcome, message.src), message.term)
+            return Look(LookKind.ASK, term, ("RequestVote", "Vote?", "RV"))
+        case RequestPreVote():
+            return Look(LookKind.ASK, term, ("PreVote", "PV"))
         case RequestVoteReply():
-            return Look(LookKind.REFUSE, "−", short_vote_refusal(message.outcome), message.term)
+            return _vote("vote", term, message.outcome)
+        case RequestPreVoteReply():
+            return _vote("pre-vote", term, message.outcome)
         case AppendEntries(entries=()):
-            return Look(LookKind.BEAT, "●", "", message.term)
+            return Look(LookKind.BEAT, term, ("heartbeat", "beat", "●"))
         case AppendEntries():
             return _entries(message)
         case AppendEntriesReply():
-            return _append_answer(message, view)
-        case InstallSnapshot():
-            return Look(LookKind.ENTRIES, "snapshot", f"up to {message.last_index}", message.term)
-        case InstallSnapshotReply(installed=True):
-            return Look(LookKind.STORED, "✓", f"has {message.last_index}", message.term)
+            return _append_reply(message, view)
+        case InstallSnapshot(last_index=index):
+            brief = ("InstallSnapshot", "Snapshot", "IS")
+            return Look(LookKind.ENTRIES, term, brief, (f"InstallSnapshot 1–{index}",))
+        case InstallSnapshotReply(installed=True, last_index=index):
+            return Look(LookKind.STORED, term, ("✓ installed", *_OK), (f"✓ installed {index}",))
         case InstallSnapshotReply():
-            return Look(LookKind.BEAT_ANSWER, "○", "", message.term)
-    return _question(message)
-
-
-def _question(
-    message: RequestPreVote | RequestPreVoteReply | TimeoutNow | ReadIndex | ReadIndexReply,
-) -> Look:
-    match message:
-        case RequestPreVote():
-            return Look(LookKind.ASK, "?", "would you vote for me", message.term)
-        case RequestPreVoteReply(outcome=Granted()):
-            return Look(LookKind.GRANT, "+", "I would", message.term)
-        case RequestPreVoteReply():
-            return Look(LookKind.REFUSE, "−", short_vote_refusal(message.outcome), message.term)
+            return Look(LookKind.BEAT_ANSWER, term, ("✓ chunk", "✓"))
         case TimeoutNow():
-            return Look(LookKind.ASK, "!", "take over", message.term)
+            return Look(LookKind.ASK, term, ("TimeoutNow", "Timeout", "TN"))
         case ReadIndex():
-            return Look(LookKind.ASK, "?", "a read", message.term)
+            return Look(LookKind.ASK, term, ("ReadIndex", "Read", "RI"))
         case ReadIndexReply(index=index):
-            return Look(LookKind.GRANT, "+", f"up to {index}", message.term)
+            return Look(LookKind.GRANT, term, ("✓ readIndex", *_OK), (f"✓ readIndex {index}",))
+
+
+def _vote(noun: str, term: int, outcome: VoteOutcome) -> Look:
+    if isinstance(outcome, Granted):
+        return Look(LookKind.GRANT, term, (f"✓ {noun}", "✓"))
+    reason = short_vote_refusal(outcome)
+    detailed = f"× no {noun}: {reason}"
+    return Look(LookKind.REFUSE, term, (f"× no {noun}", "× no", "×"), (detailed,))
 
 
 def _entries(message: AppendEntries) -> Look:
-    first = message.entries[0]
-    face = printable(command_text(first), FACE_LIMIT)
-    if len(message.entries) > 1:
-        face = f"{face} +{len(message.entries) - 1}"
-    after = f"after {message.prev_log_index}/{message.prev_log_term}"
-    return Look(LookKind.ENTRIES, face, after, first.term)
+    first, count = message.prev_log_index + 1, len(message.entries)
+    if count > 1:
+        detailed: tuple[str, ...] = (f"AppendEntries {first}–{first + count - 1}",)
+    else:
+        command = printable(command_text(message.entries[0]), COMMAND_LIMIT)
+        detailed = f"AppendEntries {first} {command}", f"AppendEntries {first}"
+    return Look(LookKind.ENTRIES, message.term, ("AppendEntries", "Append", "AE"), detailed)
 
 
-def _append_answer(message: AppendEntriesReply, view: ClusterView) -> Look:
+def _append_reply(message: AppendEntriesReply, view: ClusterView) -> Look:
     match message.outcome:
         case Appended(match_index):
             leader = view.servers.get(message.dst)
             known = leader.progress.get(message.src) if leader else None
             if known is not None and known.match_index >= match_index:
-                return Look(LookKind.BEAT_ANSWER, "○", "", message.term)
-            return Look(LookKind.STORED, "✓", f"has {match_index}", message.term)
+                return Look(LookKind.BEAT_ANSWER, message.term, _OK)
+            return Look(LookKind.STORED, message.term, _OK, (f"✓ success {match_index}",))
         case Mismatch(prev_log_index=index):
-            return Look(LookKind.MISMATCH, "✗", f"no such entry {index}", message.term)
-    return Look(LookKind.MISMATCH, "✗", "old term", message.term)
+            reason = f"mismatch at {index}"
+        case _:
+            reason = "stale term"
+    return Look(LookKind.MISMATCH, message.term, _REJECTED, (f"× rejected: {reason}",))
 
 
 @value
@@ -166,16 +214,33 @@ class MessageLooks:
 
     looks: dict[int, Look] = field(default_factory=dict)
     ended: list[Ended] = field(default_factory=list)
+    """Oldest first. Of messages with the same link, name and fate, only the last is kept."""
+    rates: dict[str, int] = field(default_factory=dict)
+    """The messages per simulated second during the last real second, by name and ``LOST``."""
+    _counted: Counter[str] = field(default_factory=Counter)
+    _counted_since: float | None = None
+    _speed: float = 1.0
+
+    def look(self, flight: Flight, view: ClusterView) -> Look:
+        """Return the look of a message in flight."""
+        return self.looks.get(flight.message_id) or look_of(flight.message, view)
 
     def apply(self, event: Event, view: ClusterView, now: float) -> None:
         """Apply an event at the lab's monotonic time ``now``, before ``view`` applies it."""
         match event.what:
             case MessageSent(message_id, message):
-                self.looks[message_id] = look_of(message, view)
+                look = self.looks[message_id] = look_of(message, view)
+                self._counted[look.name] += 1
+            case MessageDuplicated(message_id, copy_id) if message_id in self.looks:
+                self.looks[copy_id] = replace(self.looks[message_id], is_copy=True)
             case MessageDelivered(message_id):
                 self._end(message_id, view, now, None, event.virtual_time)
             case MessageDropped(message_id, reason):
                 self._end(message_id, view, now, reason, event.virtual_time)
+            case ClockChanged(rate=rate):
+                self._speed = ClockView(rate=rate).speed
+                self._counted.clear()
+                self._counted_since = None
 
     def _end(
         self, number: int, view: ClusterView, now: float, reason: DropReason | None, virtual: float
@@ -183,19 +248,30 @@ class MessageLooks:
         look, flight = self.looks.pop(number, None), view.flights.get(number)
         if look is not None and flight is not None:
             share = 1.0 if reason is None else progress(flight, virtual)
-            glow = afterglow(look, view.clock.rate) * view.clock.speed
-            self.ended.append(Ended(flight, look, now, reason, share, glow))
+            seconds = afterglow(look, view.clock.rate) if reason is None else LOOK
+            self.ended.append(Ended(flight, look, now, reason, share, seconds * view.clock.speed))
+            self._counted[LOST] += reason is not None
 
     def prune(self, now: float) -> None:
-        """Discard the delivered or dropped messages that are no longer visible."""
-        self.ended = [one for one in self.ended if one.age(now) < 1][-MAX_ENDED:]
+        """Discard the ended messages that are no longer visible, and update the rates."""
+        latest: dict[object, Ended] = {}
+        for one in reversed(self.ended):
+            if one.age(now) < 1:
+                message = one.flight.message
+                latest.setdefault((message.src, message.dst, one.look.name, one.dropped), one)
+        self.ended = [*latest.values()][:MAX_ENDED][::-1]
+        if self._counted_since is None or now < self._counted_since:
+            self._counted_since = now
+        elif (elapsed := now - self._counted_since) >= self._speed:
+            self.rates = {name: math.ceil(n / elapsed) for name, n in self._counted.items() if n}
+            self._counted, self._counted_since = Counter(), now
 
 
 def afterglow(look: Look, rate: float) -> float:
-    """Return how many real seconds a message stays visible after it is delivered or dropped."""
-    if look.kind in (LookKind.BEAT, LookKind.BEAT_ANSWER):
-        return BLINK
-    return GLANCE if 0 < rate <= SLOW else LOOK
+    """Return how many real seconds a message stays visible after it is delivered."""
+    if 0 < rate <= SLOW:
+        return BLINK if look.is_routine else GLANCE
+    return LOOK
 
 
 def progress(flight: Flight, virtual: float) -> float:

@@ -49,7 +49,7 @@ from raftviz.model.events import Event, MessageSent, ServerExited
 from raftviz.model.key_value import command_text
 from raftviz.model.text.events import describe, noteworthy
 from raftviz.model.view import ClusterView
-from raftviz.tui.state.messages import LookKind, look_of
+from raftviz.tui.state.messages import look_of
 from tests.fake_lab import Emitted, Stream, cluster, entries, server_state, spawned
 
 S1, S2, S3 = ServerId(1), ServerId(2), ServerId(3)
@@ -262,83 +262,49 @@ def answer(outcome: VoteOutcome) -> RequestPreVoteReply:
     return RequestPreVoteReply(S1, S3, T3, T4, outcome)
 
 
-MESSAGES: list[tuple[Message, str, LookKind, str, str]] = [
-    (
-        ASKS,
-        "RequestPreVote  term 4, could it win? its log ends at 5/3",
-        LookKind.ASK,
-        "?",
-        "would you vote for me",
-    ),
+MESSAGES: list[tuple[Message, str, str]] = [
+    (ASKS, "RequestPreVote  term 4, could it win? its log ends at 5/3", "PreVote"),
     (
         RequestPreVote(S3, S1, T4, Index(0), Term(0)),
-        *(
-            "RequestPreVote  term 4, could it win? its log is empty",
-            LookKind.ASK,
-            "?",
-            "would you vote for me",
-        ),
+        "RequestPreVote  term 4, could it win? its log is empty",
+        "PreVote",
     ),
-    (
-        answer(Granted()),
-        *("RequestPreVoteReply  term 3, it would vote in term 4", LookKind.GRANT, "+", "I would"),
-    ),
+    (answer(Granted()), "RequestPreVoteReply  term 3, it would vote in term 4", "✓ pre-vote"),
     (
         answer(LeaderAlive(S2)),
         "RequestPreVoteReply  term 3, it would not vote in term 4: it still hears from leader S2",
-        *(LookKind.REFUSE, "−", "has a leader"),
+        "× no pre-vote: has a leader",
     ),
     (
         answer(LeaderAlive(S1)),
         "RequestPreVoteReply  term 3, it would not vote in term 4: it is the leader",
-        *(LookKind.REFUSE, "−", "has a leader"),
+        "× no pre-vote: has a leader",
     ),
-    (
-        TimeoutNow(S2, S3, T3),
-        *("TimeoutNow  term 3, start an election now", LookKind.ASK, "!", "take over"),
-    ),
+    (TimeoutNow(S2, S3, T3), "TimeoutNow  term 3, start an election now", "TimeoutNow"),
     (
         PIECE,
         "InstallSnapshot  term 3, snapshot up to 90/3, bytes 64 to 128 of 200",
-        *(LookKind.ENTRIES, "snapshot", "up to 90"),
+        "InstallSnapshot 1–90",
     ),
     (
         HAS_PIECE,
         "InstallSnapshotReply  term 3, needs the snapshot up to 90 from byte 128",
-        *(LookKind.BEAT_ANSWER, "○", ""),
+        "✓ chunk",
     ),
-    (
-        HAS_ALL,
-        *(
-            "InstallSnapshotReply  term 3, has the snapshot up to 90",
-            LookKind.STORED,
-            "✓",
-            "has 90",
-        ),
-    ),
-    (
-        ReadIndex(S3, S2, T3, 7),
-        *("ReadIndex  term 3, asks for the index of read 7", LookKind.ASK, "?", "a read"),
-    ),
+    (HAS_ALL, "InstallSnapshotReply  term 3, has the snapshot up to 90", "✓ installed 90"),
+    (ReadIndex(S3, S2, T3, 7), "ReadIndex  term 3, asks for the index of read 7", "ReadIndex"),
     (
         ReadIndexReply(S2, S3, T3, 7, Index(4)),
-        *(
-            "ReadIndexReply  term 3, read 7 must wait until entry 4 is applied",
-            LookKind.GRANT,
-            "+",
-            "up to 4",
-        ),
+        "ReadIndexReply  term 3, read 7 must wait until entry 4 is applied",
+        "✓ readIndex 4",
     ),
 ]
 
 
-@pytest.mark.parametrize(("message", "line", "kind", "face", "label"), MESSAGES)
-def test_a_message_is_described_and_drawn(
-    message: Message, line: str, kind: LookKind, face: str, label: str
-) -> None:
+@pytest.mark.parametrize(("message", "line", "label"), MESSAGES)
+def test_a_message_is_described_and_drawn(message: Message, line: str, label: str) -> None:
     assert message_line(message) == f"S{message.src} → S{message.dst}  {line}"
-    look = look_of(message, folded(*THREE))
-    assert (look.kind, look.face, look.label) == (kind, face, label)
+    assert look_of(message, folded(*THREE)).labels[0] == label
 
 
 def pre_candidate(reason: RoleReason = RoleReason.ELECTION_TIMEOUT) -> tuple[int, RoleChanged]:

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
 import pytest
-from textual.pilot import Pilot
 
-from raft.core.events import TimerArmed, TimerKind
 from raft.core.messages import (
     AlreadyVoted,
     AppendEntriesReply,
@@ -24,7 +21,6 @@ from raft.core.messages import (
 from raftviz.model.events import (
     ClockChanged,
     DropReason,
-    LinkChanged,
     MessageDelivered,
     MessageDropped,
     MessageHeld,
@@ -32,18 +28,13 @@ from raftviz.model.events import (
     ServerPaused,
 )
 from raftviz.model.link_rules import CLIENT
-from raftviz.model.view import ClusterView, Flight
-from raftviz.tui.draw.geometry import ring
-from raftviz.tui.explorer import Explorer
-from raftviz.tui.scene.frame import Frame
-from raftviz.tui.scene.messages import sprites
-from raftviz.tui.state.messages import GLANCE, LookKind, afterglow, look_of, next_due, progress
+from raftviz.model.view import Flight
+from raftviz.tui.state.messages import GLANCE, LOST, afterglow, look_of, next_due, progress
 from raftviz.tui.state.screen import ScreenState
 from tests.fake_lab import Emitted, Stream
 from tests.raftviz.conftest import start_lab as start_lab
 from tests.raftviz.tui import scenes
-from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
-from tests.raftviz.tui.scenes import LOG, append, ask, beat, put, replication, stored, vote
+from tests.raftviz.tui.scenes import LOG, append, ask, beat, replication, stored, vote
 
 
 def watched(*told: Emitted, at: float = scenes.AT) -> ScreenState:
@@ -59,33 +50,37 @@ def refused(src: int, dst: int) -> AppendEntriesReply:
     )
 
 
-LOOKS = [
-    (ask(3, 2, 4), LookKind.ASK, "?", "vote for me"),
-    (vote(2, 3, 4, Granted()), LookKind.GRANT, "+", "yes"),
-    (vote(2, 3, 4, AlreadyVoted(ServerId(1))), LookKind.REFUSE, "−", "it voted for S1"),
-    (vote(2, 3, 4, AlreadyVoted(ServerId(2))), LookKind.REFUSE, "−", "it voted for itself"),
-    (vote(2, 3, 4, LogBehind(Index(9), Term(3))), LookKind.REFUSE, "−", "newer log"),
-    (vote(2, 3, 4, StaleTerm()), LookKind.REFUSE, "−", "newer term"),
-    (beat(2, 3, 3), LookKind.BEAT, "●", ""),
-    (append(2, 3, 3, 6, LOG[6:7]), LookKind.ENTRIES, "colour=blue", "after 6/3"),
-    (append(2, 3, 3, 6, LOG[6:8]), LookKind.ENTRIES, "colour=blue +1", "after 6/3"),
-    (append(2, 3, 3, 5, LOG[5:6]), LookKind.ENTRIES, "no-op", "after 5/2"),
-    (stored(1, 2, 3, 8), LookKind.BEAT_ANSWER, "○", ""),
-    (stored(3, 2, 3, 7), LookKind.STORED, "✓", "has 7"),
-    (refused(4, 2), LookKind.MISMATCH, "✗", "no such entry 8"),
+LABELS = [
+    (ask(3, 2, 4), "RequestVote"),
+    (vote(2, 3, 4, Granted()), "✓ vote"),
+    (vote(2, 3, 4, AlreadyVoted(ServerId(1))), "× no vote: voted S1"),
+    (vote(2, 3, 4, LogBehind(Index(9), Term(3))), "× no vote: newer log"),
+    (vote(2, 3, 4, StaleTerm()), "× no vote: newer term"),
+    (beat(2, 3, 3), "heartbeat"),
+    (append(2, 3, 3, 6, LOG[6:7]), "AppendEntries 7 colour=blue"),
+    (append(2, 3, 3, 6, LOG[6:8]), "AppendEntries 7–8"),
+    (stored(1, 2, 3, 8), "✓ ok"),
+    (stored(3, 2, 3, 7), "✓ success 7"),
+    (refused(4, 2), "× rejected: mismatch at 8"),
 ]
 
 
-@pytest.mark.parametrize(("message", "kind", "face", "label"), LOOKS)
-def test_every_message_has_its_look(
-    message: Message, kind: LookKind, face: str, label: str
-) -> None:
-    look = look_of(message, watched().view)
-    assert (look.kind, look.face, look.label) == (kind, face, label)
+@pytest.mark.parametrize(("message", "label"), LABELS)
+def test_a_message_has_a_label_and_shorter_forms(message: Message, label: str) -> None:
+    labels = look_of(message, watched().view).labels
+    assert labels[0] == label
+    assert list(labels) == sorted(labels, key=len, reverse=True)
+    assert len(labels[-1]) <= 2
 
 
-def test_kinds_can_be_told_apart_without_colour() -> None:
-    assert len({kind.value for kind in LookKind}) == len(LookKind)
+def test_messages_are_counted_per_second_and_repeats_are_kept_once() -> None:
+    state, stream = watched(ClockChanged(scenes.AT, 0.0, 1.0)), Stream()
+    for number in range(1, 21):
+        sent = MessageSent(100 + number, beat(2, 3, 3), scenes.AT)
+        lost = MessageDropped(100 + number, DropReason.LOSS)
+        state.fold(stream.events(sent, lost, at=scenes.AT), number / 20)
+    assert state.traffic.rates == {"heartbeat": 20, LOST: 20}
+    assert [one.flight.message_id for one in state.traffic.ended] == [120]
 
 
 def test_a_message_moves_with_the_clusters_time() -> None:
@@ -155,150 +150,10 @@ async def test_the_screen_names_the_step_that_the_lab_makes(start_lab) -> None:
         assert lab.view.clock.virtual >= at
 
 
-async def test_refusals_say_why_on_their_way_when_time_is_slow() -> None:
-    lab = lab_of(scenes.split_vote(rate=0.05))
-    async with explorer(lab) as pilot:
-        assert "it voted for S3" in text_of(pilot).split("logs")[0] + text_of(pilot)
-    async with explorer(lab_of(scenes.split_vote(rate=1.0))) as pilot:
-        cluster = "\n".join(line[:86] for line in text_of(pilot).splitlines())
-        assert "it voted for S3" not in cluster, "nobody reads that fast"
-
-
-async def test_cut_links_show_which_way_is_cut() -> None:
-    lab = lab_of(scenes.replication())
-    async with explorer(lab) as pilot:
-        before = text_of(pilot)
-        lab.feed(LinkChanged(ServerId(4), ServerId(3), True, 0.010))
-        await show(pilot)
-        assert "✕→" in text_of(pilot)
-        assert "✕→" not in before
-        lab.feed(LinkChanged(ServerId(3), ServerId(4), True, 0.010))
-        await show(pilot)
-        assert "✕→" not in text_of(pilot)
-        assert text_of(pilot).count("✕") > before.count("✕")
-
-
-async def test_the_rim_shrinks_and_jumps_back_with_a_heartbeat() -> None:
-    lab = lab_of(scenes.replication(rate=1.0))
-    async with explorer(lab) as pilot:
-
-        async def lit() -> int:
-            """Count the thick cells of S1's rim."""
-            await show(pilot)
-            app = pilot.app
-            term = app.state.palette.term(3)  # type: ignore[attr-defined]
-            strips = map(app.panels.cluster.render_line, range(9))  # type: ignore[attr-defined]
-            return sum(len(s.text) for strip in strips for s in strip if s.style is term)
-
-        full = await lit()
-        lab.feed(ClockChanged(scenes.AT + 0.15, 0.0, 1.0))
-        shrunk = await lit()
-        assert shrunk < full
-        lab.feed((1, TimerArmed(TimerKind.ELECTION, scenes.AT + 0.40, 0.25)))
-        assert await lit() > shrunk
-
-
-async def test_an_entry_travels_with_its_command() -> None:
-    lab = lab_of(scenes.replication())
-    lab.feed(MessageSent(60, append(2, 3, 3, 6, [put(3, "k", "v")]), scenes.AT + 0.005))
-    async with explorer(lab) as pilot:
-        assert " k=v " in text_of(pilot)
-
-
-@pytest.mark.parametrize("size", [(84, 42), (80, 14)])
-@pytest.mark.parametrize("share", [0.0, 0.1, 0.3, 0.6, 0.95])
-def test_no_face_hides_a_part_of_another(size: tuple[int, int], share: float) -> None:
-    at = scenes.AT - 0.01 * share
-    told = [MessageSent(90 + n, append(2, n, 3, 6, LOG[6:8]), at + 0.01) for n in (1, 3, 4, 5)]
-    state = ScreenState()
-    stream = Stream()
-    events = [stream.event(one, moment) for moment, one in replication()]
-    state.fold([*events, *stream.events(*told, at=at)], 0.0)
-    where = ring(5, *size)
-    frame = Frame(
-        state.view,
-        state.traffic,
-        state.palette,
-        where,
-        tuple(state.view.servers),
-        0.0,
-        scenes.AT,
-        state.selected,
-        animated=True,
-    )
-    loud = [sight for sight in sprites(frame) if sight.look.kind is LookKind.ENTRIES]
-    assert len(loud) == 6
-    for place, sight in enumerate(loud):
-        assert sight.face == "▪" or len(sight.face) > 4
-        if sight.face != "▪":
-            assert not any(where.covers(*cell) for cell in sight.cells)
-            others = {cell for other in loud[:place] for cell in other.cells}
-            assert others.isdisjoint(sight.cells)
-
-
-LINK = (ServerId(4), ServerId(3))
-
-
-@pytest.mark.parametrize(
-    ("rules", "mark"),
-    [
-        ({"reset": True}, "↯→"),
-        ({"stalled": True}, "‖→"),
-        ({"held": True}, "≡→"),
-        ({"loss": 0.5}, "~→"),
-        ({"bandwidth": 1000.0}, "~→"),
-        ({"kind": "AppendEntries", "loss": 0.5}, "~→"),
-    ],
-)
-async def test_a_links_rules_are_marked_on_it(rules: dict[str, Any], mark: str) -> None:
-    lab = lab_of(scenes.replication())
-    async with explorer(lab) as pilot:
-        assert mark not in text_of(pilot)
-        lab.feed(LinkChanged(*LINK, **{"cut": False, "delay": 0.010, **rules}))
-        await show(pilot)
-        assert mark in text_of(pilot)
-        await pilot.press("h")
-        assert lab.commands == ["heal all"]
-        lab.feed(LinkChanged(*LINK, False, 0.010))
-        await show(pilot)
-        assert mark not in text_of(pilot)
-
-
-async def test_a_rule_that_all_links_have_is_no_mark_unless_nothing_gets_through() -> None:
-    lab = lab_of(scenes.replication())
-    async with explorer(lab) as pilot:
-        pairs = [(a, b) for a in range(1, 6) for b in range(1, 6) if a != b]
-        lab.feed(*(LinkChanged(ServerId(a), ServerId(b), False, 0.5, loss=0.1) for a, b in pairs))
-        await show(pilot)
-        assert "~" not in text_of(pilot).replace("~ ", "")
-        lab.feed(
-            *(LinkChanged(ServerId(a), ServerId(b), False, 0.5, stalled=True) for a, b in pairs)
-        )
-        await show(pilot)
-        assert text_of(pilot).count("‖") >= 10
-
-
-async def test_the_links_that_a_partition_leaves_are_not_marked() -> None:
-    async with explorer(lab_of(scenes.partition())) as pilot:
-        assert "~" not in text_of(pilot).replace("~ ", "")
-
-
-async def test_a_held_message_is_drawn_as_held_and_a_step_passes_it_by() -> None:
-    lab = lab_of(scenes.frozen())
-    async with explorer(lab) as pilot:
-        before = text_of(pilot)
-        number = next(iter(app_view(pilot).flights))
-        lab.feed(MessageHeld(number))
-        await show(pilot)
-        assert text_of(pilot).count("‖") == before.count("‖") + 1
-        due = next_due(app_view(pilot))
-        assert due is not None
-        assert due[1] != app_view(pilot).flights[number]
-
-
-def app_view(pilot: Pilot[None]) -> ClusterView:
-    assert isinstance(pilot.app, Explorer)
-    return pilot.app.state.view
+def test_a_step_passes_a_held_message_by() -> None:
+    _, first = next_due(watched().view)
+    _, second = next_due(watched(MessageHeld(first.message_id)).view)
+    assert second.message_id != first.message_id
 
 
 def test_a_held_message_comes_half_way() -> None:

@@ -1,0 +1,170 @@
+"""Places chips on their wires, so that none covers a card, a label or another chip.
+
+A chip moves through the spots of its route at which it fits. If its spot is taken, it slides
+sideways while it still touches its wire, then moves a little along the wire, then takes a shorter
+label, and last takes any free spot. Chips that meet head-on thus wait for each other, and swap.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import lru_cache
+from typing import NamedTuple
+
+from raft.core.messages import ServerId
+from raftviz.tui.draw.canvas import width_of
+from raftviz.tui.scene.wires.routes import Route, Wiring
+
+NUDGE = 16
+"""How far a chip moves along its wire, in columns, before it takes a shorter label instead."""
+ALWAYS_ALLOWED = len("InstallSnapshot")
+"""A label that is longer than this may take at most a quarter of the panel's width."""
+
+
+class Spot(NamedTuple):
+    """A place for a chip, whose left edge is best at ``x`` and may slide within a range."""
+
+    step: int
+    """The index of the route's cell that the chip covers."""
+    x: int
+    y: int
+    leftmost: int
+    rightmost: int
+
+
+class Place(NamedTuple):
+    """A placed chip. Its text includes the padding."""
+
+    x: int
+    y: int
+    text: str
+    step: int
+
+    def contains(self, x: int, y: int) -> bool:
+        return y == self.y and self.x <= x < self.x + width_of(self.text)
+
+
+class Placer:
+    """The cells that the chips of one frame have taken. Earlier chips get the better places."""
+
+    def __init__(self, wiring: Wiring) -> None:
+        self._wiring = wiring
+        self._taken = [0] * wiring.seating.size.height
+
+    def reserve(self, x: int, y: int, width: int = 1) -> None:
+        """Keep later chips off these cells."""
+        self._taken[y] |= (1 << width) - 1 << x
+
+    def is_free(self, x: int, y: int, width: int = 1) -> bool:
+        return not self._taken[y] >> x & (1 << width) - 1
+
+    def place(
+        self, route: Route, hub: ServerId, labels: tuple[str, ...], share: float
+    ) -> Place | None:
+        """Place a chip ``share`` of the way along a route, or return None if there is no room.
+
+        ``labels`` are its forms, longest first. The chip leans away from the other wires of the
+        server ``hub``, which are likely to carry chips at the same time.
+        """
+        forms = _forms(self._wiring, route, hub, labels)
+        for limit in (NUDGE, None):
+            for text, spots in forms:
+                width = width_of(text)
+                for spot in _around(spots, round(share * (len(spots) - 1)), limit):
+                    if (x := self._slide(spot, width)) is not None:
+                        self.reserve(x, spot.y, width)
+                        return Place(x, spot.y, text, spot.step)
+        return None
+
+    def _slide(self, spot: Spot, width: int) -> int | None:
+        """Return the nearest column at which a chip has a free cell on either side."""
+        taken = self._taken[spot.y]
+        if not taken:
+            return spot.x
+        padded = (1 << width + 2) - 1
+        columns = range(spot.leftmost, spot.rightmost + 1)
+        free = (x for x in columns if not taken << 1 >> x & padded)
+        return min(free, key=lambda x: abs(x - spot.x), default=None)
+
+
+def _around(spots: Sequence[Spot], at: int, limit: int | None) -> Iterator[Spot]:
+    """Yield the spots in order of their distance from ``spots[at]``."""
+    yield spots[at]
+    for distance in range(1, limit or len(spots)):
+        for index in (at - distance, at + distance):
+            if 0 <= index < len(spots):
+                yield spots[index]
+
+
+@lru_cache(maxsize=1024)
+def _forms(
+    wiring: Wiring, route: Route, hub: ServerId, labels: tuple[str, ...]
+) -> tuple[tuple[str, tuple[Spot, ...]], ...]:
+    """Return the padded labels that fit a route, with their spots.
+
+    A label with details is left out if it would jump over much of the route.
+    """
+    longest = max(wiring.seating.size.width // 4, ALWAYS_ALLOWED)
+    texts = [f" {label} " for label in labels if width_of(label) <= longest] + [labels[-1]]
+    forms = []
+    for text in texts:
+        spots, coverage = _spots(wiring, route, hub, width_of(text))
+        if spots and (coverage >= 0.5 or width_of(text) <= ALWAYS_ALLOWED + 2):
+            forms.append((text, spots))
+    return tuple(forms)
+
+
+@lru_cache(maxsize=2048)
+def _spots(
+    wiring: Wiring, route: Route, hub: ServerId, width: int
+) -> tuple[tuple[Spot, ...], float]:
+    """Return the spots of a route for one width, and the fraction of its cells that have one.
+
+    A spot on a vertical run is listed twice, because a row is as high as two columns are wide.
+    """
+    neighbours = {cell for other in wiring.routes_of(hub) for cell in other.upright}
+    neighbours -= set(route.cells)
+    walls = _walls(wiring)
+    hard = {y: [*walls[y]] for _, y in route.cells}
+    for x, y in (route.cells[0], route.cells[-1]):
+        hard[y].append((x, x + 1))
+    spots: list[Spot] = []
+    fitting = 0
+    for step, (x, y) in enumerate(route.cells):
+        low, high = _gap(hard[y], x)
+        if high - low < width:
+            continue
+        fitting += 1
+        is_upright = route.line[step] == "│"
+        best = _centre(x, width, low, high)
+        if is_upright:
+            soft = [(column, column + 1) for column, row in neighbours if row == y]
+            clear_low, clear_high = _gap([*hard[y], *soft], x)
+            if clear_high - clear_low >= width:
+                best = _centre(x, width, clear_low, clear_high)
+        if not spots or (spots[-1].x, spots[-1].y) != (best, y):
+            slack = (max(low, x - width + 1), min(high - width, x))
+            spots += [Spot(step, best, y, *slack)] * (1 + is_upright)
+    return tuple(spots), fitting / len(route.cells)
+
+
+def _centre(x: int, width: int, low: int, high: int) -> int:
+    return min(max(x - width // 2, low), high - width)
+
+
+def _gap(walls: Sequence[tuple[int, int]], x: int) -> tuple[int, int]:
+    """Return the range of columns between the walls around ``x``; empty if ``x`` is in one."""
+    low = max(end for start, end in walls if start <= x)
+    high = min(start for start, end in walls if end > x)
+    return low, high
+
+
+@lru_cache(maxsize=16)
+def _walls(wiring: Wiring) -> list[list[tuple[int, int]]]:
+    """Return the ranges of columns in each row that chips keep out of, with the panel's edges."""
+    width, height = wiring.seating.size
+    rows = [[(-1, 0), (width, width + 1)] for _ in range(height)]
+    for region in wiring.obstacles:
+        for y in region.line_range:
+            rows[y].append(region.column_span)
+    return rows

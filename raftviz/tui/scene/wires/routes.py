@@ -1,0 +1,169 @@
+"""The wires of a seating: one for each pair of servers on a side, used in both directions.
+
+Wires depend only on the seats, so none moves when the traffic changes. The wires of one server
+avoid each other most, because a leader or candidate uses them all at once. All messages to another
+side of a partition share a wire that ends on the boundary.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from functools import cached_property, lru_cache, reduce
+from itertools import combinations, pairwise
+
+from textual.geometry import Region
+
+from raft.core.messages import ServerId
+from raftviz.tui.scene.seats import Seating
+from raftviz.tui.scene.wires.router import Cell, Lanes, Path, Ports, Router
+
+Pair = tuple[ServerId, ServerId]
+LEFT, RIGHT, UP, DOWN = (-1, 0), (1, 0), (0, -1), (0, 1)
+HEADS = {LEFT: "◄", RIGHT: "►", UP: "▲", DOWN: "▼"}
+BENDS = {(RIGHT, DOWN): "╮", (UP, LEFT): "╮", (RIGHT, UP): "╯", (DOWN, LEFT): "╯"} | {
+    (LEFT, DOWN): "╭", (UP, RIGHT): "╭", (LEFT, UP): "╰", (DOWN, RIGHT): "╰"
+}  # fmt: skip
+"""The character of a bend, by the directions in which a wire enters and leaves it."""
+FEW_PAIRS = 10
+"""The most pairs for which there is time to route them more than once: those of five servers."""
+TITLE_WIDTH = 16
+"""The columns at the left of a boundary that are kept free for the word "partition"."""
+
+
+@dataclass(frozen=True, eq=False)
+class Route:
+    """One direction of a wire: its cells from the sender, and the character in each."""
+
+    cells: tuple[Cell, ...]
+    line: str
+    head: str
+    """The arrow head, which replaces the last character."""
+
+    @classmethod
+    def along(cls, path: Path) -> Route:
+        """Return the route that follows a path from its start."""
+        cells, steps = [path.corners[0]], [(path.start.dx, path.start.dy)]
+        for (x1, y1), (x2, y2) in pairwise(path.corners):
+            dx, dy = (x2 > x1) - (x2 < x1), (y2 > y1) - (y2 < y1)
+            for n in range(1, abs(x2 - x1) + abs(y2 - y1) + 1):
+                cells.append((x1 + n * dx, y1 + n * dy))
+                steps.append((dx, dy))
+        steps.append((-path.end.dx, -path.end.dy))
+        line = (BENDS.get(turn, "─" if turn[0][0] else "│") for turn in pairwise(steps))
+        return cls(tuple(cells), "".join(line), HEADS[steps[-1]])
+
+    @cached_property
+    def upright(self) -> frozenset[Cell]:
+        """The cells in which the wire runs vertically."""
+        return frozenset(c for c, char in zip(self.cells, self.line, strict=True) if char == "│")
+
+
+class Wiring:
+    """The routes of one seating. No route depends on the order in which routes are requested."""
+
+    def __init__(self, seating: Seating) -> None:
+        self.seating = seating
+        self.obstacles = [
+            *seating.regions,
+            *(Region(0, y, seating.size.width, 1) for y in seating.boundaries),
+        ]
+        self._side = {server: n for n, group in enumerate(seating.groups) for server in group}
+        self._router = Router(seating.size, self.obstacles)
+        cards = seating.cards if seating.has_wires else {}
+        self._ports = {server: self._router.ports(card) for server, card in cards.items()}
+        self._lanes: dict[Pair, Lanes] = {}
+        self._routes: dict[Pair, Route] = {}
+        self._extra: dict[tuple[ServerId, object], tuple[Route, Route] | None] = {}
+        self._reserved = Lanes()
+        if cards and seating.clients[0] and not seating.boundaries:
+            # The client's wire to the top card has few options, so the others keep clear of it.
+            client = self._router.ports(seating.clients[0])
+            if path := self._find((), self._ports[next(iter(cards))], client):
+                self._reserved = self._router.lanes(path.corners)
+        pairs = [pair for pair in combinations(cards, 2) if not self.is_across(*pair)]
+        for pair, path in self._solve(sorted(pairs, key=self._distance)).items():
+            self._lanes[pair] = self._router.lanes(path.corners)
+            self._routes[pair], self._routes[pair[::-1]] = _both_ways(path)
+        self._reserved = Lanes()
+
+    def _solve(self, pairs: list[Pair]) -> dict[Pair, Path]:
+        """Route the pairs. A few are routed both nearest and farthest first, and then improved."""
+        if len(pairs) > FEW_PAIRS:
+            return self._route_all(pairs)
+        tries = (self._route_all(order * 2) for order in (pairs, pairs[::-1]))
+        return min(tries, key=lambda paths: sum(path.cost for path in paths.values()))
+
+    def _route_all(self, pairs: list[Pair]) -> dict[Pair, Path]:
+        """Route each pair around the routes so far. A pair that occurs again is rerouted."""
+        paths, self._lanes = {}, {}
+        for pair in pairs:
+            self._lanes.pop(pair, None)
+            if path := self._find(pair, self._ports[pair[0]], self._ports[pair[1]]):
+                paths[pair], self._lanes[pair] = path, self._router.lanes(path.corners)
+        return paths
+
+    def is_across(self, src: ServerId, dst: ServerId) -> bool:
+        """Return whether a boundary is drawn between two servers."""
+        return bool(self.seating.boundaries) and self._side.get(src) != self._side.get(dst)
+
+    def route(self, src: ServerId, dst: ServerId) -> Route | None:
+        """Return the route of a message, or None if there is no wire for it."""
+        if src not in self._ports or dst not in self._ports:
+            return None
+        if not self.is_across(src, dst):
+            return self._routes.get((src, dst))
+        is_down = self._side[dst] > self._side[src]
+        row = self.seating.boundaries[self._side[src] - (not is_down)]
+        if (src, row) not in self._extra:
+            self._add(src, row, self._boundary_ports(row, -1 if is_down else 1))
+        return found[0] if (found := self._extra[src, row]) else None
+
+    def client_route(self, client: Region, server: ServerId, *, is_reply: bool) -> Route | None:
+        """Return the route between a client's box and a server on its side."""
+        if server not in self._ports or not client:
+            return None
+        if (server, client) not in self._extra:
+            self._add(server, client, self._router.ports(client))
+        return found[not is_reply] if (found := self._extra[server, client]) else None
+
+    def routes_of(self, server: ServerId) -> list[Route]:
+        """Return the routes from a server to the others on its side."""
+        return [route for (src, _), route in self._routes.items() if src == server]
+
+    def _add(self, server: ServerId, target: object, ports: Ports) -> None:
+        path = self._find((server,), self._ports[server], ports)
+        self._extra[server, target] = _both_ways(path) if path else None
+
+    def _boundary_ports(self, row: int, dy: int) -> Ports:
+        columns = range(TITLE_WIDTH + 1, self.seating.size.width - 1)
+        counts = self.seating.counts
+        return tuple(
+            self._router.port(x, row, 0, dy)
+            for x in columns
+            if self._router.is_free(x, row + dy) and not counts.contains(x, row)
+        )
+
+    def _find(self, servers: Sequence[ServerId], starts: Ports, ends: Ports) -> Path | None:
+        related = (lanes for pair, lanes in self._lanes.items() if {*pair} & {*servers})
+        return self._router.best(
+            starts, ends, _union(related).union(self._reserved), _union(self._lanes.values())
+        )
+
+    def _distance(self, pair: Pair) -> float:
+        (x1, y1), (x2, y2) = (self.seating.cards[server].center for server in pair)
+        return abs(x2 - x1) + 2 * abs(y2 - y1)
+
+
+def _union(lanes: Iterable[Lanes]) -> Lanes:
+    return reduce(Lanes.union, lanes, Lanes())
+
+
+def _both_ways(path: Path) -> tuple[Route, Route]:
+    return Route.along(path), Route.along(Path(path.cost, path.end, path.start, path.corners[::-1]))
+
+
+@lru_cache(maxsize=16)
+def wiring(seating: Seating) -> Wiring:
+    """Return the routes of a seating."""
+    return Wiring(seating)
