@@ -34,6 +34,7 @@ from raftviz.tui.widgets.caption import CaptionLine
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.diagram import Diagram
 from raftviz.tui.widgets.feed import Feed
+from raftviz.tui.widgets.graphs import GraphsPanel
 from raftviz.tui.widgets.invitation import InvitationPanel
 from raftviz.tui.widgets.logs import LogsPanel
 from raftviz.tui.widgets.panel import Panel
@@ -115,6 +116,7 @@ class Panels:
             self.status,
             self._keys,
             Timeline(state, travel, id="timeline"),
+            GraphsPanel(state, id=layout.GRAPHS),
             self._notes,
             self._votes,
             self._invitation,

@@ -15,7 +15,9 @@ from raftviz.model.explain.causes import Causes
 from raftviz.model.explain.decisions import Decisions
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.feed import Caption, History
+from raftviz.tui.state.load import LoadHistory
 from raftviz.tui.state.messages import MessageLooks
+from raftviz.tui.state.roles import RoleHistory
 
 _OPERATIONS = OperationInvoked, OperationReturned
 
@@ -52,6 +54,8 @@ class Moment:
     causes: Causes = field(default_factory=Causes)
     decisions: Decisions = field(default_factory=Decisions)
     caption: Caption = field(default_factory=Caption)
+    load: LoadHistory = field(default_factory=LoadHistory)
+    roles: RoleHistory = field(default_factory=RoleHistory)
     last_leader: ServerId | None = None
     committed: Committed = field(default_factory=Committed)
     """The entries known to be committed.
@@ -83,13 +87,17 @@ class Moment:
         for event in events:
             if isinstance(event.what, LabStarted):
                 self._reset()
+                self.load, self.roles = LoadHistory(event.virtual_time), RoleHistory(event.sequence)
             elif event.sequence == self.view.sequence and isinstance(event.what, _OPERATIONS):
+                self.load.apply(event, self.view)
                 self.view.apply(event)  # a snapshot repeats hundreds; keep them out of the feed
                 continue
             self.traffic.apply(event, self.view, event.monotonic_time if now is None else now)
             self.causes.apply(event, self.view, self.history.apply(event, self.view))
             self.decisions.apply(event, self.view)
+            self.load.apply(event, self.view)
             self.view.apply(event)
+            self.roles.apply(event, self.view)
             self._record_commits(event)
             if isinstance(event.what, Warned):
                 warning = event.what.text

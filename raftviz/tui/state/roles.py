@@ -1,0 +1,95 @@
+"""The role and term of each server over simulated time, folded from events."""
+
+from __future__ import annotations
+
+import enum
+from bisect import bisect_right
+from typing import NamedTuple
+
+from raft.core.events import Role, RoleChanged, TermChanged
+from raft.core.messages import ServerId, Term
+from raft.wire.frames import ServerState
+from raftviz.model import events as ev
+from raftviz.model.view import ClusterView, ServerView
+
+CHANGES_KEPT = 2000
+"""The most changes kept for each server."""
+ANCHORS_KEPT = 2000
+"""The most pairs of a time and a sequence number that are kept to convert one into the other."""
+
+_FROM_SERVER = frozenset({RoleChanged, TermChanged, ServerState})
+_ABOUT_SERVER = ev.ServerExited, ev.ServerPaused, ev.ServerResumed, ev.ServerRemoved
+
+
+class Phase(enum.Enum):
+    """What a server is doing, as the timeline shows it."""
+
+    FOLLOWER = enum.auto()
+    CANDIDATE = enum.auto()
+    LEADER = enum.auto()
+    PAUSED = enum.auto()
+    CRASHED = enum.auto()
+    REMOVED = enum.auto()
+
+
+class PhaseChange(NamedTuple):
+    """A server entered ``phase`` or ``term`` at a simulated time, with the numbered event."""
+
+    time: float
+    event: int
+    phase: Phase
+    term: Term
+
+
+class RoleHistory:
+    """The changes of each server since the event ``first``, oldest first."""
+
+    def __init__(self, first: int = 0) -> None:
+        self.first = first
+        self.changes: dict[ServerId, list[PhaseChange]] = {}
+        self.last_change = 0
+        """The sequence number of the latest change."""
+        self._anchors: list[tuple[float, int]] = []
+        self._anchor_gap = 0.005
+        self._next_anchor = 0.0
+
+    def apply(self, event: ev.Event, view: ClusterView) -> None:
+        """Record an event. ``view`` is the state after it."""
+        if view.time >= self._next_anchor:
+            self._anchor(view.time, event.sequence)
+        what = event.what
+        if type(what) in _FROM_SERVER:
+            self._record(event.source, view)
+        elif isinstance(what, _ABOUT_SERVER):
+            self._record(what.server, view)
+
+    def event_at(self, time: float) -> int | None:
+        """Return the number of an event shortly before ``time``; None if none is known."""
+        index = bisect_right(self._anchors, time, key=lambda anchor: anchor[0])
+        return self._anchors[index - 1][1] if index else None
+
+    def _anchor(self, time: float, event: int) -> None:
+        self._anchors.append((time, event))
+        if len(self._anchors) > ANCHORS_KEPT:
+            self._anchors, self._anchor_gap = self._anchors[::2], self._anchor_gap * 2
+        self._next_anchor = time + self._anchor_gap
+
+    def _record(self, server: ServerId, view: ClusterView) -> None:
+        known = view.servers.get(server)
+        phase, term = (Phase.REMOVED, Term(0)) if known is None else (_phase(known), known.term)
+        changes = self.changes.setdefault(server, [])
+        if changes and (changes[-1].phase, changes[-1].term) == (phase, term):
+            return
+        changes.append(PhaseChange(view.time, view.sequence, phase, term))
+        self.last_change = view.sequence
+        if len(changes) > CHANGES_KEPT:
+            del changes[: CHANGES_KEPT // 2]
+
+
+def _phase(server: ServerView) -> Phase:
+    if not server.alive:
+        return Phase.CRASHED
+    if server.paused:
+        return Phase.PAUSED
+    by_role = {Role.LEADER: Phase.LEADER, Role.CANDIDATE: Phase.CANDIDATE}
+    return by_role.get(server.role, Phase.FOLLOWER)

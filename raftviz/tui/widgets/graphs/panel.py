@@ -1,0 +1,103 @@
+"""Draws the graphs: in boxes if there is room, and otherwise as sparklines."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from itertools import groupby
+
+from textual.geometry import Region
+
+from raftviz.tui.draw.box import draw_titled_box
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.state.load import PER_SECOND, Sample
+from raftviz.tui.widgets.graphs.series import Series, figure, series_of
+from raftviz.tui.widgets.panel import Panel
+
+BARS = " ▁▂▃▄▅▆▇█"
+BOXED_ROWS = 9
+"""The fewest rows in which each of the three graphs has a box."""
+AXIS = 6
+"""The columns of a box's left border and axis labels."""
+
+
+class GraphsPanel(Panel):
+    """Three bar graphs with one column per sample, each bar in the colour of its term."""
+
+    FADES = True
+
+    def draw(self, canvas: Canvas) -> None:
+        """Draw the graphs one above the other, or side by side in a single row."""
+        samples = self._samples(canvas.width)
+        graphs = series_of(samples)
+        for number, series in enumerate(graphs):
+            if canvas.height >= BOXED_ROWS:
+                top, bottom = (-(-canvas.height * n // len(graphs)) for n in (number, number + 1))
+                self._boxed(canvas, Region(0, top, canvas.width, bottom - top), series, samples)
+            elif canvas.height >= len(graphs):
+                y = number * (canvas.height // len(graphs))
+                self._sparkline(canvas, Region(0, y, canvas.width, 1), series, samples)
+            else:
+                width = canvas.width // len(graphs)
+                self._sparkline(canvas, Region(number * width, 0, width, 1), series, samples)
+
+    def _samples(self, count: int) -> list[Sample]:
+        """Return the samples up to the moment shown.
+
+        A past moment is rebuilt from few events, so the live history is used where it reaches.
+        """
+        live, shown = self.state.live, self.state.shown
+        samples = shown.load.until(shown.view.time, count)
+        if shown is not live and shown.view.sequence >= live.roles.first:
+            return max(live.load.until(shown.view.time, count), samples, key=len)
+        return samples
+
+    def _boxed(self, canvas: Canvas, box: Region, series: Series, samples: list[Sample]) -> None:
+        palette = self.state.palette
+        title = (series.title, palette.strong), (series.remark, palette.dim)
+        note = (series.figure, palette.strong), (f" {series.unit}", palette.dim)
+        draw_titled_box(canvas, box, palette.line, title, note)
+        plot = Region(box.x + AXIS, box.y + 1, box.width - AXIS - 2, box.height - 2)
+        top = self._bars(canvas, plot, series.values, samples)
+        canvas.text(box.x + 1, plot.bottom - 1, "   0", palette.dim)
+        canvas.text(box.x + 1, plot.y, f"{figure(top):>4}", palette.dim)
+        if box.bottom == canvas.height:
+            span = f" {plot.width / PER_SECOND:.0f} s "
+            canvas.text(box.right - 2 - len(span), box.bottom - 1, span, palette.dim)
+
+    def _sparkline(
+        self, canvas: Canvas, row: Region, series: Series, samples: list[Sample]
+    ) -> None:
+        """Draw the figure, and after it the bars. They start at a fixed column, to stay still."""
+        palette = self.state.palette
+        name = f"{series.short_title} " if series.short_title else ""
+        unit = "" if series.short_title == "lag" else f" {series.unit}"
+        pieces = (name, palette.dim), (series.figure, palette.strong), (unit, palette.dim)
+        left = row.x + 1 + len(name) + 4 + len(unit)
+        canvas.spans(left - len(name + series.figure + unit), row.y, pieces)
+        plot = Region(left + 1, row.y, row.right - left - 2, 1)
+        if plot.width > 0:
+            self._bars(canvas, plot, series.values, samples)
+
+    def _bars(
+        self, canvas: Canvas, plot: Region, values: Sequence[float], samples: list[Sample]
+    ) -> float:
+        """Draw the newest values that fit, and return the value of a full bar."""
+        palette, values = self.state.palette, values[-plot.width :]
+        top = _round_up(max(values, default=0))
+        x = plot.x
+        for term, run in groupby(samples[-plot.width :], key=lambda sample: sample.term):
+            part = values[x - plot.x :][: len(list(run))]
+            eighths = [math.ceil(value / top * plot.height * 8) for value in part]
+            style = palette.style(palette.colours(term).bar)
+            for row in range(plot.height):
+                text = "".join(BARS[min(max(height - 8 * row, 0), 8)] for height in eighths)
+                canvas.text(x, plot.bottom - 1 - row, text, style)
+            x += len(part)
+        return top
+
+
+def _round_up(value: float) -> float:
+    """Return a round number that is at least ``value``, so that the scale rarely changes."""
+    power = 10.0 ** math.floor(math.log10(max(value, 1)))
+    return next(step * power for step in (1, 2, 3, 4, 6, 8, 10) if step * power >= value)

@@ -1,0 +1,62 @@
+"""The timeline in one row: the whole recording by event number, coloured by term."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from rich.style import Style
+
+from raftviz.model.explain.timeline import Mark, MarkKind
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.theme import Palette
+
+SIGNS = {
+    MarkKind.COMMAND: "·",
+    MarkKind.FAULT: "×",
+    MarkKind.LEADER: "★",
+    MarkKind.BEGINNING: "│",
+    MarkKind.VIOLATION: "!",
+}
+POSITION = "●"
+"""The sign for the past moment that is shown."""
+
+
+def mark_style(mark: Mark, palette: Palette) -> Style:
+    """Return the style of a mark's sign."""
+    own = {MarkKind.FAULT: palette.bad, MarkKind.VIOLATION: palette.fill_bad}
+    return own.get(mark.kind) or palette.term(mark.term)
+
+
+class MarksRow:
+    """Maps the events from the first mark up to ``last`` to ``width`` columns from ``left``."""
+
+    def __init__(self, marks: Sequence[Mark], last: int, left: int, width: int) -> None:
+        self._marks, self._left, self._width = marks, left, width
+        self._first = marks[0].event if marks else 0
+        self._per_column = max(last - self._first, 1) / max(width - 1, 1)
+
+    def column(self, event: int) -> int:
+        """Return the column of an event."""
+        offset = round((event - self._first) / self._per_column)
+        return self._left + min(max(offset, 0), self._width - 1)
+
+    def event_at(self, x: int) -> int:
+        """Return the event of the mark in a column, or else the event at that position."""
+        if (mark := self._visible().get(x)) is not None:
+            return mark.event
+        return self._first + round(max(x - self._left, 0) * self._per_column)
+
+    def _visible(self) -> dict[int, Mark]:
+        by_kind = sorted(self._marks, key=lambda mark: mark.kind)
+        return {self.column(mark.event): mark for mark in by_kind}
+
+    def draw(self, canvas: Canvas, y: int, palette: Palette, position: int | None) -> None:
+        """Draw the line, its marks, and the position if the past is shown."""
+        starts = (one for one in self._marks if one.kind in (MarkKind.LEADER, MarkKind.BEGINNING))
+        terms = {self._left: 0} | {self.column(mark.event): mark.term for mark in starts}
+        for x, term in terms.items():
+            canvas.text(x, y, "─" * (self._left + self._width - x), palette.term(term))
+        for x, mark in self._visible().items():
+            canvas.text(x, y, SIGNS[mark.kind], mark_style(mark, palette))
+        if position is not None:
+            canvas.text(self.column(position), y, POSITION, palette.fill_frozen)
