@@ -198,9 +198,22 @@ class _Arranger:
         situation, area = self._situation, self._caption(area)
         if (situation.is_past or self._layout == "everything") and situation.enlarged != TIMELINE:
             area = self._bottom(TIMELINE, area, 1)
-        if situation.is_loaded and situation.enlarged != GRAPHS and area.height > 8:
+        has_graphs = situation.enlarged == GRAPHS or self._has_graphs_beside(area)
+        if situation.is_loaded and not has_graphs and area.height > 8:
             area = self._bottom(GRAPHS, area, 1)
         return area
+
+    def _has_graphs_beside(self, area: Region) -> bool:
+        """Return whether the graphs of a load fit under the logs, beside the cluster."""
+        situation = self._situation
+        is_taken = situation.has_lesson or situation.is_inviting or situation.is_partitioned
+        return (
+            situation.is_loaded
+            and not (is_taken or situation.enlarged or self._layout in ("logs", "projector"))
+            and situation.tab in (None, LOGS)
+            and area.width >= SIDE_BY_SIDE_WIDTH
+            and area.height - self._wanted(LOGS, _side_width(area.width), BOX) >= FEWEST_ROWS
+        )
 
     # --- Layouts -----------------------------------------------------------------------------
 
@@ -329,13 +342,15 @@ class _Arranger:
             self._logs_and_text(side, frame)
 
     def _logs_and_text(self, side: Region, frame: str) -> None:
-        """Place the logs, and under them the votes of an election or else the events."""
+        """Place the logs, and under them the graphs of a load, an election's votes, or events."""
         rows = self._wanted(LOGS, side.width, frame)
         if side.height - rows < FEWEST_ROWS:
             self._put(LOGS, side, frame)
             return
         rest = self._top(LOGS, side, rows + (frame == RULE), frame)
-        if self._wanted(VOTES, side.width):
+        if self._situation.is_loaded and GRAPHS not in self._result.regions:
+            self._put(GRAPHS, rest)
+        elif self._wanted(VOTES, side.width):
             self._put(VOTES, rest)
         else:
             self._put(FEED, rest, frame)

@@ -8,15 +8,15 @@ from itertools import groupby
 
 from textual.geometry import Region
 
-from raftviz.tui.draw.box import draw_titled_box
+from raftviz.tui.draw.box import draw_titled_box, width_of_pieces
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.load import PER_SECOND, Sample
-from raftviz.tui.widgets.graphs.series import Series, figure, series_of
+from raftviz.tui.widgets.graphs.series import Graph, figure, series_of
 from raftviz.tui.widgets.panel import Panel
 
 BARS = " ▁▂▃▄▅▆▇█"
-BOXED_ROWS = 9
-"""The fewest rows in which each of the three graphs has a box."""
+BOXED_ROWS, TITLED_ROWS = 12, 6
+"""The fewest rows in which each of the three graphs has a box, or at least a row for its title."""
 AXIS = 6
 """The columns of a box's left border and axis labels."""
 
@@ -31,12 +31,14 @@ class GraphsPanel(Panel):
         samples = self._samples(canvas.width)
         graphs = series_of(samples)
         for number, series in enumerate(graphs):
+            top, bottom = (-(-canvas.height * n // len(graphs)) for n in (number, number + 1))
+            region = Region(0, top, canvas.width, bottom - top)
             if canvas.height >= BOXED_ROWS:
-                top, bottom = (-(-canvas.height * n // len(graphs)) for n in (number, number + 1))
-                self._boxed(canvas, Region(0, top, canvas.width, bottom - top), series, samples)
+                self._boxed(canvas, region, series, samples)
+            elif canvas.height >= TITLED_ROWS:
+                self._titled(canvas, region, series, samples)
             elif canvas.height >= len(graphs):
-                y = number * (canvas.height // len(graphs))
-                self._sparkline(canvas, Region(0, y, canvas.width, 1), series, samples)
+                self._sparkline(canvas, Region(0, top, canvas.width, 1), series, samples)
             else:
                 width = canvas.width // len(graphs)
                 self._sparkline(canvas, Region(number * width, 0, width, 1), series, samples)
@@ -52,7 +54,7 @@ class GraphsPanel(Panel):
             return max(live.load.until(shown.view.time, count), samples, key=len)
         return samples
 
-    def _boxed(self, canvas: Canvas, box: Region, series: Series, samples: list[Sample]) -> None:
+    def _boxed(self, canvas: Canvas, box: Region, series: Graph, samples: list[Sample]) -> None:
         palette = self.state.palette
         title = (series.title, palette.strong), (series.remark, palette.dim)
         note = (series.figure, palette.strong), (f" {series.unit}", palette.dim)
@@ -62,11 +64,22 @@ class GraphsPanel(Panel):
         canvas.text(box.x + 1, plot.bottom - 1, "   0", palette.dim)
         canvas.text(box.x + 1, plot.y, f"{figure(top):>4}", palette.dim)
         if box.bottom == canvas.height:
-            span = f" {plot.width / PER_SECOND:.0f} s "
+            span = f" last {min(plot.width, len(samples)) / PER_SECOND:.0f} s "
             canvas.text(box.right - 2 - len(span), box.bottom - 1, span, palette.dim)
 
+    def _titled(self, canvas: Canvas, area: Region, series: Graph, samples: list[Sample]) -> None:
+        palette = self.state.palette
+        note = (f" {series.figure}", palette.strong), (f" {series.unit}", palette.dim)
+        start = area.right - 1 - width_of_pieces(note)
+        titles = series.title + series.remark, series.title, series.short_title
+        title = next((title for title in titles if len(title) < start), "")
+        canvas.text(1, area.y, title, palette.dim)
+        canvas.spans(start, area.y, note)
+        plot = Region(1, area.y + 1, area.width - 2, area.height - 1)
+        self._bars(canvas, plot, series.values, samples)
+
     def _sparkline(
-        self, canvas: Canvas, row: Region, series: Series, samples: list[Sample]
+        self, canvas: Canvas, row: Region, series: Graph, samples: list[Sample]
     ) -> None:
         """Draw the figure, and after it the bars. They start at a fixed column, to stay still."""
         palette = self.state.palette

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from raftviz.tui.state.load import PER_SECOND, Sample
 
 
-class Series(NamedTuple):
+class Graph(NamedTuple):
     """One graph: a value for each sample, and the current figure with its unit."""
 
     title: str
@@ -19,7 +19,7 @@ class Series(NamedTuple):
     unit: str
 
 
-def series_of(samples: Sequence[Sample]) -> tuple[Series, Series, Series]:
+def series_of(samples: Sequence[Sample]) -> tuple[Graph, Graph, Graph]:
     """Return throughput, latency and follower lag.
 
     The figure for throughput is the mean of the last second. The others are the latest values.
@@ -31,9 +31,9 @@ def series_of(samples: Sequence[Sample]) -> tuple[Series, Series, Series]:
     latency = figure(answered[-1] * 1000) if answered else "–"
     lag, slowest = (samples[-1].lag, samples[-1].slowest) if samples else (None, None)
     return (
-        Series("Throughput", "", "", rates, rate, "ops/s"),
-        Series("Latency", " p99", "p99", [one.p99 * 1000 for one in samples], latency, "ms"),
-        Series(
+        Graph("Throughput", "", "", rates, rate, "ops/s"),
+        Graph("Latency", " p99", "p99", [one.p99 * 1000 for one in samples], latency, "ms"),
+        Graph(
             "Follower lag",
             "" if slowest is None else f" S{slowest}",
             "lag",

@@ -1,0 +1,97 @@
+"""The samples of throughput, latency and follower lag."""
+
+from __future__ import annotations
+
+from itertools import count
+
+import pytest
+
+from raft.core.events import Role
+from raftviz.model.events import (
+    Event,
+    OperationInvoked,
+    OperationKind,
+    OperationReturned,
+    Outcome,
+    Warned,
+)
+from raftviz.tui.state.load import PENDING_KEPT, SAMPLES_KEPT, LoadHistory
+from raftviz.tui.state.moment import Moment
+from raftviz.tui.widgets.graphs.series import figure, series_of
+from tests.fake_lab import cluster, entries, server_state
+
+TICK = Warned("time passes")
+
+
+def invoked(number):
+    return OperationInvoked(number, OperationKind.PUT, b"k", b"v", 0)
+
+
+def returned(number, outcome=Outcome.OK):
+    return OperationReturned(number, outcome, False, b"", "")
+
+
+def fold(moment, *timed):
+    """Fold (time, payload) pairs; a payload may be paired with the server that reports it."""
+    numbers = count(moment.view.sequence + 1)
+    for time, emitted in timed:
+        source, what = emitted if isinstance(emitted, tuple) else (0, emitted)
+        moment.fold([Event(next(numbers), time, time, source, what)])
+    return moment
+
+
+def running():
+    return fold(Moment(), *((0.0, emitted) for emitted in cluster(3, leader=1, term=2)))
+
+
+def test_an_interval_counts_the_operations_that_succeeded_in_it():
+    moment = fold(
+        running(),
+        *((0.1, invoked(number)) for number in (1, 2, 3, 4)),
+        (0.11, returned(1)),
+        (0.15, returned(2)),
+        (0.19, returned(3, Outcome.UNKNOWN)),
+        (0.65, returned(4)),
+        (0.85, TICK),
+    )
+    samples = moment.load.until(0.85, 10)
+    assert [sample.ok for sample in samples] == [2, 0, 0, 1]
+    assert [sample.p99 for sample in samples] == pytest.approx([0.05, 0, 0, 0.55])
+    assert {sample.term for sample in samples} == {2}
+    assert [graph.figure for graph in series_of(samples)[:2]] == ["4", "550"]
+    assert moment.load.until(0.5, 10) == samples[:2]
+    assert moment.load.until(0.85, 1) == samples[-1:]
+
+
+def test_the_lag_is_that_of_the_slowest_follower_and_unknown_without_a_leader():
+    leader = server_state(1, role=Role.LEADER, term=2, log=entries(2), peers=(2, 3))
+    longer = server_state(1, role=Role.LEADER, term=2, log=entries(2, 2, 2, 2))
+    moment = fold(running(), (0.0, (1, longer)))
+    moment.view.servers[1].progress = {one.peer: one for one in leader.progress}
+    fold(moment, (0.3, (1, server_state(1, term=3))), (0.5, TICK))
+    assert [(one.lag, one.slowest) for one in moment.load.until(1, 9)] == [(3, 2), (None, None)]
+
+
+def test_a_viewer_that_attaches_late_counts_no_partial_interval():
+    early = fold(running(), (0.21, invoked(1)), (0.22, returned(1)), (0.3, invoked(2)))
+    late = Moment.after(early.view.as_events())
+    fold(late, (0.45, returned(2)), (0.65, TICK))
+    ((_, ok, p99, *_),) = late.load.until(1, 10)
+    assert (ok, p99) == (1, pytest.approx(0.15))
+
+
+def test_memory_is_bounded():
+    history, view = LoadHistory(), running().view
+    for number in range(PENDING_KEPT + 1):
+        history.apply(Event(number, 0.0, 0.0, 0, invoked(number)), view)
+    history.apply(Event(0, 1e9, 0.0, 0, TICK), view)
+    assert len(history._invoked) <= PENDING_KEPT
+    assert len(history.until(1e9, 10**6)) == SAMPLES_KEPT
+
+
+@pytest.mark.parametrize(
+    ("number", "text"),
+    [(0, "0"), (0.42, "0.4"), (0.97, "1"), (9999, "9999"), (9999.7, "10k"), (999_900, "1M")],
+)
+def test_a_figure_has_at_most_four_characters(number, text):
+    assert figure(number) == text

@@ -1,0 +1,123 @@
+"""The timeline's lanes and the graphs, drawn from a real run with a load and a failover."""
+
+from __future__ import annotations
+
+import asyncio
+from functools import cache
+
+import pytest
+from textual.geometry import Offset, Size
+
+from raft.core.events import Role, RoleChanged
+from raftviz.model.events import ServerExited
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.state.moment import Moment
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.time_travel import TimeTravel
+from raftviz.tui.widgets.graphs import GraphsPanel
+from raftviz.tui.widgets.timeline import Timeline
+from tests.gallery.scenes import Run
+from tests.gallery.stage import record
+
+COMMANDS = (
+    "timeout 1; wait settled; load 20/s; wait 1100ms; kill 1; timeout 3; wait 300ms; restart 1;"
+    " wait 300ms"
+)
+
+
+@cache
+def events():
+    return asyncio.run(record(Run(COMMANDS, {"servers": 3}, rate=1), 0))[0]
+
+
+@pytest.fixture
+def state():
+    state = ScreenState()
+    state.fold(events(), 0.0, is_past=True)
+    return state
+
+
+@pytest.fixture
+def timeline(state):
+    travel = TimeTravel(state)
+    travel.add_events(events())
+    return Timeline(state, travel, id="timeline")
+
+
+def drawn(panel, width, height):
+    canvas = Canvas(width, height, panel.state.palette.text)
+    panel.draw(canvas)
+    return canvas
+
+
+def lines(panel, width, height):
+    canvas = drawn(panel, width, height)
+    return [canvas.read(y, 0, width) for y in range(height)]
+
+
+def clicked(timeline, size, x, y):
+    chosen = []
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Timeline, "content_size", Size(*size))
+        patch.setattr(timeline, "post_message", chosen.append)
+        timeline.clicked(Offset(x, y))
+    return next(event for event in events() if event.sequence == chosen[0].event)
+
+
+def go_back(state, time):
+    state.past = Moment.after([event for event in events() if event.virtual_time <= time])
+
+
+def test_each_server_has_a_lane_with_its_terms_elections_and_crashes(timeline):
+    _, one, two, three, axis = lines(timeline, 100, 5)
+    assert one.index("★ term 1") < one.index("×") < one.index("╌") < one.index("▲")
+    assert not set("★◇×") & set(two)
+    assert one.index("×") - 1 <= three.index("◇") < three.index("★ term 2")
+    assert "now" in axis
+
+
+def test_a_click_travels_to_the_sign_or_else_to_the_time(timeline):
+    _, one, _, three, axis = lines(timeline, 100, 5)
+    assert isinstance(clicked(timeline, (100, 5), one.index("×"), 1).what, ServerExited)
+    election = clicked(timeline, (100, 5), three.index("◇"), 3)
+    assert (election.source, election.what.role) == (3, Role.CANDIDATE)
+    at_label = clicked(timeline, (100, 5), axis.index(" 1 s ") + 1, 2)
+    assert at_label.virtual_time == pytest.approx(1, abs=0.05)
+
+
+def test_one_row_has_the_marks_and_names_the_past(timeline, state):
+    (row,) = lines(timeline, 80, 1)
+    assert "×" in row
+    won = clicked(timeline, (80, 1), row.rindex("★"), 0).what
+    assert isinstance(won, RoleChanged)
+    assert (won.role, won.term) == (Role.LEADER, 2)
+    go_back(state, 0.6)
+    (row,) = lines(timeline, 80, 1)
+    assert row.index("THE PAST") < row.index("●") < row.index("×")
+
+
+@pytest.mark.parametrize("size", [(80, 1), (26, 4), (26, 7), (52, 13), (160, 44)])
+def test_every_form_of_the_graphs_has_figures_and_bars_by_term(state, size):
+    panel = GraphsPanel(state, id="graphs")
+    text = "\n".join(lines(panel, *size))
+    assert all(word in text for word in (" ops/s", " ms", "ag "))
+    used = {style for _, styles in drawn(panel, *size).rows for style in styles}
+    palette = state.palette
+    assert {palette.style(palette.colours(term).bar) for term in (1, 2)} <= used
+
+
+def test_the_graphs_of_the_past_are_those_that_were_shown_then(state):
+    then = ScreenState()
+    then.fold([event for event in events() if event.virtual_time <= 1.1], 0.0, is_past=True)
+    state.past = Moment.after(then.view.as_events())  # as a seek does: without the history
+    now, before = (lines(GraphsPanel(one, id="graphs"), 52, 13) for one in (state, then))
+    assert now == before
+    assert "█" in "".join(now)
+
+
+def test_both_panels_draw_at_any_size_even_before_the_first_event(state, timeline):
+    empty = ScreenState()
+    panels = [timeline, Timeline(empty, TimeTravel(empty), id="timeline")]
+    for panel in (*panels, GraphsPanel(state, id="graphs"), GraphsPanel(empty, id="graphs")):
+        for size in ((22, 1), (22, 3), (22, 6), (22, 12), (40, 8), (300, 96)):
+            assert any(line.strip() for line in lines(panel, *size))
