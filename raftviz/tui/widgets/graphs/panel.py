@@ -11,7 +11,7 @@ from textual.geometry import Region
 from raftviz.tui.draw.box import draw_titled_box, width_of_pieces
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.load import PER_SECOND, Sample
-from raftviz.tui.widgets.graphs.series import Graph, figure, series_of
+from raftviz.tui.widgets.graphs.series import Graph, figure, graphs_of
 from raftviz.tui.widgets.panel import Panel
 
 BARS = " ▁▂▃▄▅▆▇█"
@@ -29,19 +29,19 @@ class GraphsPanel(Panel):
     def draw(self, canvas: Canvas) -> None:
         """Draw the graphs one above the other, or side by side in a single row."""
         samples = self._samples(canvas.width)
-        graphs = series_of(samples)
-        for number, series in enumerate(graphs):
+        graphs = graphs_of(samples)
+        for number, graph in enumerate(graphs):
             top, bottom = (-(-canvas.height * n // len(graphs)) for n in (number, number + 1))
             region = Region(0, top, canvas.width, bottom - top)
             if canvas.height >= BOXED_ROWS:
-                self._boxed(canvas, region, series, samples)
+                self._boxed(canvas, region, graph, samples)
             elif canvas.height >= TITLED_ROWS:
-                self._titled(canvas, region, series, samples)
+                self._titled(canvas, region, graph, samples)
             elif canvas.height >= len(graphs):
-                self._sparkline(canvas, Region(0, top, canvas.width, 1), series, samples)
+                self._sparkline(canvas, Region(0, top, canvas.width, 1), graph, samples)
             else:
                 width = canvas.width // len(graphs)
-                self._sparkline(canvas, Region(number * width, 0, width, 1), series, samples)
+                self._sparkline(canvas, Region(number * width, 0, width, 1), graph, samples)
 
     def _samples(self, count: int) -> list[Sample]:
         """Return the samples up to the moment shown.
@@ -54,43 +54,41 @@ class GraphsPanel(Panel):
             return max(live.load.until(shown.view.time, count), samples, key=len)
         return samples
 
-    def _boxed(self, canvas: Canvas, box: Region, series: Graph, samples: list[Sample]) -> None:
+    def _boxed(self, canvas: Canvas, box: Region, graph: Graph, samples: list[Sample]) -> None:
         palette = self.state.palette
-        title = (series.title, palette.strong), (series.remark, palette.dim)
-        note = (series.figure, palette.strong), (f" {series.unit}", palette.dim)
+        title = (graph.title, palette.strong), (graph.remark, palette.dim)
+        note = (graph.figure, palette.strong), (f" {graph.unit}", palette.dim)
         draw_titled_box(canvas, box, palette.line, title, note)
         plot = Region(box.x + AXIS, box.y + 1, box.width - AXIS - 2, box.height - 2)
-        top = self._bars(canvas, plot, series.values, samples)
+        top = self._bars(canvas, plot, graph.values, samples)
         canvas.text(box.x + 1, plot.bottom - 1, "   0", palette.dim)
         canvas.text(box.x + 1, plot.y, f"{figure(top):>4}", palette.dim)
         if box.bottom == canvas.height:
             span = f" last {min(plot.width, len(samples)) / PER_SECOND:.0f} s "
             canvas.text(box.right - 2 - len(span), box.bottom - 1, span, palette.dim)
 
-    def _titled(self, canvas: Canvas, area: Region, series: Graph, samples: list[Sample]) -> None:
+    def _titled(self, canvas: Canvas, area: Region, graph: Graph, samples: list[Sample]) -> None:
         palette = self.state.palette
-        note = (f" {series.figure}", palette.strong), (f" {series.unit}", palette.dim)
+        note = (f" {graph.figure}", palette.strong), (f" {graph.unit}", palette.dim)
         start = area.right - 1 - width_of_pieces(note)
-        titles = series.title + series.remark, series.title, series.short_title
+        titles = graph.title + graph.remark, graph.title, graph.short_title
         title = next((title for title in titles if len(title) < start), "")
         canvas.text(1, area.y, title, palette.dim)
         canvas.spans(start, area.y, note)
         plot = Region(1, area.y + 1, area.width - 2, area.height - 1)
-        self._bars(canvas, plot, series.values, samples)
+        self._bars(canvas, plot, graph.values, samples)
 
-    def _sparkline(
-        self, canvas: Canvas, row: Region, series: Graph, samples: list[Sample]
-    ) -> None:
+    def _sparkline(self, canvas: Canvas, row: Region, graph: Graph, samples: list[Sample]) -> None:
         """Draw the figure, and after it the bars. They start at a fixed column, to stay still."""
         palette = self.state.palette
-        name = f"{series.short_title} " if series.short_title else ""
-        unit = "" if series.short_title == "lag" else f" {series.unit}"
-        pieces = (name, palette.dim), (series.figure, palette.strong), (unit, palette.dim)
+        name = f"{graph.short_title} " if graph.short_title else ""
+        unit = "" if graph.short_title == "lag" else f" {graph.unit}"
+        pieces = (name, palette.dim), (graph.figure, palette.strong), (unit, palette.dim)
         left = row.x + 1 + len(name) + 4 + len(unit)
-        canvas.spans(left - len(name + series.figure + unit), row.y, pieces)
+        canvas.spans(left - len(name + graph.figure + unit), row.y, pieces)
         plot = Region(left + 1, row.y, row.right - left - 2, 1)
         if plot.width > 0:
-            self._bars(canvas, plot, series.values, samples)
+            self._bars(canvas, plot, graph.values, samples)
 
     def _bars(
         self, canvas: Canvas, plot: Region, values: Sequence[float], samples: list[Sample]

@@ -19,7 +19,7 @@ class Graph(NamedTuple):
     unit: str
 
 
-def series_of(samples: Sequence[Sample]) -> tuple[Graph, Graph, Graph]:
+def graphs_of(samples: Sequence[Sample]) -> tuple[Graph, Graph, Graph]:
     """Return throughput, latency and follower lag.
 
     The figure for throughput is the mean of the last second. The others are the latest values.

@@ -20,8 +20,8 @@ from tests.gallery.scenes import Run
 from tests.gallery.stage import record
 
 COMMANDS = (
-    "timeout 1; wait settled; load 20/s; wait 1100ms; kill 1; timeout 3; wait 300ms; restart 1;"
-    " wait 300ms"
+    "timeout 1; wait settled; load 20/s; wait 1100ms; load off; wait 100ms; kill 1; timeout 3;"
+    " load 20/s; wait 300ms; restart 1; wait 300ms"
 )
 
 
