@@ -1,0 +1,177 @@
+"""Draws the table of logs: its header, its rows and its numbers."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from raft.core.messages import Entry
+from raft.wire.frames import FollowerProgress
+from raftviz.model.view import ServerView
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.scene.logs.cells import Cell, Slot, draw_cell
+from raftviz.tui.scene.logs.columns import SNAPSHOT, Column, elisions
+from raftviz.tui.scene.logs.heads import draw_head
+from raftviz.tui.scene.logs.labels import labels_of
+from raftviz.tui.scene.logs.notes import draw_notes, fitting
+from raftviz.tui.scene.logs.remarks import is_filled
+from raftviz.tui.scene.logs.rows import DENSE, TALL, Row
+from raftviz.tui.scene.logs.table import NUMBER_GAP, Table
+from raftviz.tui.state.screen import ScreenState
+
+NO_NUMBER = "–"
+_BAND = "panel"
+"""The background of a column that is the subject."""
+
+
+def draw_table(canvas: Canvas, state: ScreenState, table: Table, *, is_main: bool) -> None:
+    """Draw a table that was arranged for the size of ``canvas``."""
+    _Painter(canvas, state, table).draw()
+    draw_notes(canvas, state, table, is_main=is_main)
+
+
+def labels_in(table: Table) -> Mapping[Entry, str]:
+    """Return the label of each entry whose value the table shows."""
+    whole = (column.log_index for column in table.columns if not column.is_shrunk)
+    entries = {entry for index in whole for entry in table.logs.entries_at(index)}
+    return labels_of(entries, table.density.limit, table.density.brief)
+
+
+class _Painter:
+    """Draws one frame of the table."""
+
+    def __init__(self, canvas: Canvas, state: ScreenState, table: Table) -> None:
+        self._canvas, self._state, self._table = canvas, state, table
+        self._palette = state.palette
+        self._labels = labels_in(table)
+        self._pointed = {index for _, index in state.subject.entries}
+
+    def draw(self) -> None:
+        rows = self._table.rows.shown
+        for column in self._table.columns:
+            if rows and column.log_index in self._pointed:
+                for y in range(rows[-1].y + 1 + (self._table.rows.pitch == TALL)):
+                    self._canvas.paint(y, column.x, column.right, self._palette.fill_panel)
+        self._draw_header()
+        for row in rows:
+            draw_head(self._canvas, self._state, self._table, row)
+            self._draw_snapshot(row)
+            self._draw_entries(row)
+            self._draw_end(row)
+            self._draw_numbers(row)
+            self._draw_next_index(row)
+
+    def _draw_header(self) -> None:
+        canvas, palette, table = self._canvas, self._palette, self._table
+        columns = table.columns
+        x = max(table.head.width - len("index "), 1) if table.head.kind != "name" else 1
+        canvas.text(x, 0, "index", palette.dim)
+        for column in columns:
+            text = str(column.log_index)
+            is_subject = column.log_index in self._pointed
+            if is_subject:
+                text = text.center(min(len(text) + 2, column.width))
+            style = palette.fill_ask if is_subject else palette.strong
+            canvas.text(column.x + (column.width - len(text)) // 2, 0, text, style)
+        if columns and columns[0].log_index > table.logs.oldest:
+            canvas.text(x - 1, 0, "◄", palette.key)
+        if columns and columns[-1].log_index < table.logs.newest:
+            canvas.text(min(columns[-1].right, table.right - 1), 0, "►", palette.key)
+        for _, x in elisions(columns):
+            canvas.text(x, 0, "…", palette.key)
+        x = table.right
+        for title, width in table.numbers:
+            x = canvas.text(x + NUMBER_GAP, 0, title.rjust(width), palette.dim)
+
+    # --- A row -------------------------------------------------------------------------------
+
+    def _slot(self, row: Row, column: Column) -> Slot:
+        ground = _BAND if column.log_index in self._pointed else "background"
+        is_tall, touches = self._table.rows.pitch == TALL, not self._table.density.gap
+        return Slot(column.x, row.y, column.width, is_tall, touches, ground)
+
+    def _draw_entries(self, row: Row) -> None:
+        server, state = row.server, self._state
+        for column in self._table.columns:
+            if (entry := server.entry(column.log_index)) is None:
+                continue
+            cell = Cell(
+                entry.term,
+                f"t{entry.term}",
+                "" if column.is_shrunk else self._labels[entry],
+                is_filled=is_filled(state.shown, server, column.log_index, entry.term),
+                is_faded=not server.alive,
+                is_subject=state.subject.has_entry(server.id, column.log_index),
+            )
+            draw_cell(self._canvas, self._palette, self._slot(row, column), cell)
+        for index, x in elisions(self._table.columns):
+            if server.first_index - 1 <= index <= server.last_index:
+                self._canvas.text(x, row.y, "…", self._palette.dim)
+
+    def _draw_snapshot(self, row: Row) -> None:
+        """Draw one grey cell across the columns that the server has compacted."""
+        server = row.server
+        covered = [one for one in self._table.columns if one.log_index < server.first_index]
+        if not covered:
+            return
+        slot = self._slot(row, covered[0])._replace(width=covered[-1].right - covered[0].x)
+        last, term = server.snapshot or (server.first_index - 1, server.compacted.term_before)
+        wordings = f"{SNAPSHOT} to index {last} (t{term})", f"{SNAPSHOT} to {last}", SNAPSHOT
+        text = fitting((*wordings, "snap", "…"), slot.width - 2)
+        cell = Cell(0, text, "", is_filled=True, is_faded=not server.alive)
+        draw_cell(self._canvas, self._palette, slot, cell)
+
+    def _draw_end(self, row: Row) -> None:
+        """Say where a log ends if it has no cell in view."""
+        server, table = row.server, self._table
+        last, term = server.last_index, server.last_term
+        if table.columns and last >= table.columns[0].log_index:
+            return
+        behind = table.logs.newest - last
+        entries = "entry" if behind == 1 else "entries"
+        wordings = (
+            f"◄ ends at index {last} (t{term}), {behind} {entries} behind",
+            f"◄ ends at {last} (t{term}), {behind} behind",
+            f"◄ ends at {last} (t{term})",
+            f"◄ ends at {last}",
+            f"◄ {last}",
+        )
+        x = table.head.width
+        text = fitting(wordings if last else ("empty",), table.right - x)
+        before, mark, after = text.partition(f"t{term}")
+        dim, coloured = self._palette.dim, self._palette.term(term, bold=True)
+        self._canvas.spans(x, row.y, ((before, dim), (mark, coloured), (after, dim)))
+
+    def _progress(self, server: ServerView) -> FollowerProgress | None:
+        """Return the record that the leader of the highest term keeps of a follower."""
+        view = self._state.view
+        return view.servers[view.leader].progress.get(server.id) if view.leader else None
+
+    def _draw_numbers(self, row: Row) -> None:
+        server, palette = row.server, self._palette
+        known = self._progress(server)
+        commit = str(server.commit_index) if server.alive else NO_NUMBER
+        numbers = [(commit, palette.strong if server.progress else palette.text)]
+        if known is not None:
+            reached = self._pointed and known.match_index >= min(self._pointed)
+            numbers.append((str(known.match_index), palette.strong if reached else palette.text))
+            numbers.append((str(known.next_index), palette.text))
+        numbers += [(NO_NUMBER, palette.dim)] * 2
+        x = self._table.right
+        for (_, width), (text, style) in zip(self._table.numbers, numbers, strict=False):
+            style = palette.dim if text == NO_NUMBER else style
+            x = self._canvas.text(x + NUMBER_GAP, row.y, text.rjust(width), style)
+
+    def _draw_next_index(self, row: Row) -> None:
+        """Point at nextIndex while conflicting logs are repaired, if it has no column."""
+        table, known = self._table, self._progress(row.server)
+        if len(table.numbers) > 1 or table.rows.pitch == DENSE or table.logs.conflict is None:
+            return
+        if known is None or known.next_index == known.match_index + 1:
+            return
+        if row.y + 1 in table.rows.boundaries:
+            return
+        for column in table.columns:
+            if column.log_index == known.next_index:
+                text = fitting(("▲ next", "▲"), column.width - 2)
+                style = self._palette.style("rv-dim", on=self._slot(row, column).ground)
+                self._canvas.text(column.middle - (len(text) - 1) // 2, row.y + 1, text, style)

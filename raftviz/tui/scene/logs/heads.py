@@ -1,0 +1,65 @@
+"""Draws the head of a row: the name of its server, its role and, given room, its term."""
+
+from __future__ import annotations
+
+from raft.core.events import Role
+from raftviz.model.view import ServerView
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.logs.cells import Slot, draw_fill
+from raftviz.tui.scene.logs.rows import TALL, Row
+from raftviz.tui.scene.logs.table import Table, name_of
+from raftviz.tui.state.screen import ScreenState
+
+_MARKS = {Role.LEADER: "★", Role.CANDIDATE: "◇", Role.PRE_CANDIDATE: "○"}
+_PADDING = len("► ★ t")
+
+
+def draw_head(canvas: Canvas, state: ScreenState, table: Table, row: Row) -> None:
+    """Draw a row's head, with a mark if the user has selected its server."""
+    palette, server = state.palette, row.server
+    if server.id == state.chosen:
+        canvas.text(0, row.y, "►", palette.strong)
+    if table.head.kind == "name":
+        _draw_name(canvas, palette, row, server.id in state.subject.servers)
+    else:
+        _draw_badge(canvas, palette, table, row, server.id in state.subject.servers)
+
+
+def _mark(server: ServerView) -> str:
+    if not server.alive:
+        return " " if server.exit is None else "×"
+    return "■" if server.paused else _MARKS.get(server.role, " ")
+
+
+def _draw_name(canvas: Canvas, palette: Palette, row: Row, is_subject: bool) -> None:
+    server = row.server
+    if not server.alive:
+        style, mark = palette.dim, palette.bad
+    elif server.role is Role.FOLLOWER:
+        style, mark = palette.strong, palette.warn
+    else:
+        style = mark = palette.term(server.term, bold=True)
+    x = canvas.text(1, row.y, name_of(row.servers), palette.fill_ask if is_subject else style)
+    canvas.text(x + 1, row.y, _mark(server), mark)
+
+
+def _draw_badge(canvas: Canvas, palette: Palette, table: Table, row: Row, is_subject: bool) -> None:
+    """Draw a head in the colours of the server's card."""
+    server, name = row.server, name_of(row.servers)
+    colours, term = palette.colours(server.term), f"t{server.term}"
+    if not server.alive:
+        ground, ink, accent = "background", "rv-dim", "error"
+    elif server.role is Role.LEADER:
+        ground, ink, accent = colours.full, "rv-ink", "rv-ink"
+    else:
+        ground, ink, accent = colours.tint, "foreground", colours.full
+    padding = int(table.head.width >= len(name + term) + _PADDING + 2)
+    slot = Slot(1, row.y, table.head.width - 1 - padding, table.rows.pitch == TALL, touches=False)
+    if server.alive:
+        draw_fill(canvas, palette, slot, ground)
+    style = palette.fill_ask if is_subject else palette.style(ink, on=ground, bold=True)
+    x = canvas.text(slot.x + padding, row.y, name, style)
+    canvas.text(x + 1, row.y, _mark(server), palette.style(accent, on=ground, bold=True))
+    x = slot.x + slot.width - padding - len(term)
+    canvas.text(x, row.y, term, palette.style(accent if server.alive else ink, on=ground))

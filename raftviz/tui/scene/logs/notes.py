@@ -1,0 +1,102 @@
+"""Draws what stands between and below the rows: boundaries, remarks and the legend."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.scene.logs.remarks import Remark, remark_on
+from raftviz.tui.scene.logs.rows import TALL, Section
+from raftviz.tui.scene.logs.table import Table
+from raftviz.tui.scene.sides import groups_of, sides_of
+from raftviz.tui.state.screen import ScreenState
+
+_DASHES = "━━━ "
+
+
+def fitting(wordings: Iterable[str], width: int) -> str:
+    """Return the first wording that fits in ``width`` cells, or else an empty string."""
+    return next((text for text in wordings if width_of(text) <= width), "")
+
+
+def draw_notes(canvas: Canvas, state: ScreenState, table: Table, *, is_main: bool) -> None:
+    """Draw the notes for which the rows leave room."""
+    rows = table.rows
+    for y in rows.boundaries:
+        canvas.text(0, y, (_DASHES * canvas.width)[: canvas.width], state.palette.bad)
+    if rows.hidden:
+        wordings = f"… {rows.hidden} more servers", f"… {rows.hidden} more"
+        text = fitting(wordings[rows.hidden == 1 :], canvas.width - 1)
+        canvas.text(1, canvas.height - 1, text, state.palette.warn)
+        return
+    if is_main and rows.boundaries:
+        _draw_side_labels(canvas, state, table)
+    is_asked = bool(rows.boundaries or state.subject.entries)
+    for section, side in zip(rows.sections, groups_of(state.view), strict=False):
+        if section.free and (is_asked or is_main):
+            servers = [state.view.servers[server] for server in side]
+            remark = remark_on(state.shown, servers, state.subject)
+            if remark is not None and (is_asked or remark.status != "committed"):
+                _draw_remark(canvas, state, table, section, remark)
+    if rows.sections:
+        _draw_legend(canvas, state, table, rows.sections[-1].free)
+
+
+def _draw_side_labels(canvas: Canvas, state: ScreenState, table: Table) -> None:
+    """Label the sides on their boundaries, because no cluster is in view to do so."""
+    sides, palette = sides_of(state.view), state.palette
+    for place, y in enumerate(table.rows.boundaries):
+        x = 0
+        for arrow, side in (("▲", sides[place]), ("▼", sides[place + 1]))[place > 0 :]:
+            if label := fitting(side.labels, canvas.width // 2 - 6):
+                style = palette.style("success" if side.is_majority else "error", bold=True)
+                x = canvas.text(x, y, f" {arrow} {label} ", style)
+
+
+def _draw_remark(
+    canvas: Canvas, state: ScreenState, table: Table, section: Section, remark: Remark
+) -> None:
+    """Draw a remark below its column, with a pointer to it if there is room."""
+    column = next((one for one in table.columns if one.log_index == remark.log_index), None)
+    if column is None:
+        return
+    inks = {"committed": "success", "on a minority": "error"}
+    ink = inks.get(remark.status, state.palette.colours(remark.term).full)
+    style = state.palette.style(ink, bold=True)
+    lines = [y for y in section.free[:2] if _is_blank(canvas, y, 0, canvas.width)]
+    if not lines:
+        return
+    text, y, middle = fitting(remark.wordings, canvas.width), lines[-1], column.middle
+    if len(lines) > 1:
+        canvas.text(middle, lines[0], "▲", style)
+    elif middle + len(text) + 2 <= canvas.width:
+        canvas.text(middle, y, f"▲ {text}", style)
+        return
+    elif middle > len(text):
+        canvas.text(middle - len(text) - 1, y, f"{text} ▲", style)
+        return
+    canvas.text(max(min(middle - len(text) // 2, canvas.width - len(text)), 0), y, text, style)
+
+
+def _draw_legend(canvas: Canvas, state: ScreenState, table: Table, free: Sequence[int]) -> None:
+    """Draw as much of the legend as fits on a free line that does not touch a row."""
+    palette, term = state.palette, state.view.term
+    is_tall = table.rows.pitch == TALL
+    lines = free[1:4]
+    bracket = palette.term(term, bold=True)
+    left, right = "││" if is_tall else "[]"
+    fill = palette.style("foreground", on=palette.colours(term).committed)
+    pending = [(" ", palette.text), (left, bracket), ("not yet", palette.text), (right, bracket)]
+    known = [(" known committed ", fill), *pending]
+    terms = [(f"  t{max(term, 1)}", palette.strong), (f" = term {max(term, 1)}", palette.dim)]
+    for spans in (known + terms, known, [(" committed ", fill), *pending]):
+        width = sum(len(text) for text, _ in spans)
+        x = canvas.width - width if table.head.kind != "name" else 1
+        for y in lines if 0 < x <= canvas.width - width else ():
+            if _is_blank(canvas, y, max(x - 2, 0), canvas.width):
+                canvas.spans(x, y, spans)
+                return
+
+
+def _is_blank(canvas: Canvas, y: int, start: int, end: int) -> bool:
+    return not canvas.read(y, start, end).strip()

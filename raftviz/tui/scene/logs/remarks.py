@@ -1,0 +1,82 @@
+"""Whether a cell is drawn as committed, and remarks on how far an entry is replicated."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Literal, NamedTuple
+
+from raft.core.messages import Term
+from raftviz.model.view import ServerView
+from raftviz.tui.scene.sides import Count, cluster_configuration, count
+from raftviz.tui.state.moment import Moment
+from raftviz.tui.state.subject import Subject
+
+Status = Literal["committed", "on a majority", "on a minority"]
+
+
+class Remark(NamedTuple):
+    """How many voters store the entry with this index and term."""
+
+    log_index: int
+    term: Term
+    counts: tuple[Count, ...]
+    """One count, or those of the old and the new voters of a joint configuration."""
+    status: Status
+
+    @property
+    def wordings(self) -> tuple[str, ...]:
+        """The remark as text, the longest wording first."""
+        old, new = self.counts[0], self.counts[-1]
+        copies = f"on {new}" if len(self.counts) == 1 else f"on {old} old, {new} new"
+        verdict = "committed" if self.status == "committed" else "not committed"
+        link = ", yet" if self.status == "on a majority" else ":"
+        return f"{copies}{link} {verdict}", f"{copies}: {verdict}", copies
+
+
+def is_filled(moment: Moment, server: ServerView, index: int, term: Term) -> bool:
+    """Return whether a server's entry is drawn as committed.
+
+    A server with a process goes by its own commitIndex. A crashed server has none, because
+    commitIndex is volatile, so its entries go by what the cluster has committed.
+    """
+    return index <= server.commit_index if server.alive else moment.committed.has(index, term)
+
+
+def remark_on(moment: Moment, side: Sequence[ServerView], subject: Subject) -> Remark | None:
+    """Return the remark on the subject's entry, or else on the side's most telling entry.
+
+    That is the newest entry that a majority stores but that is not committed, or else the newest.
+    """
+    best_first = sorted(side, key=lambda one: (one.last_term, one.last_index), reverse=True)
+    for index in sorted({index for _, index in subject.entries}):
+        for server in sorted(best_first, key=lambda one: not one.alive):
+            if server.has(index) and subject.has_entry(server.id, index):
+                return _remark(moment, server, index)
+    author = next((server for server in best_first if server.alive and server.log), None)
+    if author is None:
+        return None
+    ends = {min(one.last_index, author.last_index) for one in moment.view.servers.values()}
+    pending = (end for end in ends if end > moment.committed.last and author.has(end))
+    for index in sorted(pending, reverse=True):
+        if (remark := _remark(moment, author, index)).status == "on a majority":
+            return remark
+    return _remark(moment, author, author.last_index)
+
+
+def _remark(moment: Moment, author: ServerView, index: int) -> Remark:
+    """Count the copies of one of ``author``'s entries, by ``author``'s own configuration."""
+    servers = moment.view.servers
+    term = author.log[index - author.first_index].term
+    is_committed = index <= author.commit_index or moment.committed.has(index, term)
+
+    def stores(server: ServerView) -> bool:
+        entry = server.known_entry(index)
+        return is_committed and index < server.first_index if entry is None else entry.term == term
+
+    holders = {server.id for server in servers.values() if stores(server)}
+    own = author.configuration
+    counts = count(holders, own if own.voters else cluster_configuration(moment.view))
+    if is_committed:
+        return Remark(index, term, counts, "committed")
+    on_majority = all(half.is_majority for half in counts)
+    return Remark(index, term, counts, "on a majority" if on_majority else "on a minority")

@@ -1,0 +1,165 @@
+"""Chooses the rows of the table: their height, their side of a partition, and their servers.
+
+If there are too many servers, those in the same state share a row. If there are still too many,
+the least remarkable rows are hidden and counted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Hashable, Sequence
+from itertools import chain
+from typing import NamedTuple
+
+from raft.core.events import Role
+from raft.core.messages import ServerId
+from raftviz.model.view import ClusterView, ServerView
+
+TALL, SPACED, DENSE = 3, 2, 1
+"""The pitches of rows: cells of three lines, one line with a gap after it, and one line."""
+
+Group = tuple[ServerView, ...]
+"""Servers that share a row."""
+
+
+class Row(NamedTuple):
+    """A log, and the servers that have it. ``y`` is the line of its text."""
+
+    servers: Group
+    y: int
+
+    @property
+    def server(self) -> ServerView:
+        """The server that stands for all of the row."""
+        return self.servers[0]
+
+
+class Section(NamedTuple):
+    """The rows of one side of a partition, and the free lines below them."""
+
+    rows: tuple[Row, ...]
+    free: range
+
+
+class Rows(NamedTuple):
+    """The vertical layout of the table. Line 0 is the header."""
+
+    pitch: int
+    sections: tuple[Section, ...]
+    boundaries: tuple[int, ...] = ()
+    """The lines between the sections."""
+    hidden: int = 0
+    """The number of servers without a row. The last line states it."""
+
+    @property
+    def shown(self) -> list[Row]:
+        """The rows from top to bottom."""
+        return [row for section in self.sections for row in section.rows]
+
+    def at(self, y: int) -> Row | None:
+        """Return the row that covers line ``y``. A gap belongs to the row above it."""
+        above = 1 if self.pitch == TALL else 0
+        return next((row for row in self.shown if 0 <= y - row.y + above < self.pitch), None)
+
+
+def arrange_rows(
+    view: ClusterView,
+    sides: Sequence[Sequence[ServerId]],
+    height: int,
+    *,
+    may_be_tall: bool,
+    boundaries: Sequence[int],
+    prominent: Collection[ServerId],
+) -> Rows:
+    """Return the rows for ``height`` lines.
+
+    The sections are divided at ``boundaries`` if the rows fit between them. A server in
+    ``prominent`` never shares its row, and is the last to be hidden.
+    """
+    single = [[(view.servers[server],) for server in side] for side in sides]
+    pitches = (TALL, SPACED, DENSE) if may_be_tall else (SPACED, DENSE)
+    if rows := _fitted(single, height, pitches, boundaries):
+        return rows
+    grouped = [_grouped(view, side, prominent) for side in sides]
+    return _fitted(grouped, height, (SPACED, DENSE), boundaries) or _abridged(
+        grouped, height, prominent
+    )
+
+
+def _lines(rows: int, pitch: int) -> int:
+    return rows * pitch - (pitch == SPACED)
+
+
+def _fitted(
+    sides: Sequence[Sequence[Group]], height: int, pitches: Sequence[int], given: Sequence[int]
+) -> Rows | None:
+    """Return the tallest rows that fit, between the given boundaries if that is possible."""
+    aligned = [(pitch, given) for pitch in pitches if given and len(given) == len(sides) - 1]
+    own = [(pitch, _own_boundaries(sides, height, pitch)) for pitch in pitches]
+    for pitch, boundaries in (*aligned, *own):
+        tops, bottoms = (1, *(y + 1 for y in boundaries)), (*boundaries, height)
+        spaces = list(zip(sides, tops, bottoms, strict=True))
+        if all(_lines(len(side), pitch) <= bottom - top for side, top, bottom in spaces):
+            sections = (_section(side, top, bottom, pitch) for side, top, bottom in spaces)
+            return Rows(pitch, tuple(sections), tuple(boundaries))
+    return None
+
+
+def _own_boundaries(sides: Sequence[Sequence[Group]], height: int, pitch: int) -> list[int]:
+    """Return boundaries that share the spare lines, up to those for a remark and a margin."""
+    needs = [_lines(len(side), pitch) for side in sides]
+    spare = max(height - sum(needs) - len(sides), 0) // len(sides)
+    boundaries, y = [], 0
+    for need in needs[:-1]:
+        y += need + min(spare, 1 if pitch == TALL else 2) + 1
+        boundaries.append(y)
+    return boundaries
+
+
+def _section(side: Sequence[Group], top: int, bottom: int, pitch: int) -> Section:
+    lines = _lines(len(side), pitch)
+    spare = bottom - top - lines
+    if pitch == SPACED and spare >= (2 if top > 1 else 1):
+        top += 1
+    first = top + (pitch == TALL)
+    rows = (Row(group, first + place * pitch) for place, group in enumerate(side))
+    return Section(tuple(rows), range(top + lines, bottom))
+
+
+def _grouped(
+    view: ClusterView, side: Sequence[ServerId], prominent: Collection[ServerId]
+) -> list[Group]:
+    """Group the servers whose rows would be identical."""
+    progress = view.servers[view.leader].progress if view.leader else {}
+    groups: dict[Hashable, list[ServerView]] = {}
+    for server in (view.servers[one] for one in side):
+        known = progress.get(server.id)
+        state = (
+            (server.first_index, server.last_index, *server.log[-1:], server.snapshot),
+            (server.alive, server.exit is None, server.paused, server.role, server.term),
+            (server.commit_index, known and (known.match_index, known.next_index)),
+        )
+        groups.setdefault(server.id if server.id in prominent else state, []).append(server)
+    return [tuple(group) for group in groups.values()]
+
+
+def _abridged(
+    sides: Sequence[Sequence[Group]], height: int, prominent: Collection[ServerId]
+) -> Rows:
+    """Return the most remarkable rows that fit above a line that counts the other servers."""
+    groups = list(chain.from_iterable(sides))
+    longest_first = sorted((group[0] for group in groups), key=lambda one: -one.last_index)
+    longest_by_term = {server.last_term: server.id for server in reversed(longest_first)}
+
+    def rank(group: Group) -> tuple[bool, bool, bool, int]:
+        server = group[0]
+        is_longest = longest_by_term[server.last_term] == server.id
+        return server.id not in prominent, server.role is Role.FOLLOWER, not is_longest, server.id
+
+    ranked = [group[0].id for group in sorted(groups, key=rank)]
+    total = sum(map(len, groups))
+    for count in range(min(height - 2, len(ranked)), 0, -1):
+        kept = set(ranked[:count])
+        shown = [[group for group in side if group[0].id in kept] for side in sides]
+        if rows := _fitted([side for side in shown if side], height - 1, (DENSE,), ()):
+            return rows._replace(hidden=total - sum(len(row.servers) for row in rows.shown))
+    return Rows(DENSE, (), hidden=total)
