@@ -74,7 +74,7 @@ class LogsPanel(Panel):
     def draw(self, canvas: Canvas) -> None:
         """Draw the indexes, the logs and the notes on them."""
         table = self._table(canvas.width, canvas.height)
-        draw_table(canvas, self.state, table, is_main=self.is_main)
+        draw_table(canvas, self.state, table, is_main=self.is_main, left=self.content_region.x)
 
     def _table(self, width: int, height: int) -> Table:
         newest = max((server.last_index for server in self.state.view.servers.values()), default=0)

@@ -8,6 +8,7 @@ from raft.core.messages import Entry
 from raft.wire.frames import FollowerProgress
 from raftviz.model.view import ServerView
 from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.scene.boundary import draw_dashes
 from raftviz.tui.scene.logs.cells import Cell, Slot, draw_cell
 from raftviz.tui.scene.logs.columns import SNAPSHOT, Column, elisions
 from raftviz.tui.scene.logs.heads import draw_head
@@ -23,8 +24,12 @@ _BAND = "panel"
 """The background of a column that is the subject."""
 
 
-def draw_table(canvas: Canvas, state: ScreenState, table: Table, *, is_main: bool) -> None:
-    """Draw a table that was arranged for the size of ``canvas``."""
+def draw_table(
+    canvas: Canvas, state: ScreenState, table: Table, *, is_main: bool, left: int = 0
+) -> None:
+    """Draw a table that was arranged for ``canvas``, which begins at screen column ``left``."""
+    for y in table.rows.boundaries:
+        draw_dashes(canvas, y, state.palette, phase=left)
     _Painter(canvas, state, table).draw()
     draw_notes(canvas, state, table, is_main=is_main)
 

@@ -2,22 +2,29 @@
 
 from __future__ import annotations
 
+from textual.geometry import Region
+
 from raft.core.events import Role
 from raftviz.model.view import ServerView
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.cards.face import status_of
+from raftviz.tui.scene.cards.row_head import draw_row_head
 from raftviz.tui.scene.logs.cells import Slot, draw_fill
 from raftviz.tui.scene.logs.rows import TALL, Row
-from raftviz.tui.scene.logs.table import Table, name_of
+from raftviz.tui.scene.logs.table import CARD, Table, name_of
 from raftviz.tui.state.screen import ScreenState
 
-_MARKS = {Role.LEADER: "★", Role.CANDIDATE: "◇", Role.PRE_CANDIDATE: "○"}
 _PADDING = len("► ★ t")
 
 
 def draw_head(canvas: Canvas, state: ScreenState, table: Table, row: Row) -> None:
     """Draw a row's head, with a mark if the user has selected its server."""
     palette, server = state.palette, row.server
+    if table.head.kind == "card":
+        margin = table.rows.pitch == TALL
+        draw_row_head(canvas, Region(1, row.y - margin, CARD, 1 + 2 * margin), server, state)
+        return
     if server.id == state.chosen:
         canvas.text(0, row.y, "►", palette.strong)
     if table.head.kind == "name":
@@ -27,9 +34,7 @@ def draw_head(canvas: Canvas, state: ScreenState, table: Table, row: Row) -> Non
 
 
 def _mark(server: ServerView) -> str:
-    if not server.alive:
-        return " " if server.exit is None else "×"
-    return "■" if server.paused else _MARKS.get(server.role, " ")
+    return "■" if server.paused else status_of(server).sign
 
 
 def _draw_name(canvas: Canvas, palette: Palette, row: Row, is_subject: bool) -> None:
@@ -37,7 +42,7 @@ def _draw_name(canvas: Canvas, palette: Palette, row: Row, is_subject: bool) -> 
     if not server.alive:
         style, mark = palette.dim, palette.bad
     elif server.role is Role.FOLLOWER:
-        style, mark = palette.strong, palette.warn
+        style, mark = palette.strong, (palette.warn if server.paused else palette.dim)
     else:
         style = mark = palette.term(server.term, bold=True)
     x = canvas.text(1, row.y, name_of(row.servers), palette.fill_ask if is_subject else style)

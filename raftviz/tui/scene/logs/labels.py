@@ -120,7 +120,8 @@ def _start(text: str, width: int) -> str:
 
 def _around_difference(text: str, others: Sequence[str], limit: int) -> str:
     """Shorten ``text`` so that the first character that sets it apart from ``others`` remains."""
-    shared = max((len(commonprefix((text, other))) for other in others), default=0)
+    prefixes = (commonprefix((text, other)) for other in others)  # noqa: RUF071 (not paths)
+    shared = max(map(len, prefixes), default=0)
     start = _start(text, limit)
     if shared < len(start) - 1:
         return start

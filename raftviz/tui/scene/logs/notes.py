@@ -11,8 +11,6 @@ from raftviz.tui.scene.logs.table import Table
 from raftviz.tui.scene.sides import groups_of, sides_of
 from raftviz.tui.state.screen import ScreenState
 
-_DASHES = "━━━ "
-
 
 def fitting(wordings: Iterable[str], width: int) -> str:
     """Return the first wording that fits in ``width`` cells, or else an empty string."""
@@ -22,8 +20,6 @@ def fitting(wordings: Iterable[str], width: int) -> str:
 def draw_notes(canvas: Canvas, state: ScreenState, table: Table, *, is_main: bool) -> None:
     """Draw the notes for which the rows leave room."""
     rows = table.rows
-    for y in rows.boundaries:
-        canvas.text(0, y, (_DASHES * canvas.width)[: canvas.width], state.palette.bad)
     if rows.hidden:
         wordings = f"… {rows.hidden} more servers", f"… {rows.hidden} more"
         text = fitting(wordings[rows.hidden == 1 :], canvas.width - 1)

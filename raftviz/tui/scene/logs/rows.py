@@ -75,6 +75,8 @@ def arrange_rows(
     The sections are divided at ``boundaries`` if the rows fit between them. A server in
     ``prominent`` never shares its row, and is the last to be hidden.
     """
+    if not sides:
+        return Rows(DENSE, ())
     single = [[(view.servers[server],) for server in side] for side in sides]
     pitches = (TALL, SPACED, DENSE) if may_be_tall else (SPACED, DENSE)
     if rows := _fitted(single, height, pitches, boundaries):

@@ -1,41 +1,42 @@
-"""The logs: what differs between servers is in sight, on a small terminal, too."""
+"""The logs panel scrolls by keys and by the mouse, and a click selects a server."""
 
-from __future__ import annotations
+from textual.geometry import Offset
 
-from raftviz.tui.widgets.logs import first_conflict
 from tests.fake_lab import cluster, server_state
-from tests.raftviz.tui.harness import explorer, lab_of, text_of
+from tests.raftviz.tui.harness import explorer, lab_of, show
 from tests.raftviz.tui.scenes import put
 
-FIGURE_7 = (
-    (1, 1, 1, 4, 4, 5, 5, 6, 6, 6),
-    (1, 1, 1, 4, 4, 5, 5, 6, 6),
-    (1, 1, 1, 4),
-    (1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 6),
-    (1, 1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7),
-    (1, 1, 1, 4, 4, 4, 4),
-    (1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3),
-)
+LOG = [put(1, "x", str(number)) for number in range(1, 21)]
 
 
-async def rows_of(width: int, common: int = 0) -> list[str]:
-    """The logs of Figure 7, behind so many entries that all have."""
-    told = cluster(7)
-    for server, terms in enumerate(FIGURE_7, 1):
-        log = [put(term, "x", str(term)) for term in (1,) * common + terms]
-        told.append((server, server_state(server, term=7, log=log)))
-    async with explorer(lab_of((0.0, one) for one in told), (width, 30)) as pilot:
-        assert first_conflict(list(pilot.app.state.view.servers.values())) == common + 4  # type: ignore[attr-defined]
-        return text_of(pilot).split("─logs─")[1].splitlines()[1:]
+def lines(panel):
+    return [panel.render_line(y).text for y in range(panel.content_size.height)]
 
 
-async def test_what_differs_is_in_sight() -> None:
-    index, *rows = await rows_of(100)
-    assert index.split() == [str(n) for n in range(1, 13)], "all entries"
-    assert rows[6].count("3 x=3") == 5, "with their commands"
-    index, *rows = await rows_of(80)
-    assert index.split() == ["‹", *(str(n) for n in range(4, 13))], "from the first difference on"
-    assert rows[6].count("2 x=2") == 3
-    index, *rows = await rows_of(54, common=90)
-    assert index.split() == ["‹", *(str(n) for n in range(94, 103))], "not enough for commands"
-    assert rows[6].count("2") >= 3
+def indexes(panel):
+    return [int(word) for word in lines(panel)[0].replace("►", " ").split() if word.isdigit()]
+
+
+async def test_scrolling_and_clicking():
+    lab = lab_of((0.0, event) for event in cluster(3, leader=1, term=1, log=LOG[:19]))
+    async with explorer(lab, (120, 30)) as pilot:
+        panel = pilot.app.panels.logs
+        assert indexes(panel)[-1] == 19
+        await pilot.press("left")
+        assert indexes(panel)[-1] == 18
+        lab.feed((2, server_state(2, term=1, log=LOG)))
+        await show(pilot)
+        assert indexes(panel)[-1] == 18, "new entries do not move a view that is scrolled back"
+        for _ in LOG:
+            panel.on_mouse_scroll_up(None)
+        first_page = indexes(panel)
+        assert first_page[0] == 1
+        assert len(first_page) > 1
+        panel.clicked(Offset(panel.content_size.width - 1, 0))
+        assert indexes(panel)[-1] == first_page[-1] + 1
+        for _ in LOG:
+            panel.on_mouse_scroll_down(None)
+        assert indexes(panel)[-1] == 20
+        panel.clicked(Offset(9, next(y for y, line in enumerate(lines(panel)) if "S3" in line)))
+        await show(pilot)
+        assert pilot.app.state.chosen == 3

@@ -1,0 +1,60 @@
+"""Builds cluster states from their logs, and draws them as the logs panel does."""
+
+from raft.core.events import ConfigurationChanged, Role
+from raft.core.membership import Configuration
+from raft.core.messages import Entry, EntryKind
+from raftviz.model.view import LinkView, ServerView
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.scene.logs.drawing import draw_table
+from raftviz.tui.scene.logs.table import arrange
+from raftviz.tui.state.screen import ScreenState
+
+
+def members(term, voters, outgoing=(), learners=()):
+    configuration = Configuration(voters, learners, outgoing)
+    return Entry(term, EntryKind.CONFIGURATION, configuration.encode())
+
+
+def state_of(logs, *, commits=(), leader=None, sides=None):
+    """Return a state in which S1, S2, … have ``logs``, and all of them vote."""
+    state = ScreenState()
+    view, ids = state.view, tuple(range(1, len(logs) + 1))
+    for server, log in zip(ids, logs, strict=True):
+        view.servers[server] = ServerView(
+            server,
+            alive=True,
+            term=log[-1].term if log else 0,
+            log=list(log),
+            role=Role.LEADER if server == leader else Role.FOLLOWER,
+            commit_index=commits[server - 1] if commits else 0,
+            configuration=ConfigurationChanged(0, ids, (), ()),
+        )
+    for side in sides or [ids]:
+        view.links |= {(one, other): LinkView() for one in side for other in side[:2]}
+    if commits and (last := max(commits)):
+        for entry in logs[commits.index(last)][:last]:
+            state.committed.add(entry.term)
+    return state
+
+
+def crash(server):
+    server.alive, server.exit, server.commit_index, server.role = False, "killed", 0, Role.FOLLOWER
+
+
+def compact(server, index):
+    server.snapshot = index, server.entry(index).term
+    server.compacted.add(1, server.log[:index])
+    server.first_index, server.log = index + 1, server.log[index:]
+
+
+def drawn(state, width, height, *, is_main=False, **options):
+    """Return the table and the canvas that shows it."""
+    table = arrange(state, width, height, is_main=is_main, **options)
+    canvas = Canvas(width, height, state.palette.text)
+    draw_table(canvas, state, table, is_main=is_main)
+    return table, canvas
+
+
+def lines_of(state, width, height, **options):
+    canvas = drawn(state, width, height, **options)[1]
+    return [canvas.read(y, 0, width).rstrip() for y in range(height)]

@@ -1,0 +1,145 @@
+"""The table of logs in the situations that the lessons teach."""
+
+import pytest
+
+from raft.core.events import ConfigurationChanged
+from raft.wire.frames import FollowerProgress
+from raftviz.tui.scene.logs.labels import entry_text, shortened
+from raftviz.tui.state.subject import Subject
+from tests.raftviz.tui.scene.logs.pictures import compact, crash, drawn, lines_of, members, state_of
+from tests.raftviz.tui.scenes import noop, put
+
+FIGURE_7 = (
+    "1114455666",
+    "111445566",
+    "1114",
+    "11144556666",
+    "111445566677",
+    "1114444",
+    "11122233333",
+)
+
+
+def figure_7(common=0):
+    def log(terms):
+        pairs = zip("0" + terms, terms, strict=False)
+        return [put(int(t), "x", t) if t == before else noop(int(t)) for before, t in pairs]
+
+    return state_of([log("1" * common + terms) for terms in FIGURE_7], leader=1)
+
+
+def writes(count, term=1):
+    return [put(term, "x", str(number % 10)) for number in range(1, count + 1)]
+
+
+def line(lines, name):
+    return next(one for one in lines if name in one)
+
+
+@pytest.mark.parametrize("is_main", [False, True])
+def test_figure_7_fits_in_100_columns(is_main):
+    lines = lines_of(figure_7(), 100, 20, is_main=is_main)
+    assert lines[0].split() == ["index", *map(str, range(1, 13))]
+    assert line(lines, "S7").count("t3 x=3") == 4
+
+
+@pytest.mark.parametrize("is_main", [False, True])
+def test_figure_7_shows_every_conflict_in_80_columns(is_main):
+    lines = lines_of(figure_7(), 80, 17, is_main=is_main)
+    assert lines[0].split()[-9:] == [*map(str, range(4, 13))]
+    assert line(lines, "S7").count("t2 x=2") == 2
+
+
+def test_narrow_panel_shows_first_conflict_and_newest_entry():
+    assert lines_of(figure_7(common=90), 25, 20)[0].split() == ["◄index", "94", "…", "102"]
+
+
+def test_next_index_is_marked_during_repair_if_it_has_no_column():
+    state = figure_7()
+    state.view.servers[1].progress[7] = FollowerProgress(7, 6, 0)
+    table, canvas = drawn(state, 100, 20, is_main=True)
+    column = next(one for one in table.columns if one.log_index == 6)
+    assert canvas.read(table.rows.shown[-1].y + 1, column.x, column.right).strip() == "▲ next"
+
+
+def test_entry_is_bracketed_until_its_own_server_knows_it_committed():
+    lines = lines_of(state_of([writes(2)] * 2, commits=[2, 1], leader=1), 41, 7)
+    assert line(lines, "S1").split() == ["S1", "★", "t1", "x=1", "t1", "x=2", "2"]
+    assert line(lines, "S2").split() == ["S2", "t1", "x=1", "[t1", "x=2]", "1"]
+
+
+def test_crashed_server_has_no_commit_index_and_keeps_committed_entries():
+    state = state_of([writes(2)] * 2, commits=[1, 1])
+    crash(state.view.servers[2])
+    shown = line(lines_of(state, 41, 7), "S2")
+    assert shown.split() == ["S2", "×", "t1", "x=1", "[t1", "x=2]", "–"]
+
+
+def test_lagging_log_says_where_it_ends():
+    log = writes(759, term=2) + writes(403, term=3)
+    lines = lines_of(state_of([log, log[:759], []]), 106, 11)
+    assert "◄ ends at index 759 (t2), 403 entries behind" in line(lines, "S2")
+    assert "empty" in line(lines, "S3")
+
+
+def test_snapshot_stands_for_compacted_entries():
+    state = state_of([writes(6)] * 2, commits=[6, 6])
+    compact(state.view.servers[1], 4)
+    assert "snapshot to index 4 (t1)" in line(lines_of(state, 80, 7), "S1")
+
+
+def test_configurations_name_their_members():
+    joint, learning = members(1, (3, 4, 5), (1, 2, 3)), members(1, (1, 2), learners=(4,))
+    assert entry_text(joint, False) == "joint 1 2 3 ► 3 4 5"
+    assert entry_text(joint, True) == "{1–3}►{3–5}"
+    assert entry_text(learning, False) == "members 1 2, learner 4"
+
+
+def test_long_values_are_shortened_around_their_difference():
+    texts = [f"x={'a' * 40}{middle}{'z' * 40}" for middle in ("old", "new")]
+    assert [shortened(texts, 8)[text] for text in texts] == ["x=…oldz…", "x=…newz…"]
+    assert shortened(["x=" + "a" * 40], 8) == {"x=" + "a" * 40: "x=aaaaa…"}
+
+
+def test_partition_groups_rows_at_the_given_boundary():
+    old, new = [noop(1), put(1, "x", "2")], [noop(1), put(2, "x", "3")]
+    state = state_of([new, new, new, old, old], commits=[2, 2, 2, 1, 1], sides=[(1, 2, 3), (4, 5)])
+    lines = lines_of(state, 37, 24, boundaries=[13])
+    above, below = "\n".join(lines[:13]), "\n".join(lines[14:])
+    assert set(lines[13]) == {"━", " "}
+    assert "S3" in above
+    assert "on 3 of 5: committed" in above
+    assert "S4" in below
+    assert "on 2 of 5: not committed" in below
+
+
+def test_remark_of_figure_8():
+    first, second = [noop(1)], [noop(1), noop(2)]
+    logs = [[*second, noop(4)], second, second, first, [*first, noop(3)]]
+    state = state_of(logs, commits=[0, 1, 1, 1, 1], leader=1)
+    assert "on 3 of 5, yet not committed" in "".join(lines_of(state, 100, 20, is_main=True))
+    state.subject = Subject(entries=frozenset({(5, 2)}))
+    lines = lines_of(state, 100, 20, is_main=True)
+    assert "on 1 of 5: not committed" in "".join(lines)
+    assert ["┃" in line(lines, name) for name in ("S2", "S5")] == [False, True]
+
+
+def test_remark_counts_both_halves_of_a_joint_configuration():
+    log = [members(1, (3, 4, 5), (1, 2, 3))]
+    state = state_of([log, log, log, [], []], leader=1)
+    state.view.servers[1].configuration = ConfigurationChanged(1, (3, 4, 5), (1, 2, 3), ())
+    text = "".join(lines_of(state, 100, 20, is_main=True))
+    assert "on 3 of 3 old, 1 of 3 new: not committed" in text
+
+
+def test_identical_logs_share_a_row():
+    state = state_of([writes(2)] * 101, leader=1)
+    state.chosen = 101
+    names = [one.split()[0] for one in lines_of(state, 41, 8)[1:7] if one]
+    assert names == ["S1", "S2–100", "►S101"]
+
+
+def test_hidden_servers_are_counted_and_the_leader_is_not_among_them():
+    lines = lines_of(state_of([writes(count) for count in range(25)], leader=20), 41, 8)
+    assert lines[-1].strip() == "… 19 more servers"
+    assert "★" in line(lines, "S20")
