@@ -10,7 +10,7 @@ from textual.geometry import Offset
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.logs.drawing import draw_table
 from raftviz.tui.scene.logs.rows import SPACED, TALL
-from raftviz.tui.scene.logs.table import Table, arrange
+from raftviz.tui.scene.logs.table import LogTable, arrange
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -76,7 +76,7 @@ class LogsPanel(Panel):
         table = self._table(canvas.width, canvas.height)
         draw_table(canvas, self.state, table, is_main=self.is_main, left=self.content_region.x)
 
-    def _table(self, width: int, height: int) -> Table:
+    def _table(self, width: int, height: int) -> LogTable:
         newest = max((server.last_index for server in self.state.view.servers.values()), default=0)
         if self._scrolled_to is not None and self._scrolled_to >= newest:
             self._scrolled_to = None  # the logs were truncated, or a new cluster has begun

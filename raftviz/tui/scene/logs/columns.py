@@ -44,6 +44,8 @@ _SHORTENED = tuple(Density(1, 0, limit, brief=True) for limit in range(24, 2, -1
 _READABLE = Density(1, 0, 12, brief=True)
 """The tightest density that is preferred to leaving columns out."""
 _NARROWEST = len("[t1]")
+_LONG_CONFLICT = 4
+"""From this many entries after a conflict on, older entries shrink rather than scroll out."""
 
 
 class Column(NamedTuple):
@@ -160,7 +162,7 @@ class Logs:
         if is_tall:
             yield Choice(self.everything, SPACIOUS)
         yield Choice(self.everything, NORMAL)
-        if self.conflict is not None:
+        if self.conflict is not None and self.newest - self.conflict >= _LONG_CONFLICT:
             for density in _WHOLE:
                 yield from self._shrinking(self.everything, density, room, before=self.conflict)
         span = self.anchored

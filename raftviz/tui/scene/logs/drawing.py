@@ -16,16 +16,18 @@ from raftviz.tui.scene.logs.labels import labels_of
 from raftviz.tui.scene.logs.notes import draw_notes, fitting
 from raftviz.tui.scene.logs.remarks import is_filled
 from raftviz.tui.scene.logs.rows import DENSE, TALL, Row
-from raftviz.tui.scene.logs.table import NUMBER_GAP, Table
+from raftviz.tui.scene.logs.table import NUMBER_GAP, LogTable
 from raftviz.tui.state.screen import ScreenState
 
 NO_NUMBER = "–"
+_NEXT_MARK_WIDTH = 50
+"""The narrowest panel in which marks for nextIndex do not crowd the entries."""
 _BAND = "panel"
 """The background of a column that is the subject."""
 
 
 def draw_table(
-    canvas: Canvas, state: ScreenState, table: Table, *, is_main: bool, left: int = 0
+    canvas: Canvas, state: ScreenState, table: LogTable, *, is_main: bool, left: int = 0
 ) -> None:
     """Draw a table that was arranged for ``canvas``, which begins at screen column ``left``."""
     for y in table.rows.boundaries:
@@ -34,7 +36,7 @@ def draw_table(
     draw_notes(canvas, state, table, is_main=is_main)
 
 
-def labels_in(table: Table) -> Mapping[Entry, str]:
+def labels_in(table: LogTable) -> Mapping[Entry, str]:
     """Return the label of each entry whose value the table shows."""
     whole = (column.log_index for column in table.columns if not column.is_shrunk)
     entries = {entry for index in whole for entry in table.logs.entries_at(index)}
@@ -44,7 +46,7 @@ def labels_in(table: Table) -> Mapping[Entry, str]:
 class _Painter:
     """Draws one frame of the table."""
 
-    def __init__(self, canvas: Canvas, state: ScreenState, table: Table) -> None:
+    def __init__(self, canvas: Canvas, state: ScreenState, table: LogTable) -> None:
         self._canvas, self._state, self._table = canvas, state, table
         self._palette = state.palette
         self._labels = labels_in(table)
@@ -173,7 +175,7 @@ class _Painter:
             return
         if known is None or known.next_index == known.match_index + 1:
             return
-        if row.y + 1 in table.rows.boundaries:
+        if table.rows.boundaries or self._canvas.width < _NEXT_MARK_WIDTH:
             return
         for column in table.columns:
             if column.log_index == known.next_index:

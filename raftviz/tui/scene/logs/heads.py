@@ -12,13 +12,13 @@ from raftviz.tui.scene.cards.face import status_of
 from raftviz.tui.scene.cards.row_head import draw_row_head
 from raftviz.tui.scene.logs.cells import Slot, draw_fill
 from raftviz.tui.scene.logs.rows import TALL, Row
-from raftviz.tui.scene.logs.table import CARD, Table, name_of
+from raftviz.tui.scene.logs.table import CARD, LogTable, name_of
 from raftviz.tui.state.screen import ScreenState
 
 _PADDING = len("► ★ t")
 
 
-def draw_head(canvas: Canvas, state: ScreenState, table: Table, row: Row) -> None:
+def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: Row) -> None:
     """Draw a row's head, with a mark if the user has selected its server."""
     palette, server = state.palette, row.server
     if table.head.kind == "card":
@@ -49,7 +49,9 @@ def _draw_name(canvas: Canvas, palette: Palette, row: Row, is_subject: bool) -> 
     canvas.text(x + 1, row.y, _mark(server), mark)
 
 
-def _draw_badge(canvas: Canvas, palette: Palette, table: Table, row: Row, is_subject: bool) -> None:
+def _draw_badge(
+    canvas: Canvas, palette: Palette, table: LogTable, row: Row, is_subject: bool
+) -> None:
     """Draw a head in the colours of the server's card."""
     server, name = row.server, name_of(row.servers)
     colours, term = palette.colours(server.term), f"t{server.term}"

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Sequence
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.scene.logs.remarks import Remark, remark_on
 from raftviz.tui.scene.logs.rows import TALL, Section
-from raftviz.tui.scene.logs.table import Table
+from raftviz.tui.scene.logs.table import LogTable
 from raftviz.tui.scene.sides import groups_of, sides_of
 from raftviz.tui.state.screen import ScreenState
 
@@ -17,7 +17,7 @@ def fitting(wordings: Iterable[str], width: int) -> str:
     return next((text for text in wordings if width_of(text) <= width), "")
 
 
-def draw_notes(canvas: Canvas, state: ScreenState, table: Table, *, is_main: bool) -> None:
+def draw_notes(canvas: Canvas, state: ScreenState, table: LogTable, *, is_main: bool) -> None:
     """Draw the notes for which the rows leave room."""
     rows = table.rows
     if rows.hidden:
@@ -38,7 +38,7 @@ def draw_notes(canvas: Canvas, state: ScreenState, table: Table, *, is_main: boo
         _draw_legend(canvas, state, table, rows.sections[-1].free)
 
 
-def _draw_side_labels(canvas: Canvas, state: ScreenState, table: Table) -> None:
+def _draw_side_labels(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
     """Label the sides on their boundaries, because no cluster is in view to do so."""
     sides, palette = sides_of(state.view), state.palette
     for place, y in enumerate(table.rows.boundaries):
@@ -50,7 +50,7 @@ def _draw_side_labels(canvas: Canvas, state: ScreenState, table: Table) -> None:
 
 
 def _draw_remark(
-    canvas: Canvas, state: ScreenState, table: Table, section: Section, remark: Remark
+    canvas: Canvas, state: ScreenState, table: LogTable, section: Section, remark: Remark
 ) -> None:
     """Draw a remark below its column, with a pointer to it if there is room."""
     column = next((one for one in table.columns if one.log_index == remark.log_index), None)
@@ -74,7 +74,7 @@ def _draw_remark(
     canvas.text(max(min(middle - len(text) // 2, canvas.width - len(text)), 0), y, text, style)
 
 
-def _draw_legend(canvas: Canvas, state: ScreenState, table: Table, free: Sequence[int]) -> None:
+def _draw_legend(canvas: Canvas, state: ScreenState, table: LogTable, free: Sequence[int]) -> None:
     """Draw as much of the legend as fits on a free line that does not touch a row."""
     palette, term = state.palette, state.view.term
     is_tall = table.rows.pitch == TALL

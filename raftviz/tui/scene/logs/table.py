@@ -37,7 +37,7 @@ class Head(NamedTuple):
     width: int
 
 
-class Table(NamedTuple):
+class LogTable(NamedTuple):
     """Everything that the logs panel shows, and where."""
 
     logs: Logs
@@ -67,7 +67,7 @@ def arrange(
     is_main: bool = False,
     boundaries: Sequence[int] = (),
     scrolled_to: int | None = None,
-) -> Table:
+) -> LogTable:
     """Lay out the table. It follows the newest entries, unless it is ``scrolled_to`` an index."""
     view, subject = state.view, state.subject
     prominent = {*subject.servers, *(server for server, _ in subject.entries), state.chosen}
@@ -87,7 +87,9 @@ def arrange(
         choice = logs.following(right - head.width, is_tall=rows.pitch == TALL)
     else:
         choice = logs.ending_at(min(max(scrolled_to, logs.oldest), logs.newest), right - head.width)
-    return Table(logs, rows, head, logs.place(choice, head.width), choice.density, numbers, right)
+    return LogTable(
+        logs, rows, head, logs.place(choice, head.width), choice.density, numbers, right
+    )
 
 
 def _span(numbers: Sequence[tuple[str, int]]) -> int:
