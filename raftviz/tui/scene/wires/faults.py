@@ -15,7 +15,7 @@ from raftviz.tui.scene.wires.routes import Pair, Wiring
 CUT = "× cut"
 
 
-class Fault(NamedTuple):
+class LinkFault(NamedTuple):
     """A fault of the link from ``src`` to ``dst``, and of the way back if ``is_mutual``."""
 
     src: ServerId
@@ -26,10 +26,10 @@ class Fault(NamedTuple):
     is_mutual: bool
 
 
-class Faults(NamedTuple):
+class LinkFaults(NamedTuple):
     """The faults of a network."""
 
-    links: tuple[Fault, ...]
+    links: tuple[LinkFault, ...]
     general: str
     """The loss, duplication and other rules that most links share; empty if there are none."""
 
@@ -78,9 +78,9 @@ def _differences(link: LinkRules, usual: LinkRules) -> Iterator[tuple[str, str]]
         yield f"{link.bandwidth / 1000:g} kB/s" if link.bandwidth else "unlimited", "rate"
 
 
-def _find(view: ClusterView, wiring: Wiring) -> Faults:
+def _find(view: ClusterView, wiring: Wiring) -> LinkFaults:
     usual = view.usual_link
-    found: dict[object, Fault] = {}
+    found: dict[object, LinkFault] = {}
     for one, two in combinations(view.servers, 2):
         ways = [(way, view.links.get(way, usual)) for way in ((one, two), (two, one))]
         labels = [_labels(link, usual) for _, link in ways]
@@ -90,13 +90,13 @@ def _find(view: ClusterView, wiring: Wiring) -> Faults:
             if own and not (is_across and own[0] == CUT):  # the boundary stands for the cuts
                 # Links across a boundary share a wire, which needs each label only once.
                 key = (wiring.route(src, dst), own) if is_across else (src, dst)
-                found[key] = Fault(src, dst, own, link.blocked, is_mutual)
+                found[key] = LinkFault(src, dst, own, link.blocked, is_mutual)
     plain = LinkRules(delay=usual.delay, jitter=usual.jitter, distribution=usual.distribution)
     general = [text for text, _ in _differences(usual, plain)]
     general += [
         f"{kind} {text}" for kind, own in usual.kinds for text, _ in _differences(own, usual)
     ]
-    return Faults(tuple(found.values()), ", ".join(general))
+    return LinkFaults(tuple(found.values()), ", ".join(general))
 
 
 class _LastFaults:
@@ -105,9 +105,9 @@ class _LastFaults:
     def __init__(self) -> None:
         self._wiring: Wiring | None = None
         self._links: Mapping[Pair, LinkView] = {}
-        self._faults = Faults((), "")
+        self._faults = LinkFaults((), "")
 
-    def __call__(self, view: ClusterView, wiring: Wiring) -> Faults:
+    def __call__(self, view: ClusterView, wiring: Wiring) -> LinkFaults:
         if wiring is not self._wiring or view.links != self._links:
             self._wiring, self._links = wiring, dict(view.links)
             self._faults = _find(view, wiring)

@@ -19,7 +19,7 @@ from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.wires.chips import Place
 from raftviz.tui.scene.wires.counts import draw_counts
-from raftviz.tui.scene.wires.faults import Fault
+from raftviz.tui.scene.wires.faults import LinkFault
 from raftviz.tui.scene.wires.router import Cell
 from raftviz.tui.scene.wires.routes import Pair, Route, wiring
 from raftviz.tui.scene.wires.traffic import Chip, traffic_of
@@ -115,7 +115,7 @@ def _stroke(frame: Frame, chip: Chip) -> str:
     return HEAVY if frame.subject.has_message(chip.flight.message) else THIN
 
 
-def _fault_style(fault: Fault, palette: Palette) -> Style:
+def _fault_style(fault: LinkFault, palette: Palette) -> Style:
     return palette.bad if fault.is_blocked else palette.warn
 
 

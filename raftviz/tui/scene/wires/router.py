@@ -23,8 +23,8 @@ Corners = tuple[Cell, ...]
 
 CHIP_WIDTH = 13
 """The width of a typical chip. A path should have room for one."""
-BEND, CRAMPED_BEND, NO_ROOM = 10, 24, 60
-"""Costs, in columns of length: of a bend, of one in a port, and of a path with no chip room."""
+BEND, CRAMPED_BEND, NO_ROOM = 12, 24, 60
+"""Costs, in columns of length: of a bend, of one in or near a port, and of a path with no chip room."""
 
 
 class Port(NamedTuple):
@@ -42,14 +42,14 @@ class Port(NamedTuple):
 Ports = tuple[Port, ...]
 
 
-class Lanes(NamedTuple):
+class Footprint(NamedTuple):
     """The cells that paths cross horizontally, and those that they cross vertically."""
 
     across: int = 0
     down: int = 0
 
-    def union(self, other: Lanes) -> Lanes:
-        return Lanes(self.across | other.across, self.down | other.down)
+    def union(self, other: Footprint) -> Footprint:
+        return Footprint(self.across | other.across, self.down | other.down)
 
 
 class Path(NamedTuple):
@@ -101,13 +101,13 @@ class Router:
             for column, dx in ((x - 1, -1), (x + width, 1))
         ]
         ends = [
-            (middle_x + n * step, row, 0, dy, abs(n) * step * 0.7)
+            (middle_x + n * step, row, 0, dy, abs(n) * step * 0.7 + 2)
             for n in range(-2, 3)
             for row, dy in ((y - 1, -1), (y + height, 1))
         ]
         return tuple(self.port(*one) for one in (*sides, *ends) if self.is_free(*one[:2]))
 
-    def lanes(self, corners: Corners) -> Lanes:
+    def footprint(self, corners: Corners) -> Footprint:
         """Return the cells of a path."""
         across = down = 0
         for (x1, y1), (x2, y2) in pairwise(corners):
@@ -118,31 +118,33 @@ class Router:
                 down |= (
                     self._column >> (self._size.height - 1 - abs(y2 - y1)) * self._stride << first
                 )
-        return Lanes(across, down)
+        return Footprint(across, down)
 
-    def best(self, starts: Ports, ends: Ports, related: Lanes, others: Lanes) -> Path | None:
+    def best(
+        self, starts: Ports, ends: Ports, related: Footprint, others: Footprint, *, has_chips: bool
+    ) -> Path | None:
         """Return the cheapest path, or None if the ports are not connected.
 
         ``related`` paths are often in use at the same time as this one, and ``others`` rarely.
         """
-        near = 0
+        near, roomy = 0, self._roomy if has_chips else self._free
         for shift in range(1, 6):
             near |= related.down << shift | related.down >> shift
         best, lowest = None, float("inf")
         for cost, start, end, corners in _options(starts, ends):
             if cost >= lowest:
                 break
-            lanes = self.lanes(corners)
-            total = cost + _conflict(lanes, related) * 6
-            cells = lanes.across | lanes.down
+            used = self.footprint(corners)
+            total = cost + _conflict(used, related) * 6
+            cells = used.across | used.down
             if total >= lowest or cells & self._blocked & ~(1 << end.y * self._stride + end.x):
                 continue
             total += (
-                _conflict(lanes, others) * 0.3
-                + (lanes.down & near).bit_count() * 1.5
-                + (lanes.down & self._beside).bit_count() * 3
-                + (cells & ~self._roomy).bit_count() * 0.3
-                + (0 if cells & self._roomy else NO_ROOM)
+                _conflict(used, others) * 0.3
+                + (used.down & near).bit_count() * 1.5
+                + (used.down & self._beside).bit_count() * 3
+                + (cells & ~roomy).bit_count() * 0.3
+                + (0 if cells & roomy else NO_ROOM)
             )
             if total < lowest:
                 best, lowest = Path(total, start, end, corners), total
@@ -181,7 +183,7 @@ def _options(starts: Ports, ends: Ports) -> list[tuple[float, Port, Port, Corner
     return sorted(found, key=itemgetter(0))
 
 
-def _conflict(one: Lanes, other: Lanes) -> float:
+def _conflict(one: Footprint, other: Footprint) -> float:
     """Return a measure of the cells that two sets of paths share, and of their crossings."""
     shared = (one.across & other.across).bit_count() + 2 * (one.down & other.down).bit_count()
     crossed = (one.across & other.down | one.down & other.across).bit_count()
@@ -192,7 +194,7 @@ def _cost(start: Port, end: Port, corners: Corners) -> float:
     cost = start.cost + end.cost + BEND * (len(corners) - 2)
     for (x1, y1), (x2, y2) in pairwise(corners):
         length = abs(x2 - x1) + 2 * abs(y2 - y1)
-        cost += length if length > 1 else CRAMPED_BEND / (1 + length)
+        cost += length + (CRAMPED_BEND / (1 + length) if length < 4 else 0)
     if len(corners) == 4:  # of equally long paths, prefer the one that bends half-way
         first, last = (abs(a[0] - b[0]) + abs(a[1] - b[1]) for a, b in (corners[:2], corners[2:]))
         cost += abs(first - last) * 0.02

@@ -16,7 +16,7 @@ from textual.geometry import Region
 
 from raft.core.messages import ServerId
 from raftviz.tui.scene.seats import Seating
-from raftviz.tui.scene.wires.router import Cell, Lanes, Path, Ports, Router
+from raftviz.tui.scene.wires.router import Cell, Footprint, Path, Ports, Router
 
 Pair = tuple[ServerId, ServerId]
 LEFT, RIGHT, UP, DOWN = (-1, 0), (1, 0), (0, -1), (0, 1)
@@ -72,35 +72,33 @@ class Wiring:
         self._router = Router(seating.size, self.obstacles)
         cards = seating.cards if seating.has_wires else {}
         self._ports = {server: self._router.ports(card) for server, card in cards.items()}
-        self._lanes: dict[Pair, Lanes] = {}
+        self._footprints: dict[Pair, Footprint] = {}
         self._routes: dict[Pair, Route] = {}
         self._extra: dict[tuple[ServerId, object], tuple[Route, Route] | None] = {}
-        self._reserved = Lanes()
+        self._reserved = Footprint()
         if cards and seating.clients[0] and not seating.boundaries:
             # The client's wire to the top card has few options, so the others keep clear of it.
             client = self._router.ports(seating.clients[0])
             if path := self._find((), self._ports[next(iter(cards))], client):
-                self._reserved = self._router.lanes(path.corners)
+                self._reserved = self._router.footprint(path.corners)
         pairs = [pair for pair in combinations(cards, 2) if not self.is_across(*pair)]
         for pair, path in self._solve(sorted(pairs, key=self._distance)).items():
-            self._lanes[pair] = self._router.lanes(path.corners)
             self._routes[pair], self._routes[pair[::-1]] = _both_ways(path)
-        self._reserved = Lanes()
+        self._reserved = Footprint()
 
     def _solve(self, pairs: list[Pair]) -> dict[Pair, Path]:
-        """Route the pairs. A few are routed both nearest and farthest first, and then improved."""
-        if len(pairs) > FEW_PAIRS:
-            return self._route_all(pairs)
-        tries = (self._route_all(order * 2) for order in (pairs, pairs[::-1]))
-        return min(tries, key=lambda paths: sum(path.cost for path in paths.values()))
+        """Route each pair around the routes so far.
 
-    def _route_all(self, pairs: list[Pair]) -> dict[Pair, Path]:
-        """Route each pair around the routes so far. A pair that occurs again is rerouted."""
-        paths, self._lanes = {}, {}
-        for pair in pairs:
-            self._lanes.pop(pair, None)
+        The wires of the first server come first, which keeps them symmetric in a ring. If there are
+        few pairs, the others are then routed again, around all the rest.
+        """
+        first = [pair for pair in pairs if pair[0] == self.seating.groups[0][0]]
+        rest = [pair for pair in pairs if pair not in first]
+        paths = {}
+        for pair in first[::-1] + rest * (3 if len(pairs) <= FEW_PAIRS else 1):
+            self._footprints.pop(pair, None)
             if path := self._find(pair, self._ports[pair[0]], self._ports[pair[1]]):
-                paths[pair], self._lanes[pair] = path, self._router.lanes(path.corners)
+                paths[pair], self._footprints[pair] = path, self._router.footprint(path.corners)
         return paths
 
     def is_across(self, src: ServerId, dst: ServerId) -> bool:
@@ -145,18 +143,18 @@ class Wiring:
         )
 
     def _find(self, servers: Sequence[ServerId], starts: Ports, ends: Ports) -> Path | None:
-        related = (lanes for pair, lanes in self._lanes.items() if {*pair} & {*servers})
-        return self._router.best(
-            starts, ends, _union(related).union(self._reserved), _union(self._lanes.values())
-        )
+        """Return a path for these servers' wire. A wire between two servers needs room for chips."""
+        own = (used for pair, used in self._footprints.items() if {*pair} & {*servers})
+        related, others = _union(own).union(self._reserved), _union(self._footprints.values())
+        return self._router.best(starts, ends, related, others, has_chips=len(servers) == 2)
 
     def _distance(self, pair: Pair) -> float:
         (x1, y1), (x2, y2) = (self.seating.cards[server].center for server in pair)
         return abs(x2 - x1) + 2 * abs(y2 - y1)
 
 
-def _union(lanes: Iterable[Lanes]) -> Lanes:
-    return reduce(Lanes.union, lanes, Lanes())
+def _union(used: Iterable[Footprint]) -> Footprint:
+    return reduce(Footprint.union, used, Footprint())
 
 
 def _both_ways(path: Path) -> tuple[Route, Route]:

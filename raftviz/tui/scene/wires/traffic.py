@@ -24,7 +24,7 @@ from raftviz.model.events import DropReason
 from raftviz.model.view import Flight
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.wires.chips import Place, Placer
-from raftviz.tui.scene.wires.faults import Fault, faults_of
+from raftviz.tui.scene.wires.faults import LinkFault, faults_of
 from raftviz.tui.scene.wires.routes import Route, wiring
 from raftviz.tui.state.messages import Ended, Look, progress
 
@@ -53,7 +53,7 @@ class Chip(NamedTuple):
     """The messages in flight that the chip represents."""
 
 
-class Loss(NamedTuple):
+class LostMessage(NamedTuple):
     """A lost message, whose wire ends at the cell ``step``."""
 
     flight: Flight
@@ -66,7 +66,7 @@ class Loss(NamedTuple):
 class BrokenWire(NamedTuple):
     """A faulty link, with its wire and label."""
 
-    fault: Fault
+    fault: LinkFault
     route: Route
     place: Place
 
@@ -76,12 +76,12 @@ class Traffic:
     """What one frame draws on the wires, and what it can only count."""
 
     chips: list[Chip] = field(default_factory=list)
-    losses: list[Loss] = field(default_factory=list)
+    losses: list[LostMessage] = field(default_factory=list)
     broken: list[BrokenWire] = field(default_factory=list)
     counted: list[Sighting] = field(default_factory=list)
     """The messages in flight that have no chip."""
     counted_losses: int = 0
-    counted_faults: list[Fault] = field(default_factory=list)
+    counted_faults: list[LinkFault] = field(default_factory=list)
     general_fault: str = ""
 
 
@@ -131,7 +131,7 @@ class _Planner:
         for route, ended in lost.items():
             self.traffic.losses.append(self._loss(route, ended))
 
-    def _loss(self, route: Route, ended: Ended) -> Loss:
+    def _loss(self, route: Route, ended: Ended) -> LostMessage:
         flight, look = ended.flight, ended.look
         last = len(route.cells) - 1
         is_across = self._wiring.is_across(flight.src, flight.dst)
@@ -139,14 +139,14 @@ class _Planner:
             for fault, wire, place in self.traffic.broken:
                 if fault.is_blocked and {fault.src, fault.dst} == {flight.src, flight.dst}:
                     step = place.step if wire is route else last - place.step
-                    return Loss(flight, look, route, step, None)
+                    return LostMessage(flight, look, route, step, None)
             labels = (f"× {look.name} lost", "× lost", "×")
             if mark := self._placer.place(route, flight.src, labels, ended.share or 0.5):
-                return Loss(flight, look, route, mark.step, mark)
+                return LostMessage(flight, look, route, mark.step, mark)
         x, y = route.cells[last]
         mark = Place(x, y, "×", last) if self._placer.is_free(x, y) else None
         self._placer.reserve(x, y)
-        return Loss(flight, look, route, last, mark)
+        return LostMessage(flight, look, route, last, mark)
 
     def _in_flight(self) -> tuple[list[Sighting], list[Sighting]]:
         """Return the messages that are slow enough to follow, and the others."""

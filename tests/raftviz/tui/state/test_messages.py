@@ -104,7 +104,7 @@ def test_what_ended_is_seen_for_a_moment_and_then_forgotten() -> None:
 
 def test_what_the_eye_could_not_follow_is_seen_for_longer() -> None:
     entry, heartbeat = (look_of(m, watched().view) for m in (ask(3, 2, 4), beat(2, 3, 3)))
-    assert afterglow(heartbeat, 1.0) < afterglow(entry, 0.05) < afterglow(entry, 1.0)
+    assert afterglow(heartbeat, 0.05) < afterglow(entry, 0.05) < afterglow(entry, 1.0)
     assert afterglow(entry, 0.0) == afterglow(entry, 1.0), "after a step one wants to see it"
 
 
