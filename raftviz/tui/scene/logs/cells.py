@@ -12,7 +12,7 @@ from raftviz.tui.draw.theme import Palette
 _ROUND, _HEAVY = "╭─╮│╰╯", "┏━┓┃┗┛"
 
 
-class Slot(NamedTuple):
+class CellSlot(NamedTuple):
     """The place of a cell. ``y`` is the line of its text."""
 
     x: int
@@ -35,7 +35,7 @@ class Cell(NamedTuple):
     is_subject: bool = False
 
 
-def draw_cell(canvas: Canvas, palette: Palette, slot: Slot, cell: Cell) -> None:
+def draw_cell(canvas: Canvas, palette: Palette, slot: CellSlot, cell: Cell) -> None:
     """Draw a cell. The subject has a heavy outline or, on one line, bright ends."""
     colours = palette.colours(cell.term)
     ink = "rv-dim" if cell.is_faded else "foreground"
@@ -61,7 +61,7 @@ def draw_cell(canvas: Canvas, palette: Palette, slot: Slot, cell: Cell) -> None:
     canvas.text(x, slot.y, value, palette.style(ink, on=ground, bold=cell.is_subject))
 
 
-def draw_fill(canvas: Canvas, palette: Palette, slot: Slot, colour: str) -> None:
+def draw_fill(canvas: Canvas, palette: Palette, slot: CellSlot, colour: str) -> None:
     """Fill a slot with a colour. Half blocks keep it apart from the cells around it."""
     edge = palette.style(colour, on=slot.ground)
     canvas.text(slot.x, slot.y, " " * slot.width, palette.style("foreground", on=colour))
@@ -73,16 +73,16 @@ def draw_fill(canvas: Canvas, palette: Palette, slot: Slot, colour: str) -> None
         _rule(canvas, slot, 1, bottom, edge)
 
 
-def _ends(canvas: Canvas, slot: Slot, ends: str, style: Style) -> None:
+def _ends(canvas: Canvas, slot: CellSlot, ends: str, style: Style) -> None:
     canvas.text(slot.x, slot.y, ends[0], style)
     canvas.text(slot.x + slot.width - 1, slot.y, ends[1], style)
 
 
-def _rule(canvas: Canvas, slot: Slot, dy: int, parts: str, style: Style) -> None:
+def _rule(canvas: Canvas, slot: CellSlot, dy: int, parts: str, style: Style) -> None:
     canvas.text(slot.x, slot.y + dy, parts[0] + parts[1] * (slot.width - 2) + parts[2], style)
 
 
-def _outline(canvas: Canvas, slot: Slot, box: str, style: Style) -> None:
+def _outline(canvas: Canvas, slot: CellSlot, box: str, style: Style) -> None:
     _rule(canvas, slot, -1, box[:3], style)
     _ends(canvas, slot, box[3] * 2, style)
     _rule(canvas, slot, 1, box[4] + box[1] + box[5], style)

@@ -9,13 +9,13 @@ from raft.wire.frames import FollowerProgress
 from raftviz.model.view import ServerView
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.boundary import draw_dashes
-from raftviz.tui.scene.logs.cells import Cell, Slot, draw_cell
+from raftviz.tui.scene.logs.cells import Cell, CellSlot, draw_cell
 from raftviz.tui.scene.logs.columns import SNAPSHOT, Column, elisions
 from raftviz.tui.scene.logs.heads import draw_head
 from raftviz.tui.scene.logs.labels import labels_of
 from raftviz.tui.scene.logs.notes import draw_notes, fitting
 from raftviz.tui.scene.logs.remarks import is_filled
-from raftviz.tui.scene.logs.rows import DENSE, TALL, Row
+from raftviz.tui.scene.logs.rows import DENSE, TALL, LogRow
 from raftviz.tui.scene.logs.table import NUMBER_GAP, LogTable
 from raftviz.tui.state.screen import ScreenState
 
@@ -91,12 +91,12 @@ class _Painter:
 
     # --- A row -------------------------------------------------------------------------------
 
-    def _slot(self, row: Row, column: Column) -> Slot:
+    def _slot(self, row: LogRow, column: Column) -> CellSlot:
         ground = _BAND if column.log_index in self._pointed else "background"
         is_tall, touches = self._table.rows.pitch == TALL, not self._table.density.gap
-        return Slot(column.x, row.y, column.width, is_tall, touches, ground)
+        return CellSlot(column.x, row.y, column.width, is_tall, touches, ground)
 
-    def _draw_entries(self, row: Row) -> None:
+    def _draw_entries(self, row: LogRow) -> None:
         server, state = row.server, self._state
         for column in self._table.columns:
             if (entry := server.entry(column.log_index)) is None:
@@ -114,7 +114,7 @@ class _Painter:
             if server.first_index - 1 <= index <= server.last_index:
                 self._canvas.text(x, row.y, "…", self._palette.dim)
 
-    def _draw_snapshot(self, row: Row) -> None:
+    def _draw_snapshot(self, row: LogRow) -> None:
         """Draw one grey cell across the columns that the server has compacted."""
         server = row.server
         covered = [one for one in self._table.columns if one.log_index < server.first_index]
@@ -127,7 +127,7 @@ class _Painter:
         cell = Cell(0, text, "", is_filled=True, is_faded=not server.alive)
         draw_cell(self._canvas, self._palette, slot, cell)
 
-    def _draw_end(self, row: Row) -> None:
+    def _draw_end(self, row: LogRow) -> None:
         """Say where a log ends if it has no cell in view."""
         server, table = row.server, self._table
         last, term = server.last_index, server.last_term
@@ -153,7 +153,7 @@ class _Painter:
         view = self._state.view
         return view.servers[view.leader].progress.get(server.id) if view.leader else None
 
-    def _draw_numbers(self, row: Row) -> None:
+    def _draw_numbers(self, row: LogRow) -> None:
         server, palette = row.server, self._palette
         known = self._progress(server)
         commit = str(server.commit_index) if server.alive else NO_NUMBER
@@ -168,7 +168,7 @@ class _Painter:
             style = palette.dim if text == NO_NUMBER else style
             x = self._canvas.text(x + NUMBER_GAP, row.y, text.rjust(width), style)
 
-    def _draw_next_index(self, row: Row) -> None:
+    def _draw_next_index(self, row: LogRow) -> None:
         """Point at nextIndex while conflicting logs are repaired, if it has no column."""
         table, known = self._table, self._progress(row.server)
         if len(table.numbers) > 1 or table.rows.pitch == DENSE or table.logs.conflict is None:

@@ -10,15 +10,15 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards.face import status_of
 from raftviz.tui.scene.cards.row_head import draw_row_head
-from raftviz.tui.scene.logs.cells import Slot, draw_fill
-from raftviz.tui.scene.logs.rows import TALL, Row
+from raftviz.tui.scene.logs.cells import CellSlot, draw_fill
+from raftviz.tui.scene.logs.rows import TALL, LogRow
 from raftviz.tui.scene.logs.table import CARD, LogTable, name_of
 from raftviz.tui.state.screen import ScreenState
 
 _PADDING = len("► ★ t")
 
 
-def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: Row) -> None:
+def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: LogRow) -> None:
     """Draw a row's head, with a mark if the user has selected its server."""
     palette, server = state.palette, row.server
     if table.head.kind == "card":
@@ -37,7 +37,7 @@ def _mark(server: ServerView) -> str:
     return "■" if server.paused else status_of(server).sign
 
 
-def _draw_name(canvas: Canvas, palette: Palette, row: Row, is_subject: bool) -> None:
+def _draw_name(canvas: Canvas, palette: Palette, row: LogRow, is_subject: bool) -> None:
     server = row.server
     if not server.alive:
         style, mark = palette.dim, palette.bad
@@ -50,7 +50,7 @@ def _draw_name(canvas: Canvas, palette: Palette, row: Row, is_subject: bool) -> 
 
 
 def _draw_badge(
-    canvas: Canvas, palette: Palette, table: LogTable, row: Row, is_subject: bool
+    canvas: Canvas, palette: Palette, table: LogTable, row: LogRow, is_subject: bool
 ) -> None:
     """Draw a head in the colours of the server's card."""
     server, name = row.server, name_of(row.servers)
@@ -62,7 +62,9 @@ def _draw_badge(
     else:
         ground, ink, accent = colours.tint, "foreground", colours.full
     padding = int(table.head.width >= len(name + term) + _PADDING + 2)
-    slot = Slot(1, row.y, table.head.width - 1 - padding, table.rows.pitch == TALL, touches=False)
+    slot = CellSlot(
+        1, row.y, table.head.width - 1 - padding, table.rows.pitch == TALL, touches=False
+    )
     if server.alive:
         draw_fill(canvas, palette, slot, ground)
     style = palette.fill_ask if is_subject else palette.style(ink, on=ground, bold=True)

@@ -21,7 +21,7 @@ Group = tuple[ServerView, ...]
 """Servers that share a row."""
 
 
-class Row(NamedTuple):
+class LogRow(NamedTuple):
     """A log, and the servers that have it. ``y`` is the line of its text."""
 
     servers: Group
@@ -36,7 +36,7 @@ class Row(NamedTuple):
 class Section(NamedTuple):
     """The rows of one side of a partition, and the free lines below them."""
 
-    rows: tuple[Row, ...]
+    rows: tuple[LogRow, ...]
     free: range
 
 
@@ -51,11 +51,11 @@ class Rows(NamedTuple):
     """The number of servers without a row. The last line states it."""
 
     @property
-    def shown(self) -> list[Row]:
+    def shown(self) -> list[LogRow]:
         """The rows from top to bottom."""
         return [row for section in self.sections for row in section.rows]
 
-    def at(self, y: int) -> Row | None:
+    def at(self, y: int) -> LogRow | None:
         """Return the row that covers line ``y``. A gap belongs to the row above it."""
         above = 1 if self.pitch == TALL else 0
         return next((row for row in self.shown if 0 <= y - row.y + above < self.pitch), None)
@@ -123,7 +123,7 @@ def _section(side: Sequence[Group], top: int, bottom: int, pitch: int) -> Sectio
     if pitch == SPACED and spare >= (2 if top > 1 else 1):
         top += 1
     first = top + (pitch == TALL)
-    rows = (Row(group, first + place * pitch) for place, group in enumerate(side))
+    rows = (LogRow(group, first + place * pitch) for place, group in enumerate(side))
     return Section(tuple(rows), range(top + lines, bottom))
 
 
