@@ -1,11 +1,26 @@
-"""A script played line by line on a live cluster, with its comments as captions."""
+"""A script played on a live cluster, with its comments as captions.
+
+Three directives, each on a comment line of its own, prepare a script for presenting::
+
+    # @layout logs
+    # @scene (c) On a majority
+    # @subject S1, index 2, S3 index 4-6, S1 -> S2, S5 -> all
+
+``@layout`` chooses the main picture from there on. ``@scene`` names the scene of its comment, and
+``@subject`` lists the servers, entries and messages to highlight when that scene has been played.
+A script with named scenes is played a scene at a time, and each caption describes the picture after
+the scene. Any other script is played a command at a time.
+"""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
-from dataclasses import dataclass
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import accumulate, groupby
 
+from raft.core.messages import ServerId
 from raftviz.api.lab import Answer, Lab
 from raftviz.commands.language import Begin, BeginCommand, Expect, is_blank
 from raftviz.model.text.typography import visible
@@ -13,14 +28,30 @@ from raftviz.script.parser import Line
 
 COMMENT = "#"
 SHEBANG = "#!"
+LAYOUTS = ("cluster", "logs")
+
+_DIRECTIVE = re.compile(r"@(layout|scene|subject)(?:\s+(.*))?")
+_ENTRIES = re.compile(r"(?:s(\d{1,4}) )?index (\d{1,9})(?:-(\d{1,9}))?")
+_MESSAGES = re.compile(r"(?:s(\d{1,4})|all) ?-> ?(?:s(\d{1,4})|all)")
+_SERVER = re.compile(r"s(\d{1,4})")
+MAX_RANGE = 100
+"""The most log indexes that one range of a subject highlights."""
 
 
 @dataclass(frozen=True, slots=True)
 class Scene:
     """A section of a script: one comment, shown as a caption, and the commands that follow it."""
 
-    caption: str
-    lines: tuple[Line, ...]
+    caption: str = ""
+    lines: tuple[Line, ...] = ()
+    title: str = ""
+    layout: str = LAYOUTS[0]
+    servers: frozenset[ServerId] = frozenset()
+    """The servers that the caption is about."""
+    entries: frozenset[tuple[ServerId | None, int]] = frozenset()
+    """The entries that the caption is about, by server and index. None stands for every log."""
+    messages: frozenset[tuple[ServerId | None, ServerId | None]] = frozenset()
+    """The messages that the caption is about, by sender and receiver. None matches any server."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,20 +63,36 @@ class Walkthrough:
 
     title: str
     scenes: tuple[Scene, ...]
+    problems: tuple[str, ...] = ()
+    """An error message for each directive that was ignored because it is invalid."""
+
+    @property
+    def is_staged(self) -> bool:
+        """Whether the script names its scenes, and so is played a scene at a time."""
+        return any(scene.title for scene in self.scenes)
+
+    @property
+    def ends(self) -> list[int]:
+        """For each scene, the number of lines that have been played when it ends."""
+        return list(accumulate(len(scene.lines) for scene in self.scenes))
+
+    @property
+    def stops(self) -> list[int]:
+        """The positions at which playback waits for the user. It never waits at an assertion."""
+        if self.is_staged:
+            return [0, *self.ends]
+        commands = (at for at, line in enumerate(self.lines) if not is_assertion(line))
+        return sorted({0, *commands, *self.ends})
 
     @property
     def lines(self) -> tuple[Line, ...]:
         """All lines, in order."""
         return tuple(line for scene in self.scenes for line in scene.lines)
 
-    def scene_of(self, position: int) -> tuple[Scene, int]:
-        """Return the scene of the line at ``position`` (from 0), and the scene's first position."""
-        first = 0
-        for scene in self.scenes:
-            if position < first + len(scene.lines):
-                return scene, first
-            first += len(scene.lines)
-        return self.scenes[-1], first - len(self.scenes[-1].lines)
+
+def is_assertion(line: Line) -> bool:
+    """Return whether a line checks or awaits a condition, and does not act on the cluster."""
+    return isinstance(line.command, Expect)
 
 
 def parse_walkthrough(text: str, lines: Sequence[Line]) -> Walkthrough:
@@ -53,34 +100,75 @@ def parse_walkthrough(text: str, lines: Sequence[Line]) -> Walkthrough:
 
     Each paragraph of comments is a caption, and applies up to the next one.
     """
-    rows = [visible(row).replace("\u00a0", " ").strip() for row in text.split("\n")]
     of_row = {line.number: line for line in lines}
-    paragraph: list[str] = []
-    scenes: list[tuple[str, list[Line]]] = [("", [])]
-    captions: list[str] = []
-    for number, row in enumerate(rows, 1):
-        if (line := of_row.get(number)) is not None:
-            scenes[-1][1].append(line)
-        elif row.startswith(COMMENT) and not row.startswith(SHEBANG):
-            paragraph.append(row.lstrip(COMMENT).strip())
-            if number == len(rows) or not _is_comment(rows[number]):
-                captions.append(" ".join(paragraph))
-                scenes.append((captions[-1], []))
-                paragraph = []
-    title = captions[0] if captions else ""
-    return Walkthrough(
-        title, tuple(Scene(caption, tuple(body)) for caption, body in scenes if body)
-    )
+    scenes: list[tuple[Scene, list[Line]]] = [(Scene(), [])]
+    problems: list[str] = []
+    rows = enumerate((visible(row).replace("\u00a0", " ").strip() for row in text.split("\n")), 1)
+    for is_comment, group in groupby(rows, lambda row: _is_comment(row[1])):
+        if is_comment:
+            last, body = scenes[-1]
+            before = Scene(layout=last.layout) if body else last
+            scenes.append((_described(before, group, problems), []))
+        else:
+            scenes[-1][1].extend(of_row[number] for number, _ in group if number in of_row)
+    title = next((scene.caption for scene, _ in scenes if scene.caption), "")
+    played = tuple(replace(scene, lines=tuple(body)) for scene, body in scenes if body)
+    return Walkthrough(title, played, tuple(problems))
 
 
 def _is_comment(row: str) -> bool:
-    return is_blank(row) and bool(row)
+    return is_blank(row) and row.startswith(COMMENT) and not row.startswith(SHEBANG)
+
+
+def _described(scene: Scene, comment: Iterator[tuple[int, str]], problems: list[str]) -> Scene:
+    """Return the scene with the caption and directives of a paragraph of numbered comment rows."""
+    caption = []
+    for number, row in comment:
+        text = row.lstrip(COMMENT).strip()
+        if (directive := _DIRECTIVE.fullmatch(text)) is None:
+            caption.append(text)
+            continue
+        try:
+            scene = _directed(scene, directive[1], directive[2] or "")
+        except ValueError as error:
+            problems.append(f"line {number}: @{directive[1]} is ignored: {error}")
+    return replace(scene, caption=" ".join(caption) or scene.caption)
+
+
+def _directed(scene: Scene, name: str, argument: str) -> Scene:
+    """Apply a directive. Raises ValueError."""
+    if name == "scene":
+        if not argument:
+            raise ValueError("expected a title")
+        return replace(scene, title=argument)
+    if name == "layout":
+        if argument.lower() not in LAYOUTS:
+            raise ValueError(f"expected {' or '.join(LAYOUTS)}")
+        return replace(scene, layout=argument.lower())
+    for item in argument.split(","):
+        scene = _pointing_at(scene, " ".join(item.lower().split()))
+    return scene
+
+
+def _pointing_at(scene: Scene, item: str) -> Scene:
+    if found := _SERVER.fullmatch(item):
+        return replace(scene, servers=scene.servers | {ServerId(int(found[1]))})
+    if found := _MESSAGES.fullmatch(item):
+        return replace(scene, messages=scene.messages | {(_server(found[1]), _server(found[2]))})
+    if found := _ENTRIES.fullmatch(item):
+        indexes = range(int(found[2]), int(found[3] or found[2]) + 1)[:MAX_RANGE]
+        return replace(scene, entries=scene.entries | {(_server(found[1]), at) for at in indexes})
+    raise ValueError("expected a list such as S1, index 2, S3 index 4-6, S1 -> all")
+
+
+def _server(number: str | None) -> ServerId | None:
+    return None if number is None else ServerId(int(number))
 
 
 class WalkthroughRun:
-    """The playback of a script on a lab, one line at a time.
+    """The playback of a script on a lab.
 
-    ``position`` is the number of lines played so far.
+    ``position`` is the number of lines played so far, including one that is being played.
     """
 
     def __init__(self, walkthrough: Walkthrough, lab: Lab) -> None:
@@ -91,51 +179,71 @@ class WalkthroughRun:
         self.failed = False
         """Whether the line played last was refused, or was an ``expect`` that failed."""
         self._lab = lab
-        self._playing: asyncio.Task[Answer] | None = None
+        self._target = 0
+        """The position that the current playback leads to."""
+        self._playback: object | None = None
+        """Identifies the current playback, so that an earlier one notices that it was replaced."""
 
     @property
     def is_playing(self) -> bool:
-        """Whether a line is being played."""
-        return self._playing is not None
+        """Whether lines are being played."""
+        return self._playback is not None
 
     @property
     def over(self) -> bool:
         """Whether all lines have been played."""
         return self.position == len(self.walkthrough.lines) and not self.is_playing
 
-    async def next(self) -> None:
-        """Play the next line. If a line is still playing, skip to its end instead."""
+    async def next(self, pause: float = 0.0) -> None:
+        """Play up to the next stop, with ``pause`` real seconds before each further command.
+
+        If lines are still playing, skip to their end instead.
+        """
         if self.is_playing:
-            await self.seek(self.position)
-        elif self.position < len(self.walkthrough.lines):
-            line = self.walkthrough.lines[self.position]
+            await self.seek(self._target)
+            return
+        if self.over:
+            return
+        first = self.position
+        self._target = next(stop for stop in self.walkthrough.stops if stop > first)
+        playback = self._start()
+        for line in self.walkthrough.lines[first : self._target]:
+            if pause and self.position > first and not is_assertion(line):
+                await asyncio.sleep(pause)
+            if self._playback is not playback:
+                return
             self.position += 1
-            await self._play([line.text])
+            if not await self._send(line.text, playback):
+                return
+        self._playback = None
 
     async def back(self) -> None:
-        """Undo the last line, by replaying those before it."""
-        await self.seek(max(self.position - 1, 0))
+        """Return to the previous stop, by replaying the lines before it."""
+        here = self._target if self.is_playing else self.position
+        await self.seek(max((stop for stop in self.walkthrough.stops if stop < here), default=0))
 
     async def seek(self, position: int) -> None:
         """Start a new cluster, and play the first ``position`` lines at full speed."""
-        self.position = position
-        await self._play(_scripts(self.walkthrough.lines[:position]))
+        self.position = self._target = position
+        playback = self._start()
+        for script in _scripts(self.walkthrough.lines[:position]):
+            if not await self._send(script, playback):
+                return
+        self._playback = None
 
-    async def _play(self, scripts: Sequence[str]) -> None:
-        """Send the scripts in order, up to the first that fails."""
-        self.answer = None
-        for script in scripts:
-            self._playing = playing = asyncio.create_task(self._lab.command(script))
-            answer = await playing
-            if self._playing is not playing:
-                return  # a later call has taken over
-            if not answer.ok:
-                break
-        self._playing, self.answer, self.failed = None, answer, not answer.ok
+    def _start(self) -> object:
+        self.answer, self.failed, self._playback = None, False, object()
+        return self._playback
 
-    def expects(self, line: Line) -> bool:
-        """Return whether a line is an ``expect`` command."""
-        return isinstance(line.command, Expect)
+    async def _send(self, script: str, playback: object) -> bool:
+        """Send a script. Return False if it failed, or if a later playback has taken over."""
+        answer = await self._lab.command(script)
+        if self._playback is not playback:
+            return False
+        self.answer, self.failed = answer, not answer.ok
+        if self.failed:
+            self._playback = None
+        return answer.ok
 
 
 def _scripts(lines: Sequence[Line]) -> list[str]:

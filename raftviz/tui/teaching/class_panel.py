@@ -2,27 +2,11 @@
 
 from __future__ import annotations
 
-import enum
-
-from textual.events import Resize
-
 from raftviz.lesson import LessonRun, Step
-from raftviz.tui.teaching.lesson import ROOMY, LessonPanel
+from raftviz.tui.teaching.lesson import LessonPanel
+from raftviz.tui.teaching.stages import Parts, Reading, Stage, for_class
 
-
-class Slide(enum.Enum):
-    """The slides in which one lesson step is presented to a class, in order."""
-
-    TEXT = enum.auto()
-    QUESTION = enum.auto()
-    CHOICES = enum.auto()
-    VOTES = enum.auto()
-    """The slide that shows how the class voted. It is skipped if there are no votes."""
-    VERDICT = enum.auto()
-    TASK = enum.auto()
-
-
-OPEN = Slide.CHOICES, Slide.VOTES
+OPEN = Stage.CHOICES, Stage.VOTES
 """The slides on which answers are accepted."""
 
 
@@ -32,81 +16,57 @@ class ClassPanel(LessonPanel):
     An answer is recorded as the class's guess, and checked on the verdict slide.
     """
 
-    _slides: tuple[Slide, ...] = (Slide.TEXT,)
-    _slide = 0
+    _slide = Stage.TEXT
     _guess: int | None = None
 
-    def on_resize(self, event: Resize) -> None:
-        """Put a blank row between the question's choices if the panel is tall enough."""
-        super().on_resize(event)
-        self._answered.gap = self._prompt.quiz.gap = int(event.size.height >= ROOMY)
-
     def _go(self, index: int) -> None:
-        self._slides, self._slide, self._guess = _slides_of(self._lesson.steps[index]), 0, None
+        self._slide, self._guess = Stage.TEXT, None
         super()._go(index)
 
-    def _turn_page(self, run: LessonRun) -> bool:
-        if self._slide + 1 == len(self._slides):
-            return run.pass_by()
-        self._turn(1)
-        self._text.scroll_home(animate=False)
-        if self._at is Slide.TASK and run.asks:
+    def _stages(self, step: Step) -> list[Stage]:
+        votes = [Stage.VOTES] if any(self.state.votes) or self._slide is Stage.VOTES else []
+        asks = [Stage.QUESTION, Stage.CHOICES, *votes, Stage.VERDICT] if step.question else []
+        task = [Stage.TASK] if step.task else []
+        return [Stage.TEXT, *asks, *task, *([Stage.EXPLANATION] if step.explanation else [])]
+
+    def _stage(self, run: LessonRun) -> Stage:
+        return self._slide
+
+    def _parts(self, step: Step, stage: Stage, reading: Reading) -> Parts:
+        return for_class(step, stage, reading._replace(answer=self._guess))
+
+    def _following(self, run: LessonRun) -> Stage | None:
+        later = (one for one in self._stages(run.step) if one.value > self._slide.value)
+        return next(later, None)
+
+    def _next_label(self, run: LessonRun) -> str:
+        following = self._following(run)
+        if following is None:
+            return self._onward_label(run)
+        return "answer" if following is Stage.VERDICT else following.name.lower()
+
+    def _advance(self, run: LessonRun) -> bool:
+        following = self._following(run)
+        if following is None:
+            run.pass_by()  # completes a step that is only text
+            return False
+        self._slide = following
+        if following is Stage.TASK and run.asks:
             run.pass_by()
         return True
 
-    def back(self) -> None:
-        """Go to the slide before, and from the first one to the step before."""
-        if self._slide and not self._finished:
-            self._turn(-1)
-        else:
-            super().back()
-
-    def _turn(self, direction: int) -> None:
-        self._slide += direction
-        if self._at is Slide.VOTES and not any(self._state.votes):
-            self._slide += direction
+    def _retreat(self, run: LessonRun) -> bool:
+        earlier = [one for one in self._stages(run.step) if one.value < self._slide.value]
+        if not earlier or self._finished:
+            return False
+        self._slide = earlier[-1]
+        return True
 
     def _is_revealed(self, run: LessonRun) -> bool | None:
-        return {Slide.CHOICES: False, Slide.VOTES: False, Slide.VERDICT: True}.get(self._at)
+        return {Stage.CHOICES: False, Stage.VOTES: False, Stage.VERDICT: True}.get(self._slide)
 
     def answer(self, choice: int) -> None:
         """Record the class's guess."""
         question = self._run.step.question if self._run else None
-        if question and self._at in OPEN and 0 <= choice < len(question.choices):
+        if question and self._slide in OPEN and 0 <= choice < len(question.choices):
             self._guess = choice
-
-    @property
-    def _at(self) -> Slide:
-        return self._slides[self._slide]
-
-    def _content_key(self, run: LessonRun) -> tuple[object, ...]:
-        return *super()._content_key(run), self._at, self._guess, self._answered.gap
-
-    def _update_widgets(self, run: LessonRun) -> None:
-        step, at, palette = run.step, self._at, self._state.palette
-        if self._finished or self._error:
-            at = Slide.TASK
-        question = step.question
-        self._head.quiet = at is not Slide.TASK
-        self._narrative.display = at is Slide.TEXT
-        judged = question if at is Slide.VERDICT else None
-        right = question.answer if question else None
-        guess = right if self._guess is None else self._guess
-        self._answered.show(judged, palette, answer=guess, votes=self._state.votes)
-        explains = at is self._slides[-1] and (run.explains or not step.task)
-        self._explanation.display = explains and bool(step.explanation)
-        if question is not None and at in (Slide.QUESTION, *OPEN):
-            votes = self._state.votes if at is Slide.VOTES else ()
-            remark = self._turnout if at in OPEN else ""
-            self._prompt.ask(
-                question, palette, guess=self._guess, open=at in OPEN, votes=votes, remark=remark
-            )
-        elif at is Slide.TASK:
-            self._show_task(run)
-        else:
-            self._prompt.display = False
-
-
-def _slides_of(step: Step) -> tuple[Slide, ...]:
-    asks = (Slide.QUESTION, *OPEN, Slide.VERDICT) if step.question else ()
-    return Slide.TEXT, *asks, *([Slide.TASK] if step.task else [])

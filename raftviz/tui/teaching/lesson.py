@@ -2,16 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from string import ascii_uppercase
 
-from textual.app import ComposeResult
-from textual.containers import Vertical, VerticalScroll
-from textual.content import Content
-from textual.events import Resize
+from textual import events
+from textual.geometry import Offset
 from textual.message import Message
-from textual.widget import Widget
-from textual.widgets import Markdown
 
 from raft.printable import abridged, printable
 from raftviz.api.lab import Lab
@@ -19,26 +14,31 @@ from raftviz.commands.language import Teach
 from raftviz.lesson import Lesson, LessonRun, Outline, SceneError, Step, after
 from raftviz.lesson.progress import LessonProgress, ProgressStore
 from raftviz.share.poll import Poll
-from raftviz.tui.draw.canvas import Span
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.teaching.lesson_frame import LessonFoot, LessonHead
-from raftviz.tui.teaching.question import LessonBody, Prompt, Quiz
+from raftviz.tui.teaching.box import Box, Page, Pages, Target, draw_page, paginate, rows_needed
+from raftviz.tui.teaching.sheet import Button, Kind, Sheet
+from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, for_reader
 from raftviz.tui.teaching.steps import StepsScreen
+from raftviz.tui.widgets.panel import Panel
 
 MAX_TITLE, MAX_NOTES = 100, 1200
 """The most characters of a title, and of the teacher's notes, that are sent to other viewers."""
-ROOMY = 16
-"""The minimum height, in rows, at which the lesson panel leaves a blank row above its text."""
+BACK, MORE = Button("back", "N", "back"), Button("next", "n", "more ▼")
+HINT, STEPS = Button("hint", "m", "hint"), Button("steps", "j", "steps")
+AGAIN = Button("again", "s", "restart")
+NOT_YET = block(Kind.REMARK, "goal: not yet")
 
 
-class LessonPanel(Vertical):
+class LessonPanel(Panel):
     """Shows a step's text, question, task and hints, and navigates between steps."""
 
-    BORDER_TITLE = "lesson"
     MOVES = True
     """The panel is redrawn as time passes, because a step's setup can finish without an event."""
     opens_at = 0
     """The step to open at, counted from 1. With 0, the saved progress decides."""
+    paged = True
+    """Whether the reader sees this panel's pages, and not the whole ``sheet`` elsewhere."""
 
     class Failed(Message):
         """A Textual message that reports why the cluster could not be set up for a lesson step."""
@@ -57,10 +57,9 @@ class LessonPanel(Vertical):
     def __init__(
         self, state: ScreenState, lesson: Lesson, progress: ProgressStore | None, *, id: str
     ) -> None:
-        super().__init__(id=id)
+        super().__init__(state, id=id)
         self._progress = progress
-        self.border_title = Content(f"lesson · {printable(lesson.title)}")
-        self._state = state
+        self._saved: LessonProgress | None = None
         self._lesson = lesson
         self._run: LessonRun | None = None
         self._hint: str | None = None
@@ -71,73 +70,44 @@ class LessonPanel(Vertical):
         """The lesson to offer next, which is set once the reader finishes the current lesson."""
         self._finished = False
         """Whether the reader has advanced past the last step."""
-        self._shown: object = None
-        """The value of ``_content_key`` at the last update, kept to detect changes."""
-        self._loaded_step: Step | None = None
-        """The lesson step whose text the panel currently holds; None before the first."""
-        self._explained = False
-        """Whether the panel has scrolled to this step's explanation."""
-        self._verdict_shown = False
-        """Whether the panel has already marked the reader's answer as right or wrong."""
-        self._head = LessonHead(state, id="lesson-head")
-        self._narrative, self._explanation = Markdown(open_links=False), Markdown(open_links=False)
-        self._answered = Quiz()
-        self._text = VerticalScroll(
-            self._narrative, self._answered, self._explanation, id="lesson-text", can_focus=False
-        )
-        self._prompt = Prompt(id="lesson-asked")
-        self._foot = LessonFoot(state, id="lesson-foot")
-
-    def compose(self) -> ComposeResult:
-        body = LessonBody(self._text, self._prompt, id="lesson-body")
-        yield from (self._head, body, self._foot)
-
-    def on_resize(self, event: Resize) -> None:
-        """Leave a blank row above the text where there is room for one."""
-        self._head.styles.height = 3 if event.size.height >= ROOMY else 2
-
-    def changes(self) -> list[Span]:
-        """Update the widgets, and return the changed spans of header and footer."""
-        self._show()
-        self._foot.has_more_text = self.has_more_text
-        return self._head.changes() + self._foot.changes()
+        self._turned: tuple[Blocks, int] = (), 0
+        """The premise that the reader paged through, and the number of pages turned."""
+        self._targets: list[Target] = []
+        self._rows: dict[tuple[int, int], int] = {}
+        """The results of ``rows_wanted``, by step index and width."""
 
     @property
-    def spoken_lines(self) -> list[str]:
-        """The panel's current paragraphs, for screen readers."""
-        run = self._run
-        if run is None:
-            return []
-        step = run.step
-        texts = [f"{run.progress}: {step.title}", *step.narrative.split("\n\n")]
-        if step.question is not None and run.index in run.answers:
-            right = step.question.answer
-            texts.append(f"{ascii_uppercase[right]} is right: {step.question.choices[right]}")
-        if run.explains:
-            texts += step.explanation.split("\n\n")
-        plain = (
-            re.sub(r"[*`]", "", " ".join(text.split()))
-            for text in (*texts, *self._prompt.plain_lines)
-        )
-        return [text for text in plain if text]
+    def _index(self) -> int:
+        return 0 if self._run is None else self._run.index
 
     @property
     def main_picture(self) -> str:
         """The picture that the current step is about: "cluster" or "logs"."""
-        return self._lesson.steps[0 if self._run is None else self._run.index].layout
+        return self._lesson.steps[self._index].layout
 
     def rows_wanted(self, width: int) -> int:
-        """Return the number of rows that show the step at this width without paging."""
-        step = self._lesson.steps[0 if self._run is None else self._run.index]
-        return 8 + len(step.narrative) // max(width, 1)
+        """Return the number of rows that show each stage of the step without paging."""
+        if (key := (self._index, width)) not in self._rows:
+            step = self._lesson.steps[self._index]
+            wrong = None if step.question is None else int(not step.question.answer)
+            reading = Reading(wrong, status=NOT_YET if step.goal else ())
+            stages = (self._parts(step, stage, reading) for stage in self._stages(step))
+            sheets = (Sheet("", premise=one.premise, prompt=one.prompt) for one in stages)
+            self._rows[key] = max(rows_needed(sheet, width) for sheet in sheets)
+        return self._rows[key]
+
+    @property
+    def spoken_lines(self) -> list[str]:
+        """The panel's current paragraphs, for screen readers."""
+        return [] if self._run is None else self.sheet.spoken_lines
 
     # --- Navigation --------------------------------------------------------------------------
 
     def start(self, lab: Lab) -> None:
         """Start the lesson in ``lab``. Later calls do nothing."""
         if self._run is None:
-            view, usual = self._state.live.view, self._state.initial_settings
-            self._run = self._head.run = LessonRun(self._lesson, lab, view, usual=usual)
+            view, usual = self.state.live.view, self.state.initial_settings
+            self._run = LessonRun(self._lesson, lab, view, usual=usual)
             known = self._progress.load(self._lesson.name) if self._progress else LessonProgress()
             self._lab = lab
             last = self._run.resume(known)
@@ -160,42 +130,59 @@ class LessonPanel(Vertical):
                 self._hint = None
         except SceneError as error:
             self._fail(error)
+        self._save_progress()
 
     def next(self) -> None:
-        """Handle the "next" key.
+        """Do what the next button says.
 
-        Do the first that applies: scroll the text, skip the open question or task, go to the next
-        step, finish the lesson, or open the following lesson.
+        That is the first that applies: turn the page, skip the open question or task, go to the
+        next step, finish the lesson, or open the following lesson.
         """
         run = self._run
-        if self.has_more_text:
-            self._text.scroll_relative(y=self._text.size.height - 1, animate=False, immediate=True)
-        elif run is None or self._turn_page(run):
-            self._show()
+        if run is None:
+            return
+        pages, page = self._pages(self.sheet)
+        if page + 1 < len(pages.pages):
+            self._turn_to(page + 1)
+        elif self._finished:
+            if self._next is not None:
+                self.post_message(self.Followed(self._next.name))
+        elif not self._error and self._advance(run):
+            self._turned = (), 0
         elif run.index + 1 < len(self._lesson.steps):
             self._go(run.index + 1)
-        elif not self._finished:
-            self._finish(run)
-        elif self._next is not None:
-            self.post_message(self.Followed(self._next.name))
+        else:
+            self._finished, self._next = True, after(self._lesson.name)
+        self._save_progress()
 
-    @property
-    def has_more_text(self) -> bool:
-        """Whether more text follows below the visible part."""
-        below = self._text.max_scroll_y - self._text.scroll_y
-        return not self._finished and below > 1  # the last row is blank
-
-    def _turn_page(self, run: LessonRun) -> bool:
-        """Advance within the step. Return False if the step has nothing more to show."""
+    def _advance(self, run: LessonRun) -> bool:
+        """Go to the next stage of the step. Return False if there is none."""
         return run.pass_by()
 
-    def _finish(self, run: LessonRun) -> None:
-        """Finish the lesson. Its saved progress keeps only which steps are done."""
-        self._finished, self._next = True, after(self._lesson.name)
-        self._save_progress(LessonProgress(done=run.reading.done))
+    def back(self) -> None:
+        """Go to the previous page or step. On the first step, set up its scene again."""
+        if self._run is None:
+            return
+        pages, page = self._pages(self.sheet)
+        if page > pages.first:
+            self._turn_to(page - 1)
+        elif self._retreat(self._run):
+            self._turned = (), 0
+        else:
+            self._go(max(self._run.index - 1, 0))
 
-    def _save_progress(self, reading: LessonProgress) -> None:
-        if self._progress is not None:
+    def _retreat(self, run: LessonRun) -> bool:
+        """Go to the previous stage of the step. Return False if there is none to return to."""
+        return False
+
+    def _save_progress(self) -> None:
+        """Save the progress if it has changed. A finished lesson keeps only its done steps."""
+        if self._progress is None or self._run is None:
+            return
+        reading = self._run.reading
+        reading = LessonProgress(done=reading.done) if self._finished else reading
+        if reading != self._saved:
+            self._saved = reading
             self._progress.save(self._lesson.name, reading)
 
     def again(self) -> None:
@@ -203,13 +190,6 @@ class LessonPanel(Vertical):
         if self._run is not None:
             self._run.ask_again()
             self._go(self._run.index)
-            self._shown = self._loaded_step = None
-            self._show()
-
-    def back(self) -> None:
-        """Go to the previous step. On the first step, set up its scene again."""
-        if self._run is not None:
-            self._go(max(self._run.index - 1, 0))
 
     def jump(self) -> None:
         """Let the user choose a step."""
@@ -221,37 +201,34 @@ class LessonPanel(Vertical):
             self._go(index)
 
     def _go(self, index: int) -> None:
-        self._state.last_command, self._state.notice = None, ""  # they belong to the old step
-        self._hint, self._finished = None, False
+        self.state.last_command, self.state.notice = None, ""  # they belong to the old step
+        self._hint, self._finished, self._turned = None, False, ((), 0)
         self.run_worker(self._set_scene(index), group="scene")
 
     async def _set_scene(self, index: int) -> None:
         assert self._run is not None
-        self._head.failed, self._error = False, ""
+        self._error = ""
         try:
             await self._run.go(index)
         except SceneError as error:
             self._fail(error)
+        self._save_progress()
         await self._lab.command(_teach_command(self._run))
 
     def _fail(self, error: SceneError) -> None:
         """Show the error in the panel too, since the next command overwrites the status line."""
-        self._head.failed, self._error = True, str(error)
+        self._error = str(error)
         self.post_message(self.Failed(str(error)))
-
-    def scroll(self, lines: int) -> None:
-        """Scroll the text up (positive) or down."""
-        self._text.scroll_relative(y=-lines, animate=False, immediate=True)
 
     def hint(self) -> None:
         """Cycle through the hints that currently apply."""
         if self._run is None:
             return
         if self._run.asks:
-            self._state.notice = "the question comes first: answer it with a letter, or press n"
+            self.state.notice = "the question comes first: answer it with a letter, or press n"
             return
         if not self._run.ready:
-            self._state.notice = "the scene is still being set"
+            self.state.notice = "the scene is still being set"
             return
         try:
             helping = self._run.hints()
@@ -259,20 +236,23 @@ class LessonPanel(Vertical):
             self._fail(error)
             return
         if not helping:
-            self._state.notice = "no hint helps now" if self._run.step.hints else "there is no hint"
+            self.state.notice = "no hint helps now" if self._run.step.hints else "there is no hint"
             return
-        self._state.notice = ""
+        self.state.notice = ""
         index = helping.index(self._hint) + 1 if self._hint in helping else 0
         self._hint = helping[index % len(helping)]
+        self._turn_to(self._pages(self.sheet)[0].prompt)
 
     def answer(self, choice: int) -> None:
-        """Answer the step's question. Only the first answer counts."""
-        if self._run is not None:
+        """Answer the step's question, or turn to it if it is on a later page."""
+        if self._run is None:
+            return
+        pages, page = self._pages(self.sheet)
+        if self._run.asks and page < pages.prompt:
+            self._turn_to(pages.prompt)
+        else:
             self._run.answer(choice)
-            self._show()
-
-    def on_quiz_chosen(self, event: Quiz.Chosen) -> None:
-        self.answer(event.index)
+            self._save_progress()
 
     # --- Guests ------------------------------------------------------------------------------
 
@@ -296,69 +276,122 @@ class LessonPanel(Vertical):
     @property
     def _turnout(self) -> str:
         """How many guests have voted, without revealing for what."""
-        votes, guests = sum(self._state.votes), self._state.guests
+        votes, guests = sum(self.state.votes), self.state.guests
         return f"{votes} of {max(guests, votes)} have voted." if guests else ""
 
-    # --- A step's text -----------------------------------------------------------------------
+    # --- The sheet ---------------------------------------------------------------------------
 
-    def _show(self) -> None:
-        """Update the widgets if their content has changed, and scroll to what is new."""
-        run = self._run
-        if run is None or self._shown == (state := self._content_key(run)):
-            return
-        self._shown = state
-        if not self._finished:
-            self._save_progress(run.reading)
-        self._update_widgets(run)
-        step = run.step
-        if self._loaded_step is not step:
-            self._loaded_step, self._explained = step, run.explains
-            self._narrative.update(safe_markdown(step.narrative))
-            self._explanation.update(safe_markdown(step.explanation))
-            self._text.scroll_home(animate=False)
-        elif run.index in run.answers and not self._verdict_shown:
-            self._explained = run.explains  # the explanation directly follows the verdict
-            self._reveal(self._answered)
-        elif run.explains and not self._explained:
-            self._explained = True
-            self._reveal(self._explanation if step.explanation else self._answered)
-        self._verdict_shown = run.index in run.answers
-
-    def _reveal(self, new: Widget) -> None:
-        self.call_after_refresh(self._text.scroll_to_widget, new, top=True, animate=False)
-
-    def _content_key(self, run: LessonRun) -> tuple[object, ...]:
-        """Return everything that the widgets' content depends on."""
-        answer = run.answers.get(run.index)
-        judged = run.asks, answer, run.goal_met, run.lost, run.explains
-        state = self._state
-        shown = self._hint, self._error, self._finished, id(state.palette)
-        return run.step, *judged, *shown, state.votes, state.guests
-
-    def _update_widgets(self, run: LessonRun) -> None:
-        """Fill the widgets for the current phase of the step."""
-        step, palette = run.step, self._state.palette
-        answered = None if run.asks else step.question
-        answer, votes = run.answers.get(run.index), self._state.votes
-        self._answered.show(answered, palette, answer=answer, votes=votes)
-        self._explanation.display = run.explains and bool(step.explanation)
-        if run.asks and step.question is not None and not (self._error or self._finished):
-            self._prompt.ask(step.question, palette, remark=self._turnout)
-        else:
-            self._show_task(run)
-
-    def _show_task(self, run: LessonRun) -> None:
-        step = run.step
+    @property
+    def sheet(self) -> Sheet:
+        """What the panel shows now, before it is divided into pages."""
+        run, title = self._run, printable(self._lesson.title)
+        if run is None:
+            return Sheet(title, premise=block(Kind.REMARK, "starting the servers …"))
         if self._error:
-            self._prompt.show_task(None, [f"✗ {self._error}", "`s` restarts this step."], "lost")
+            parts = Parts(prompt=_dead_end(self._error))
         elif self._finished:
-            self._prompt.show_task(None, _finished(run, self._next), "reached")
-        elif run.goal_met:
-            self._prompt.show_task(step.task, ["✓ Done. `n` continues."], "reached")
-        elif run.lost is not None:
-            self._prompt.show_task(step.task, [f"✗ {run.lost}", "`s` restarts this step."], "lost")
+            parts = Parts(prompt=_finished(run, self._next))
         else:
-            self._prompt.show_task(step.task, [] if self._hint is None else [f"Hint: {self._hint}"])
+            turnout = block(Kind.REMARK, self._turnout)
+            answer = run.answers.get(run.index)
+            reading = Reading(answer, self.state.votes, turnout, self._status(run))
+            parts = self._parts(run.step, self._stage(run), reading)
+        return Sheet(
+            printable(run.step.title),
+            step=run.index + 1,
+            steps=len(self._lesson.steps),
+            done=frozenset(index + 1 for index in run.done),
+            premise=parts.premise,
+            prompt=parts.prompt,
+            buttons=self._buttons(run),
+            folded=parts.folded,
+            lesson=title,
+        )
+
+    def _stages(self, step: Step) -> list[Stage]:
+        return [Stage.CHOICES, Stage.TASK, Stage.EXPLANATION]
+
+    def _stage(self, run: LessonRun) -> Stage:
+        return Stage.CHOICES if run.asks else Stage.EXPLANATION if run.explains else Stage.TASK
+
+    def _parts(self, step: Step, stage: Stage, reading: Reading) -> Parts:
+        return for_reader(step, stage, reading)
+
+    def _status(self, run: LessonRun) -> Blocks:
+        """Return the state of the goal, or a hint while the reader works on it."""
+        if run.goal_met:
+            return block(Kind.GOOD, "goal reached")
+        if self._stage(run) is Stage.EXPLANATION and run.step.goal is not None:
+            return ()
+        if run.lost is not None:
+            return _dead_end(f"out of reach: {run.lost}")
+        if self._hint is not None:
+            return block(Kind.HINT, f"Hint: {self._hint}")
+        if run.step.goal is None:
+            return ()
+        return NOT_YET if run.ready else block(Kind.REMARK, "setting the scene …")
+
+    def _buttons(self, run: LessonRun) -> tuple[Button, ...]:
+        if self._finished:
+            onward = Button("next", "n", "next lesson") if self._next else None
+            return BACK, onward or Button("lessons", "L", "lessons"), STEPS
+        label = self._onward_label(run) if self._error else self._next_label(run)
+        is_stuck = self._error or run.lost is not None
+        has_hint = self._stage(run) is Stage.TASK and run.step.hints and not run.goal_met
+        helping = [AGAIN] if is_stuck else [HINT] if has_hint else []
+        return BACK, Button("next", "n", label), *helping, STEPS
+
+    def _next_label(self, run: LessonRun) -> str:
+        return self._onward_label(run) if run.explains else "skip"
+
+    def _onward_label(self, run: LessonRun) -> str:
+        return "next step" if run.index + 1 < len(self._lesson.steps) else "finish"
+
+    # --- Pages -------------------------------------------------------------------------------
+
+    def _pages(self, sheet: Sheet) -> tuple[Pages, int]:
+        """Return the pages and the index of the open one. A hidden panel has one empty page."""
+        width, height = self.content_size
+        if not (self.paged and self.display and width and height):
+            return Pages((Page((), 0),)), 0
+        pages = paginate(sheet, Box(width, height))
+        premise, turned = self._turned
+        page = pages.first + (turned if premise == sheet.premise else 0)
+        return pages, min(max(page, 0), len(pages.pages) - 1)
+
+    def _turn_to(self, page: int) -> None:
+        sheet = self.sheet
+        self._turned = sheet.premise, page - self._pages(sheet)[0].first
+
+    def scroll(self, lines: int) -> None:
+        """Turn one page back (positive), as far as the folded parts, or one page forward."""
+        self._turn_to(self._pages(self.sheet)[1] + (-1 if lines > 0 else 1))
+        self.repaint()
+
+    def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
+        self.scroll(1)
+
+    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
+        self.scroll(-1)
+
+    def draw(self, canvas: Canvas) -> None:
+        """Draw the open page. Before the last page, the next button offers more text."""
+        sheet = self.sheet
+        pages, page = self._pages(sheet)
+        buttons = (BACK, MORE, STEPS) if page + 1 < len(pages.pages) else sheet.buttons
+        if page:
+            buttons = (*buttons, Button("up", "▲", "earlier text"))
+        self._targets = draw_page(canvas, self.state.palette, sheet, pages.pages[page], buttons)
+
+    def clicked(self, at: Offset) -> None:
+        """Choose the answer or press the button that was clicked."""
+        name = next((name for region, name in self._targets if at in region), None)
+        if name is not None and name.isupper():
+            self.answer(ascii_uppercase.index(name))
+        elif name == "up":
+            self.scroll(1)
+        elif name is not None:
+            self.post_message(self.Pressed(name))
 
 
 def _teach_command(run: LessonRun) -> str:
@@ -374,16 +407,16 @@ def _teach_command(run: LessonRun) -> str:
     return str(Teach(title, abridged(heading, MAX_TITLE), "\n".join(notes)[:MAX_NOTES]))
 
 
-def _finished(run: LessonRun, following: Outline | None) -> list[str]:
+def _dead_end(reason: str) -> Blocks:
+    return *block(Kind.BAD, reason), *block(Kind.REMARK, "`s` restarts this step.")
+
+
+def _finished(run: LessonRun, following: Outline | None) -> Blocks:
     """Return the closing lines: the steps that were skipped, and how to continue."""
     left = [str(n) for n in range(1, len(run.lesson.steps) + 1) if n - 1 not in run.done]
+    missing = f"Steps not done yet: {', '.join(left)}. `j` goes there." if left else ""
     onward = "`L` lists all lessons."
     if following is not None:
         onward = f"`n` opens the next one: {following.title}"
-    missing = [f"Steps not done yet: {', '.join(left)}. `j` goes there."] if left else []
-    return ["✓ The lesson is finished.", *missing, onward]
-
-
-def safe_markdown(text: str) -> str:
-    """Return Markdown without terminal control characters."""
-    return "\n".join(map(printable, text.splitlines()))
+    finished = block(Kind.GOOD, "The lesson is finished.")
+    return *finished, *block(Kind.REMARK, missing), *block(Kind.TASK, onward)

@@ -31,7 +31,7 @@ class ScenesBar(Panel):
         current: Callable[[], int],
         go_to: Callable[[int], None],
     ) -> None:
-        """``current`` returns the index of the scene on screen, or -1 before the first."""
+        """Create the bar. ``current`` returns the index of the scene on screen, or -1."""
         super().__init__(state, id="scenes")
         self._titles = tuple(titles)
         self._current = current

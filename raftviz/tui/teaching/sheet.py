@@ -70,6 +70,10 @@ class Sheet:
     premise: tuple[Block, ...] = ()
     prompt: tuple[Block, ...] = ()
     buttons: tuple[Button, ...] = ()
+    folded: tuple[Block, ...] = ()
+    """The blocks that the reader has finished. They precede ``premise``, if there is room."""
+    lesson: str = ""
+    """The title of the lesson or walkthrough."""
 
     @property
     def spoken_lines(self) -> list[str]:
@@ -79,5 +83,5 @@ class Sheet:
             verdict = f" is {block.mark}" if block.mark in (Mark.RIGHT, Mark.WRONG) else ""
             letter = f"{block.letter}{verdict}: " if block.letter else ""
             texts += f"{letter}{block.text}".split("\n\n")
-        plain = (re.sub(r"[*`]", "", " ".join(text.split())) for text in texts)
+        plain = (re.sub(r"[*`\\]", "", " ".join(text.split())) for text in texts)
         return [text for text in plain if text]

@@ -41,6 +41,7 @@ class StepsScreen(ModalScreen[int | None]):
             for index, step in enumerate(steps)
         ]
         choices = OptionList(*options, markup=False)
+        choices.styles.max_height = "100%"
         choices.border_title = "steps"
         choices.border_subtitle = "type a step's number · Enter goes there · Esc"
         choices.highlighted = self._run.index

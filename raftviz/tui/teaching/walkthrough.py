@@ -1,35 +1,49 @@
-"""The panel that plays a walkthrough line by line beside the live cluster."""
+"""The caption of a walkthrough, which describes the picture on screen, and its navigation."""
 
 from __future__ import annotations
 
+import re
+from bisect import bisect_left
 from collections.abc import Coroutine
 from functools import lru_cache
-from textwrap import wrap
-from typing import Any
+from typing import Any, NamedTuple
 
-from rich.style import Style
-from textual.content import Content
-from textual.geometry import Offset
+from rich.text import Text
+from textual.geometry import Offset, Region
 
 from raft.printable import printable
 from raftviz.api.lab import Lab
-from raftviz.script.parser import Line
-from raftviz.script.walkthrough import Walkthrough, WalkthroughRun
+from raftviz.commands.language import RunUntil, StepUntil, Until
+from raftviz.model.view import ClusterView
+from raftviz.script.walkthrough import Scene, Walkthrough, WalkthroughRun, is_assertion
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.subject import NO_SUBJECT, Subject
+from raftviz.tui.teaching.box import Target, draw_buttons
 from raftviz.tui.teaching.scenes_bar import ScenesBar
+from raftviz.tui.teaching.sheet import Block, Button, Kind, Sheet
+from raftviz.tui.teaching.typeset import Row, draw_runs, wrapped
 from raftviz.tui.widgets.panel import Panel
 
-BACK, NEXT = " ‹N back ", " next n› "
+INDENT = 3
+MAX_ROWS = 8
+PAUSE, SCENE_TIME = 0.35, 2.5
+"""The longest real time between two commands of a scene, and between its first and last."""
+_LEAD = re.compile(r".*?[:.?!](?= |$)|.*")
+
+
+class Caption(NamedTuple):
+    """A text whose first clause is shown in bold, and a note below it."""
+
+    text: str
+    note: str = ""
+    is_error: bool = False
+    subject: Subject = NO_SUBJECT
 
 
 class WalkthroughPanel(Panel):
-    """Shows a scene's caption, its lines with the next one marked, and the last line's answer.
+    """Shows the caption of the scene on screen. It has the same interface as ``LessonPanel``."""
 
-    It has the same interface as ``LessonPanel``.
-    """
-
-    BORDER_TITLE = "walkthrough"
     MOVES = True
     """The panel is redrawn as time passes, because a script line can finish without an event."""
 
@@ -37,28 +51,21 @@ class WalkthroughPanel(Panel):
     """Always None, because a walkthrough has no question for the audience to vote on."""
     opens_at = 0
     """The number of script lines that are played at once when the walkthrough opens."""
+    paged = True
+    """Has no effect, because the next key never pages through a caption."""
 
     def __init__(self, state: ScreenState, walkthrough: Walkthrough, *, id: str) -> None:
         super().__init__(state, id=id)
-        self.border_title = Content(f"walkthrough · {printable(walkthrough.title)}")
         self._walkthrough = walkthrough
+        self._ends = walkthrough.ends
         self._run: WalkthroughRun | None = None
-        self.main_picture = "cluster"
-        """The picture that the walkthrough is about: "cluster" or "logs"."""
-        self.scenes_bar = ScenesBar(state, [""] * len(walkthrough.scenes), self._scene, self._go_to)
-
-    def _scene(self) -> int:
-        played = 0 if self._run is None else self._run.position
-        return self._walkthrough.scenes.index(self._walkthrough.scene_of(played)[0])
-
-    def _go_to(self, index: int) -> None:
-        if self._run is not None:
-            scenes = self._walkthrough.scenes[: index + 1]
-            self._do(self._run.seek(sum(len(scene.lines) for scene in scenes)))
-
-    def rows_wanted(self, width: int) -> int:
-        """Return the number of rows that the longest caption needs at this width."""
-        return 2 + max(len(_rows(scene.caption, width)) for scene in self._walkthrough.scenes)
+        self._described: object = None
+        """The roles and terms when the last playback ended; None until the view has caught up."""
+        self._scrolled = 0
+        self._targets: list[Target] = []
+        self._rows: dict[int, int] = {}
+        titles = [scene.title for scene in walkthrough.scenes]
+        self.scenes_bar = ScenesBar(state, titles, lambda: self._index, self._go_to)
 
     def start(self, lab: Lab) -> None:
         """Start the walkthrough in ``lab``. Later calls do nothing."""
@@ -67,32 +74,61 @@ class WalkthroughPanel(Panel):
             if self.opens_at:
                 self._do(self._run.seek(min(self.opens_at, len(self._walkthrough.lines))))
 
+    def on_unmount(self) -> None:
+        self.state.subject = NO_SUBJECT
+
     @property
     def position(self) -> tuple[str, int]:
         """The counterpart of ``LessonPanel.position``: no lesson name, and the lines played."""
         return "", self.opens_at if self._run is None else self._run.position
 
-    def view_changed(self) -> None:
-        """Do nothing: a walkthrough has no goals to check."""
+    @property
+    def _index(self) -> int:
+        """The index of the scene whose line was played last, or -1 before the first."""
+        played = 0 if self._run is None else self._run.position
+        return bisect_left(self._ends, played) if played else -1
 
     @property
-    def spoken_lines(self) -> list[str]:
-        """The caption and the last line played, for screen readers."""
-        if self._run is None or not self._run.position:
-            return [printable(self._walkthrough.title)]
-        scene, first = self._walkthrough.scene_of(self._run.position - 1)
-        line = scene.lines[self._run.position - 1 - first]
-        return [printable(scene.caption or self._walkthrough.title), printable(line.text)]
+    def _scene(self) -> Scene:
+        scenes = self._walkthrough.scenes
+        return scenes[max(self._index, 0)] if scenes else Scene()
+
+    @property
+    def main_picture(self) -> str:
+        """The picture that the current scene is about: "cluster" or "logs"."""
+        return self._scene.layout
+
+    def rows_wanted(self, width: int) -> int:
+        """Return the number of rows for the longest caption and the buttons."""
+        if width not in self._rows:
+            texts = (self._walkthrough.title, *(one.caption for one in self._walkthrough.scenes))
+            longest = max(len(_rows(text, width)) for text in texts)
+            self._rows[width] = min(max(longest, 2) + 1, MAX_ROWS)
+        return self._rows[width]
+
+    def view_changed(self) -> None:
+        """Note when the picture has caught up with the script, and highlight the subject."""
+        run, view = self._run, self.state.live.view
+        is_idle = run is not None and not run.is_playing and self._described is None
+        if run and is_idle and run.answer and view.sequence >= run.answer.sequence:
+            self._described = _roles(view)
+        self.state.subject = self._caption.subject
 
     # --- Navigation --------------------------------------------------------------------------
 
     def next(self) -> None:
-        """Play the next line; if one is being played, end it at once."""
-        if self._run is not None:
-            self._do(self._run.next())
+        """Play the next scene or command. If one is being played, end it at once."""
+        if self._run is None or self._run.over:
+            return
+        if self._has_left_script(self.state.live.view):
+            self._do(self._run.seek(self._run.position))
+            return
+        scene = self._walkthrough.scenes[bisect_left(self._ends, self._run.position + 1)]
+        is_paced = self.state.animated and self.state.frozen
+        self._do(self._run.next(min(PAUSE, SCENE_TIME / len(scene.lines)) if is_paced else 0.0))
 
     def back(self) -> None:
-        """Undo the last line."""
+        """Undo the last scene or command."""
         if self._run is not None:
             self._do(self._run.back())
 
@@ -102,83 +138,146 @@ class WalkthroughPanel(Panel):
             self._do(self._run.seek(0))
 
     def jump(self) -> None:
-        """Play the rest of the scene at once."""
-        if self._run is not None and not self._run.over:
-            scene, first = self._walkthrough.scene_of(self._run.position)
-            self._do(self._run.seek(first + len(scene.lines)))
+        """Play the rest of the scene, or else the next scene, at once."""
+        if self._run is not None and self._run.position < len(self._walkthrough.lines):
+            self._go_to(bisect_left(self._ends, self._run.position + 1))
+
+    def _go_to(self, index: int) -> None:
+        if self._run is not None:
+            self._do(self._run.seek(self._ends[index]))
 
     def _do(self, work: Coroutine[Any, Any, None]) -> None:
         self.state.last_command, self.state.notice = None, ""  # they belong to the old line
-        self.run_worker(work, group="walkthrough")
+        self.run_worker(self._play(work), group="walkthrough")
+
+    async def _play(self, work: Coroutine[Any, Any, None]) -> None:
+        self._described, self._scrolled, self.state.subject = None, 0, NO_SUBJECT
+        await work
+        self.view_changed()
 
     def hint(self) -> None:
         """Show a reminder of the keys, since a walkthrough has no hints."""
-        self.state.notice = "no hints here: n plays the next line, j the rest of its scene"
+        self.state.notice = "no hints here: n plays on, j jumps to the end of a scene"
 
     def answer(self, choice: int) -> None:
         """Do nothing: a walkthrough has no questions."""
 
     def scroll(self, lines: int) -> None:
-        """Do nothing: the panel follows the current line."""
+        """Scroll a caption that is longer than the panel up (positive) or down."""
+        self._scrolled = max(self._scrolled - lines, 0)
+        self.repaint()
+
+    # --- The caption -------------------------------------------------------------------------
+
+    def _has_left_script(self, view: ClusterView) -> bool:
+        """Return whether the cluster differs from the one that the scene's caption describes."""
+        return self._walkthrough.is_staged and self._described not in (None, _roles(view))
+
+    @property
+    def _caption(self) -> Caption:
+        run, walkthrough, scene = self._run, self._walkthrough, self._scene
+        if run is None or not run.position:
+            problem = "".join(walkthrough.problems[:1])
+            if problem:
+                return Caption(f"{problem}.", is_error=True)
+            return Caption(walkthrough.title)
+        if run.failed and run.answer is not None:
+            reason = run.answer.text.partition("\n")[0]
+            return Caption(f"The cluster did not follow the script: {reason}", is_error=True)
+        subject = Subject(scene.servers, scene.entries, scene.messages)
+        if not walkthrough.is_staged:
+            return Caption(scene.caption or walkthrough.title, self._last_move(run), False, subject)
+        if self._described is None or run.position not in self._ends:
+            return Caption(f"{scene.title} …", self._last_move(run))
+        if self._has_left_script(self.state.view):
+            return Caption(f"This is no longer the scene {scene.title}.")
+        return Caption(scene.caption, subject=subject)
+
+    def _last_move(self, run: WalkthroughRun) -> str:
+        """Return the scene's latest command, without any condition that it contains."""
+        scene = self._scene
+        played = scene.lines[: run.position - self._ends[self._index] + len(scene.lines)]
+        line = next((line for line in reversed(played) if not is_assertion(line)), None)
+        if line is None:
+            return ""
+        is_waiting = isinstance(line.command, StepUntil | RunUntil | Until)
+        return "time passes" if is_waiting else str(line.command)
+
+    @property
+    def _buttons(self) -> tuple[Button, ...]:
+        run, back = self._run, Button("back", "N", "back")
+        if run is None or not (run.position or run.over):
+            return (Button("next", "n", "start"),)
+        if run.over:
+            return back, Button("again", "s", "restart")
+        label = "return" if self._has_left_script(self.state.live.view) else "next"
+        return back, Button("next", "n", "skip" if run.is_playing else label)
+
+    @property
+    def sheet(self) -> Sheet:
+        """What the panel shows now."""
+        caption, index = self._caption, self._index
+        lead, rest = (re.sub(r"([\\*_`<\[])", r"\\\1", part) for part in _split(caption.text))
+        text = Block(Kind.TEXT, f"**{lead}**{rest}" if lead else "")
+        return Sheet(
+            printable(self._scene.title) if index >= 0 else "",
+            step=index + 1,
+            steps=len(self._ends),
+            done=frozenset(range(1, index + 1)),
+            premise=(Block(Kind.BAD, printable(caption.text)) if caption.is_error else text,),
+            prompt=(Block(Kind.REMARK, printable(caption.note)),) if caption.note else (),
+            buttons=self._buttons,
+            lesson=printable(self._walkthrough.title),
+        )
+
+    @property
+    def spoken_lines(self) -> list[str]:
+        """The caption and its note, for screen readers."""
+        return [printable(text) for text in (self._caption.text, self._caption.note) if text]
 
     # --- Drawing -----------------------------------------------------------------------------
 
     def clicked(self, at: Offset) -> None:
         """Press the button that was clicked."""
-        width, height = self.content_size
-        if at.y == height - 1 and (at.x < len(BACK) or at.x >= width - len(NEXT)):
-            self.post_message(self.Pressed("back" if at.x < len(BACK) else "next"))
+        for region, name in self._targets:
+            if at in region:
+                self.post_message(self.Pressed(name))
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the caption, the scene's lines and the buttons."""
-        palette = self.state.palette
-        if self._run is None:
-            canvas.text(0, 0, "starting the servers …", palette.faint)
-            return
-        index = self._run.position
-        here = index - 1 if self._run.is_playing or self._run.over else index
-        scene, first = self._walkthrough.scene_of(here)
-        y = 0
-        for row in _rows(scene.caption or self._walkthrough.title, canvas.width):
-            canvas.text(0, y, row, palette.strong)
-            y += 1
-        self._draw_lines(canvas, y + 1, scene.lines, index - first)
-        canvas.text(0, canvas.height - 1, BACK, palette.fill_key)
-        canvas.text(canvas.width - len(NEXT), canvas.height - 1, NEXT, palette.fill_key)
-        lines = len(self._walkthrough.lines)
-        for text in (f"{index} of {lines} · j scene", f"{index}/{lines} j scene"):
-            middle = (canvas.width - width_of(text)) // 2
-            if middle > len(BACK):
-                canvas.text(middle, canvas.height - 1, text, palette.dim)
-                break
+        """Draw the caption, and below it the last command and the buttons."""
+        palette, caption = self.state.palette, self._caption
+        rows = _rows(caption.text, canvas.width, "error" if caption.is_error else "foreground")
+        room = canvas.height if len(rows) == canvas.height else max(canvas.height - 1, 1)
+        self._scrolled = min(self._scrolled, max(len(rows) - room, 0))
+        for y, row in enumerate(rows[self._scrolled :][:room]):
+            draw_runs(canvas, INDENT, y, row.runs, palette, "background")
+        if rows:
+            accent = palette.bad if caption.is_error else palette.term(self.state.view.term)
+            canvas.text(1, 0, "▌", accent)
+        self._targets = []
+        if room < canvas.height:
+            buttons = self._buttons
+            x = canvas.width - sum(width_of(one.key + one.label) + 4 for one in buttons)
+            note = "▼ more" if self._scrolled + room < len(rows) else caption.note
+            canvas.text(INDENT, room, note, palette.dim, width=x - INDENT - 1)
+            row_of_buttons = Region(x, room, canvas.width - x, 1)
+            self._targets = draw_buttons(canvas, palette, buttons, row_of_buttons, "background")
 
-    def _draw_lines(self, canvas: Canvas, top: int, lines: tuple[Line, ...], played: int) -> None:
-        """Draw the lines around the next one, and the last line's answer below them."""
-        assert self._run is not None
-        room = max(canvas.height - top - 3, 1)
-        start = max(0, min(played - room // 2, len(lines) - room))
-        for y, index in enumerate(range(start, min(start + room, len(lines))), top):
-            sign, style = self._mark(index, played)
-            canvas.text(0, y, sign, style)
-            canvas.text(2, y, lines[index].text, style, width=canvas.width - 2)
-        answer = self._run.answer
-        if answer is not None and answer.text:
-            style = self.state.palette.bad if self._run.failed else self.state.palette.dim
-            last = canvas.height - 2
-            canvas.text(0, last, answer.text.partition("\n")[0], style, width=canvas.width)
 
-    def _mark(self, index: int, played: int) -> tuple[str, Style]:
-        assert self._run is not None
-        palette = self.state.palette
-        if index == played - 1 and self._run.is_playing:
-            return "▶", palette.key
-        if index == played - 1 and self._run.failed:
-            return "✗", palette.bad
-        if index < played:
-            return "✓", palette.dim
-        return ("›", palette.strong) if index == played else ("·", palette.faint)
+def _roles(view: ClusterView) -> object:
+    return [(server.alive, server.role, server.term) for server in view.servers.values()]
+
+
+def _split(text: str) -> tuple[str, str]:
+    """Split a caption into its first clause or sentence, and the rest."""
+    text = printable(text).strip()
+    lead = _LEAD.match(text)
+    assert lead is not None
+    return lead[0], text[lead.end() :]
 
 
 @lru_cache(maxsize=64)
-def _rows(text: str, width: int) -> tuple[str, ...]:
-    return tuple(wrap(printable(text), max(width, 10)))
+def _rows(text: str, width: int, ink: str = "foreground") -> tuple[Row, ...]:
+    lead, rest = _split(text)
+    styled = Text.assemble((lead, "bold"), rest)
+    return tuple(wrapped(styled, width - INDENT - 1, ink)) if text else ()
