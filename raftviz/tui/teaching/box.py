@@ -176,12 +176,12 @@ def draw_page(
         for y, row in enumerate(rows, top):
             draw_runs(canvas, x, y, row.runs, palette, GROUND)
             targets += [(Region(x, y, width, 1), row.letter)] if row.letter else []
-    row = Region(MARGIN - 1, box.height - 1, page.left_width + 2, 1)
-    return targets + draw_buttons(canvas, palette, buttons, row, GROUND)
+    bottom = Region(MARGIN - 1, box.height - 1, page.left_width + 2, 1)
+    return targets + _draw_buttons(canvas, palette, buttons, bottom)
 
 
-def draw_buttons(
-    canvas: Canvas, palette: Palette, buttons: Sequence[Button], row: Region, on: str
+def _draw_buttons(
+    canvas: Canvas, palette: Palette, buttons: Sequence[Button], row: Region
 ) -> list[Target]:
     """Draw the buttons that fit into ``row``, from the left. The next button is filled."""
     targets, x = [], row.x
@@ -189,7 +189,10 @@ def draw_buttons(
         key, label = f" {button.key} ", f"{button.label} "
         if x + width_of(key + label) > row.right:
             continue
-        styles = palette.style("foreground", on=on, bold=True), palette.style("rv-dim", on=on)
+        styles = (
+            palette.style("foreground", on=GROUND, bold=True),
+            palette.style("rv-dim", on=GROUND),
+        )
         if button.name == "next":
             styles = palette.fill_accent, palette.fill_accent
         end = canvas.spans(x, row.y, zip((key, label), styles, strict=True))

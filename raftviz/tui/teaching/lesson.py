@@ -17,7 +17,7 @@ from raftviz.share.poll import Poll
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.box import Box, Page, Pages, Target, draw_page, paginate, rows_needed
-from raftviz.tui.teaching.sheet import Button, Kind, Sheet
+from raftviz.tui.teaching.sheet import Button, Kind, Sheet, short_title
 from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, for_reader
 from raftviz.tui.teaching.steps import StepsScreen
 from raftviz.tui.widgets.panel import Panel
@@ -26,7 +26,7 @@ MAX_TITLE, MAX_NOTES = 100, 1200
 """The most characters of a title, and of the teacher's notes, that are sent to other viewers."""
 BACK, MORE = Button("back", "N", "back"), Button("next", "n", "more ▼")
 HINT, STEPS = Button("hint", "m", "hint"), Button("steps", "j", "steps")
-AGAIN = Button("again", "s", "restart")
+AGAIN, EARLIER = Button("again", "s", "restart"), Button("up", "▲", "earlier")
 NOT_YET = block(Kind.REMARK, "goal: not yet")
 
 
@@ -84,6 +84,22 @@ class LessonPanel(Panel):
     def main_picture(self) -> str:
         """The picture that the current step is about: "cluster" or "logs"."""
         return self._lesson.steps[self._index].layout
+
+    @property
+    def heading(self) -> str:
+        """The lesson's short title, for the header."""
+        return short_title(self._lesson.title)
+
+    @property
+    def footer_keys(self) -> list[tuple[str, str, str]]:
+        """The name, key and label of each action for the footer, the most important first."""
+        sheet = self.sheet
+        pages, page = self._pages(sheet)
+        letters = [one.letter.lower() for one in sheet.prompt if one.letter]
+        keys = [(one.name, one.key, one.label) for one in sheet.buttons if one in (HINT, AGAIN)]
+        if letters and page >= pages.prompt:
+            keys.insert(0, ("answer", f"a-{letters[-1]}", "answer"))
+        return [*keys, (STEPS.name, STEPS.key, STEPS.label)]
 
     def rows_wanted(self, width: int) -> int:
         """Return the number of rows that show each stage of the step without paging."""
@@ -378,17 +394,19 @@ class LessonPanel(Panel):
         """Draw the open page. Before the last page, the next button offers more text."""
         sheet = self.sheet
         pages, page = self._pages(sheet)
-        buttons = (BACK, MORE, STEPS) if page + 1 < len(pages.pages) else sheet.buttons
+        buttons = [one for one in sheet.buttons if one is not STEPS]
+        if page + 1 < len(pages.pages):
+            buttons = [BACK, MORE]
         if page:
-            buttons = (*buttons, Button("up", "▲", "earlier text"))
+            buttons.append(EARLIER)
         self._targets = draw_page(canvas, self.state.palette, sheet, pages.pages[page], buttons)
 
     def clicked(self, at: Offset) -> None:
         """Choose the answer or press the button that was clicked."""
-        name = next((name for region, name in self._targets if at in region), None)
+        name = next((name for region, name in self._targets if region.contains(*at)), None)
         if name is not None and name.isupper():
             self.answer(ascii_uppercase.index(name))
-        elif name == "up":
+        elif name == EARLIER.name:
             self.scroll(1)
         elif name is not None:
             self.post_message(self.Pressed(name))

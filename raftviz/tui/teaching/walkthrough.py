@@ -9,20 +9,18 @@ from functools import lru_cache
 from typing import Any, NamedTuple
 
 from rich.text import Text
-from textual.geometry import Offset, Region
 
 from raft.printable import printable
 from raftviz.api.lab import Lab
 from raftviz.commands.language import RunUntil, StepUntil, Until
 from raftviz.model.view import ClusterView
 from raftviz.script.walkthrough import Scene, Walkthrough, WalkthroughRun, is_assertion
-from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.subject import NO_SUBJECT, Subject
-from raftviz.tui.teaching.box import Target, draw_buttons
 from raftviz.tui.teaching.scenes_bar import ScenesBar
-from raftviz.tui.teaching.sheet import Block, Button, Kind, Sheet
-from raftviz.tui.teaching.typeset import Row, draw_runs, wrapped
+from raftviz.tui.teaching.sheet import Block, Button, Kind, Sheet, short_title
+from raftviz.tui.teaching.typeset import Row, Run, draw_runs, wrapped
 from raftviz.tui.widgets.panel import Panel
 
 INDENT = 3
@@ -62,7 +60,6 @@ class WalkthroughPanel(Panel):
         self._described: object = None
         """The roles and terms when the last playback ended; None until the view has caught up."""
         self._scrolled = 0
-        self._targets: list[Target] = []
         self._rows: dict[int, int] = {}
         titles = [scene.title for scene in walkthrough.scenes]
         self.scenes_bar = ScenesBar(state, titles, lambda: self._index, self._go_to)
@@ -98,12 +95,23 @@ class WalkthroughPanel(Panel):
         """The picture that the current scene is about: "cluster" or "logs"."""
         return self._scene.layout
 
+    @property
+    def heading(self) -> str:
+        """The walkthrough's short title, for the header."""
+        return short_title(self._walkthrough.title)
+
+    @property
+    def footer_keys(self) -> list[tuple[str, str, str]]:
+        """The name, key and label of each action for the footer, the most important first."""
+        return [(one.name, one.key, one.label) for one in reversed(self._buttons)]
+
     def rows_wanted(self, width: int) -> int:
-        """Return the number of rows for the longest caption and the buttons."""
+        """Return the number of rows for the longest caption and its note."""
         if width not in self._rows:
             texts = (self._walkthrough.title, *(one.caption for one in self._walkthrough.scenes))
+            has_notes = not self._walkthrough.is_staged
             longest = max(len(_rows(text, width)) for text in texts)
-            self._rows[width] = min(max(longest, 2) + 1, MAX_ROWS)
+            self._rows[width] = min(max(longest + has_notes, 2), MAX_ROWS)
         return self._rows[width]
 
     def view_changed(self) -> None:
@@ -180,7 +188,7 @@ class WalkthroughPanel(Panel):
             problem = "".join(walkthrough.problems[:1])
             if problem:
                 return Caption(f"{problem}.", is_error=True)
-            return Caption(walkthrough.title)
+            return Caption(walkthrough.title, "Press n to start.")
         if run.failed and run.answer is not None:
             reason = run.answer.text.partition("\n")[0]
             return Caption(f"The cluster did not follow the script: {reason}", is_error=True)
@@ -237,31 +245,19 @@ class WalkthroughPanel(Panel):
 
     # --- Drawing -----------------------------------------------------------------------------
 
-    def clicked(self, at: Offset) -> None:
-        """Press the button that was clicked."""
-        for region, name in self._targets:
-            if at in region:
-                self.post_message(self.Pressed(name))
-
     def draw(self, canvas: Canvas) -> None:
-        """Draw the caption, and below it the last command and the buttons."""
+        """Draw the caption, and its note below it. The footer has the buttons."""
         palette, caption = self.state.palette, self._caption
         rows = _rows(caption.text, canvas.width, "error" if caption.is_error else "foreground")
-        room = canvas.height if len(rows) == canvas.height else max(canvas.height - 1, 1)
-        self._scrolled = min(self._scrolled, max(len(rows) - room, 0))
-        for y, row in enumerate(rows[self._scrolled :][:room]):
+        rows += (Row((Run(caption.note, "rv-dim"),)),) if caption.note else ()
+        self._scrolled = min(self._scrolled, max(len(rows) - canvas.height, 0))
+        for y, row in enumerate(rows[self._scrolled :]):
             draw_runs(canvas, INDENT, y, row.runs, palette, "background")
         if rows:
             accent = palette.bad if caption.is_error else palette.term(self.state.view.term)
             canvas.text(1, 0, "▌", accent)
-        self._targets = []
-        if room < canvas.height:
-            buttons = self._buttons
-            x = canvas.width - sum(width_of(one.key + one.label) + 4 for one in buttons)
-            note = "▼ more" if self._scrolled + room < len(rows) else caption.note
-            canvas.text(INDENT, room, note, palette.dim, width=x - INDENT - 1)
-            row_of_buttons = Region(x, room, canvas.width - x, 1)
-            self._targets = draw_buttons(canvas, palette, buttons, row_of_buttons, "background")
+        if self._scrolled + canvas.height < len(rows):
+            canvas.text(1, canvas.height - 1, "▼", palette.key)
 
 
 def _roles(view: ClusterView) -> object:
