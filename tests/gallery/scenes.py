@@ -78,8 +78,9 @@ SCENES = {
     "why": Run(f"{ELECTED}; kill 1; timeout 3; wait 14ms; freeze", keys="2 y"),
     "diagram": Run(f"{ELECTED}; kill 1; timeout 3; wait 45ms; freeze", keys="o"),
     "help": Run(ELECTED, keys="question_mark"),
-    "figure-7": Taught("figure-7", "j j j j j j j j", is_lesson=False),
+    "figure-7": Taught("figure-7", "j j j j j j j", is_lesson=False),
     "figure-8": Taught("figure-8", "j j j j", is_lesson=False),
     "lesson": Taught("replication"),
-    "class": Taught("elections", in_class=True),
+    "lesson-logs": Taught("figure-8", "a"),
+    "class": Taught("elections", "j 2 enter n n", in_class=True),
 }

@@ -14,7 +14,7 @@ from textual.geometry import Region
 
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.teaching.sheet import Block, Button, Sheet
+from raftviz.tui.teaching.sheet import Block, Button, LessonSheet
 from raftviz.tui.teaching.typeset import Row, draw_runs, trimmed, typeset
 
 GROUND = "rv-box"
@@ -32,7 +32,7 @@ Target = tuple[Region, str]
 """A clickable region, with the name of its button or the letter of its choice."""
 
 
-class Page(NamedTuple):
+class BoxPage(NamedTuple):
     """The rows of one page. ``left_width`` is the full text width if ``right`` is empty."""
 
     left: Rows
@@ -43,7 +43,7 @@ class Page(NamedTuple):
 class Pages(NamedTuple):
     """All pages of a sheet."""
 
-    pages: tuple[Page, ...]
+    pages: tuple[BoxPage, ...]
     first: int = 0
     """The index of the page to open at. The pages before it hold the folded blocks."""
     prompt: int = 0
@@ -74,7 +74,7 @@ class Box(NamedTuple):
         return max(self.height - self.first_row - 1 - self.title_row, 1)
 
 
-def rows_needed(sheet: Sheet, width: int) -> int:
+def rows_needed(sheet: LessonSheet, width: int) -> int:
     """Return the lowest height at which a sheet needs no paging."""
     for height in range(MIN_ROWS, MAX_ROWS):
         found = paginate(sheet, Box(width, height))
@@ -84,7 +84,7 @@ def rows_needed(sheet: Sheet, width: int) -> int:
 
 
 @lru_cache(maxsize=16)
-def paginate(sheet: Sheet, box: Box) -> Pages:
+def paginate(sheet: LessonSheet, box: Box) -> Pages:
     """Divide a sheet into pages, of which there is at least one."""
     read = (*sheet.folded, *sheet.premise)
     if page := _together(read, sheet.prompt, box):
@@ -98,24 +98,28 @@ def paginate(sheet: Sheet, box: Box) -> Pages:
     return Pages(pages, min(len(folded), len(pages) - 1), min(len(before), len(pages) - 1))
 
 
-def _together(premise: tuple[Block, ...], prompt: tuple[Block, ...], box: Box) -> Page | None:
+def _together(premise: tuple[Block, ...], prompt: tuple[Block, ...], box: Box) -> BoxPage | None:
     """Return one page with all the blocks, or None if they do not fit."""
     for left_width, right in _splits(prompt, box) if premise and prompt else ():
         if (left := _squeezed(typeset(premise, left_width), box.rows)) is not None:
-            return Page(left, left_width, right)
+            return BoxPage(left, left_width, right)
     rows = _squeezed(typeset((*premise, *prompt), min(box.text_width, MAX_LINE)), box.rows)
-    return None if rows is None else Page(rows, box.text_width)
+    return None if rows is None else BoxPage(rows, box.text_width)
 
 
-def _with_reminder(premise: tuple[Block, ...], prompt: tuple[Block, ...], box: Box) -> Page | None:
+def _with_reminder(
+    premise: tuple[Block, ...], prompt: tuple[Block, ...], box: Box
+) -> BoxPage | None:
     """Return a page with the prompt and the last paragraphs of the premise, if any fit."""
     for left_width, right in _splits(prompt, box):
         if left := _last_paragraphs(typeset(premise, left_width), box.rows):
-            return Page(left, left_width, right)
+            return BoxPage(left, left_width, right)
     width = min(box.text_width, MAX_LINE)
-    rows = typeset(prompt, width)
-    above = _last_paragraphs(typeset(premise, width), box.rows - len(rows) - 1)
-    return Page((*above, Row(), *rows), box.text_width) if above else None
+    below = (Row(optional=True), *typeset(prompt, width))
+    room = box.rows - sum(not row.optional for row in below)
+    above = _last_paragraphs(typeset(premise, width), room)
+    rows = _squeezed((*above, *below), box.rows) if above else None
+    return None if rows is None else BoxPage(rows, box.text_width)
 
 
 def _splits(prompt: tuple[Block, ...], box: Box) -> Iterator[tuple[int, Rows]]:
@@ -140,7 +144,7 @@ def _last_paragraphs(rows: Rows, room: int) -> Rows:
     return next((rows[start:] for start in starts if len(rows) - start <= room), ())
 
 
-def _flow(blocks: tuple[Block, ...], box: Box) -> Iterator[Page]:
+def _flow(blocks: tuple[Block, ...], box: Box) -> Iterator[BoxPage]:
     """Yield pages of one column. A page ends with a paragraph if it is then at least half full."""
     rows = typeset(blocks, min(box.text_width, MAX_LINE))
     while rows:
@@ -150,7 +154,7 @@ def _flow(blocks: tuple[Block, ...], box: Box) -> Iterator[Page]:
         else:
             breaks = range(box.rows, max((box.rows - 1) // 2, 0), -1)
             end = next((index for index in breaks if not rows[index].runs), box.rows)
-        yield Page(trimmed(rows[:end]), box.text_width)
+        yield BoxPage(trimmed(rows[:end]), box.text_width)
         rows = trimmed(rows[end:])
 
 
@@ -158,7 +162,7 @@ def _flow(blocks: tuple[Block, ...], box: Box) -> Iterator[Page]:
 
 
 def draw_page(
-    canvas: Canvas, palette: Palette, sheet: Sheet, page: Page, buttons: Sequence[Button]
+    canvas: Canvas, palette: Palette, sheet: LessonSheet, page: BoxPage, buttons: Sequence[Button]
 ) -> list[Target]:
     """Draw a page with its title and buttons, and return what can be clicked."""
     box = Box(canvas.width, canvas.height)
@@ -201,7 +205,7 @@ def _draw_buttons(
     return targets
 
 
-def _draw_title(canvas: Canvas, palette: Palette, sheet: Sheet, width: int) -> None:
+def _draw_title(canvas: Canvas, palette: Palette, sheet: LessonSheet, width: int) -> None:
     """Draw the step's title and its number, and a dot for each step if there is room."""
     y, dim = Box(canvas.width, canvas.height).title_row, palette.style("rv-dim", on=GROUND)
     if y:

@@ -16,8 +16,8 @@ from raftviz.lesson.progress import LessonProgress, ProgressStore
 from raftviz.share.poll import Poll
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.teaching.box import Box, Page, Pages, Target, draw_page, paginate, rows_needed
-from raftviz.tui.teaching.sheet import Button, Kind, Sheet, short_title
+from raftviz.tui.teaching.box import Box, BoxPage, Pages, Target, draw_page, paginate, rows_needed
+from raftviz.tui.teaching.sheet import Button, Kind, LessonSheet, short_title
 from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, for_reader
 from raftviz.tui.teaching.steps import StepsScreen
 from raftviz.tui.widgets.panel import Panel
@@ -108,7 +108,7 @@ class LessonPanel(Panel):
             wrong = None if step.question is None else int(not step.question.answer)
             reading = Reading(wrong, status=NOT_YET if step.goal else ())
             stages = (self._parts(step, stage, reading) for stage in self._stages(step))
-            sheets = (Sheet("", premise=one.premise, prompt=one.prompt) for one in stages)
+            sheets = (LessonSheet("", premise=one.premise, prompt=one.prompt) for one in stages)
             self._rows[key] = max(rows_needed(sheet, width) for sheet in sheets)
         return self._rows[key]
 
@@ -298,11 +298,11 @@ class LessonPanel(Panel):
     # --- The sheet ---------------------------------------------------------------------------
 
     @property
-    def sheet(self) -> Sheet:
+    def sheet(self) -> LessonSheet:
         """What the panel shows now, before it is divided into pages."""
         run, title = self._run, printable(self._lesson.title)
         if run is None:
-            return Sheet(title, premise=block(Kind.REMARK, "starting the servers …"))
+            return LessonSheet(title, premise=block(Kind.REMARK, "starting the servers …"))
         if self._error:
             parts = Parts(prompt=_dead_end(self._error))
         elif self._finished:
@@ -312,7 +312,7 @@ class LessonPanel(Panel):
             answer = run.answers.get(run.index)
             reading = Reading(answer, self.state.votes, turnout, self._status(run))
             parts = self._parts(run.step, self._stage(run), reading)
-        return Sheet(
+        return LessonSheet(
             printable(run.step.title),
             step=run.index + 1,
             steps=len(self._lesson.steps),
@@ -365,11 +365,11 @@ class LessonPanel(Panel):
 
     # --- Pages -------------------------------------------------------------------------------
 
-    def _pages(self, sheet: Sheet) -> tuple[Pages, int]:
+    def _pages(self, sheet: LessonSheet) -> tuple[Pages, int]:
         """Return the pages and the index of the open one. A hidden panel has one empty page."""
         width, height = self.content_size
         if not (self.paged and self.display and width and height):
-            return Pages((Page((), 0),)), 0
+            return Pages((BoxPage((), 0),)), 0
         pages = paginate(sheet, Box(width, height))
         premise, turned = self._turned
         page = pages.first + (turned if premise == sheet.premise else 0)

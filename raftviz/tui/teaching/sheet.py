@@ -24,7 +24,7 @@ class Kind(enum.StrEnum):
     REMARK = "remark"
 
 
-class Mark(enum.StrEnum):
+class ChoiceMark(enum.StrEnum):
     """The state of one choice of a question."""
 
     OPEN = "open"
@@ -43,7 +43,7 @@ class Block:
     """Markdown for ``Kind.TEXT``. For all other kinds, plain text with `code` in backticks."""
     letter: str = ""
     """The letter of a choice, from A."""
-    mark: Mark = Mark.OPEN
+    mark: ChoiceMark = ChoiceMark.OPEN
     votes: int | None = None
     """The number of guests who voted for a choice, or None if the votes are not shown."""
 
@@ -58,7 +58,7 @@ class Button:
 
 
 @value
-class Sheet:
+class LessonSheet:
     """One stage of a step. The reader takes in ``premise`` first, then acts on ``prompt``."""
 
     title: str
@@ -80,7 +80,9 @@ class Sheet:
         """The paragraphs as plain text, for screen readers."""
         texts = [f"step {self.step} of {self.steps}: {self.title}" if self.step else self.title]
         for block in (*self.premise, *self.prompt):
-            verdict = f" is {block.mark}" if block.mark in (Mark.RIGHT, Mark.WRONG) else ""
+            verdict = (
+                f" is {block.mark}" if block.mark in (ChoiceMark.RIGHT, ChoiceMark.WRONG) else ""
+            )
             letter = f"{block.letter}{verdict}: " if block.letter else ""
             texts += f"{letter}{block.text}".split("\n\n")
         plain = (re.sub(r"[*`\\]", "", " ".join(text.split())) for text in texts)

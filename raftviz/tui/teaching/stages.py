@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from raft.printable import printable
 from raftviz.lesson import Question, Step
-from raftviz.tui.teaching.sheet import Block, Kind, Mark
+from raftviz.tui.teaching.sheet import Block, ChoiceMark, Kind
 
 Blocks = tuple[Block, ...]
 
@@ -66,7 +66,9 @@ def for_reader(step: Step, stage: Stage, reading: Reading) -> Parts:
             folded, premise = (*text, *asked, *_choices(question)), ()
         else:
             choices = _judged(question, reading.answer, reading.votes)
-            marked = (one for one in choices if one.mark is not Mark.OPEN or any(reading.votes))
+            marked = (
+                one for one in choices if one.mark is not ChoiceMark.OPEN or any(reading.votes)
+            )
             folded, premise = (*text, *asked), (*marked, *_why(question))
     task = block(Kind.TASK, step.task)
     if stage is Stage.TASK or not step.explanation:
@@ -92,7 +94,7 @@ def for_class(step: Step, stage: Stage, reading: Reading) -> Parts:
     if stage is Stage.VERDICT:
         choices = _judged(question, reading.answer, reading.votes)
         return Parts((), (*asked, *choices), _why(question))
-    marks = {} if reading.answer is None else {reading.answer: Mark.GUESSED}
+    marks = {} if reading.answer is None else {reading.answer: ChoiceMark.GUESSED}
     choices = _choices(question, marks, reading.votes if stage is Stage.VOTES else ())
     return Parts(text, (), (*asked, *choices, *reading.turnout))
 
@@ -105,12 +107,12 @@ def _why(question: Question) -> Blocks:
 
 
 def _judged(question: Question, answer: int | None, votes: tuple[int, ...]) -> Blocks:
-    wrong = {} if answer is None else {answer: Mark.WRONG}
-    return _choices(question, {**wrong, question.answer: Mark.RIGHT}, votes)
+    wrong = {} if answer is None else {answer: ChoiceMark.WRONG}
+    return _choices(question, {**wrong, question.answer: ChoiceMark.RIGHT}, votes)
 
 
 def _choices(
-    question: Question, marks: dict[int, Mark] | None = None, votes: tuple[int, ...] = ()
+    question: Question, marks: dict[int, ChoiceMark] | None = None, votes: tuple[int, ...] = ()
 ) -> Blocks:
     counts = dict(enumerate(votes)) if any(votes) else {}
     return tuple(
@@ -118,7 +120,7 @@ def _choices(
             Kind.CHOICE,
             printable(text),
             ascii_uppercase[index],
-            (marks or {}).get(index, Mark.OPEN),
+            (marks or {}).get(index, ChoiceMark.OPEN),
             counts.get(index),
         )
         for index, text in enumerate(question.choices)

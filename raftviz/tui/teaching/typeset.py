@@ -15,7 +15,7 @@ from rich.theme import Theme
 from raft.printable import printable
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.teaching.sheet import Block, Kind, Mark
+from raftviz.tui.teaching.sheet import Block, ChoiceMark, Kind
 
 BAR = 10
 """The width, in cells, of the poll bar for a choice that the whole class has voted for."""
@@ -37,10 +37,10 @@ _LOOKS = {
 }
 """The sign in front of a block, the sign's colour, and the text's colour."""
 _MARKS = {
-    Mark.OPEN: (" ", "foreground"),
-    Mark.GUESSED: ("►", "primary"),
-    Mark.RIGHT: ("✓", "success"),
-    Mark.WRONG: ("×", "error"),
+    ChoiceMark.OPEN: (" ", "foreground"),
+    ChoiceMark.GUESSED: ("►", "primary"),
+    ChoiceMark.RIGHT: ("✓", "success"),
+    ChoiceMark.WRONG: ("×", "error"),
 }
 
 
@@ -66,7 +66,7 @@ class Row(NamedTuple):
 @lru_cache(maxsize=256)
 def typeset(blocks: tuple[Block, ...], width: int) -> tuple[Row, ...]:
     """Return the rows of the blocks, with an optional blank row between two blocks."""
-    is_marked = any(block.mark is not Mark.OPEN for block in blocks)
+    is_marked = any(block.mark is not ChoiceMark.OPEN for block in blocks)
     votes = sum(block.votes or 0 for block in blocks)
     rows: list[Row] = []
     for before, block in zip((None, *blocks), blocks, strict=False):
@@ -142,7 +142,7 @@ def _choice(block: Block, width: int, is_marked: bool, total: int) -> list[Row]:
     sign, ink = _MARKS[block.mark]
     label = f"{sign} {block.letter} " if is_marked else f"{block.letter}  "
     room = width - (BAR + 5 if total else 0)
-    letter = Run(label, "primary" if block.mark is Mark.OPEN else ink, bold=True)
+    letter = Run(label, "primary" if block.mark is ChoiceMark.OPEN else ink, bold=True)
     rows = _hanging(letter, _with_code(block.text), room, ink)
     if total:
         eighths = round(8 * BAR * (block.votes or 0) / total)

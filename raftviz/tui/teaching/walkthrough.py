@@ -15,11 +15,11 @@ from raftviz.api.lab import Lab
 from raftviz.commands.language import RunUntil, StepUntil, Until
 from raftviz.model.view import ClusterView
 from raftviz.script.walkthrough import Scene, Walkthrough, WalkthroughRun, is_assertion
+from raftviz.tui.bars.scenes import ScenesBar
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.subject import NO_SUBJECT, Subject
-from raftviz.tui.teaching.scenes_bar import ScenesBar
-from raftviz.tui.teaching.sheet import Block, Button, Kind, Sheet, short_title
+from raftviz.tui.teaching.sheet import Block, Button, Kind, LessonSheet, short_title
 from raftviz.tui.teaching.typeset import Row, Run, draw_runs, wrapped
 from raftviz.tui.widgets.panel import Panel
 
@@ -30,7 +30,7 @@ PAUSE, SCENE_TIME = 0.35, 2.5
 _LEAD = re.compile(r".*?[:.?!](?= |$)|.*")
 
 
-class Caption(NamedTuple):
+class _Caption(NamedTuple):
     """A text whose first clause is shown in bold, and a note below it."""
 
     text: str
@@ -182,24 +182,26 @@ class WalkthroughPanel(Panel):
         return self._walkthrough.is_staged and self._described not in (None, _roles(view))
 
     @property
-    def _caption(self) -> Caption:
+    def _caption(self) -> _Caption:
         run, walkthrough, scene = self._run, self._walkthrough, self._scene
         if run is None or not run.position:
             problem = "".join(walkthrough.problems[:1])
             if problem:
-                return Caption(f"{problem}.", is_error=True)
-            return Caption(walkthrough.title, "Press n to start.")
+                return _Caption(f"{problem}.", is_error=True)
+            return _Caption(walkthrough.title, "Press n to start.")
         if run.failed and run.answer is not None:
             reason = run.answer.text.partition("\n")[0]
-            return Caption(f"The cluster did not follow the script: {reason}", is_error=True)
+            return _Caption(f"The cluster did not follow the script: {reason}", is_error=True)
         subject = Subject(scene.servers, scene.entries, scene.messages)
         if not walkthrough.is_staged:
-            return Caption(scene.caption or walkthrough.title, self._last_move(run), False, subject)
+            return _Caption(
+                scene.caption or walkthrough.title, self._last_move(run), False, subject
+            )
         if self._described is None or run.position not in self._ends:
-            return Caption(f"{scene.title} …", self._last_move(run))
+            return _Caption(f"{scene.title} …", self._last_move(run))
         if self._has_left_script(self.state.view):
-            return Caption(f"This is no longer the scene {scene.title}.")
-        return Caption(scene.caption, subject=subject)
+            return _Caption(f"This is no longer the scene {scene.title}.")
+        return _Caption(scene.caption, subject=subject)
 
     def _last_move(self, run: WalkthroughRun) -> str:
         """Return the scene's latest command, without any condition that it contains."""
@@ -222,12 +224,12 @@ class WalkthroughPanel(Panel):
         return back, Button("next", "n", "skip" if run.is_playing else label)
 
     @property
-    def sheet(self) -> Sheet:
+    def sheet(self) -> LessonSheet:
         """What the panel shows now."""
         caption, index = self._caption, self._index
         lead, rest = (re.sub(r"([\\*_`<\[])", r"\\\1", part) for part in _split(caption.text))
         text = Block(Kind.TEXT, f"**{lead}**{rest}" if lead else "")
-        return Sheet(
+        return LessonSheet(
             printable(self._scene.title) if index >= 0 else "",
             step=index + 1,
             steps=len(self._ends),

@@ -42,7 +42,29 @@ def test_comments_are_captions():
         ("Votes arrive.", 1),
         ("About one line alone.", 2),
     ]
-    assert [walkthrough.scene_of(place)[1] for place in range(5)] == [0, 1, 2, 2, 2]
+    assert walkthrough.stops == [0, 1, 2, 4], "an assertion is played with the command before it"
+
+
+def test_directives_stage_a_scene():
+    walkthrough = walkthrough_of(
+        "# Title.\n# @layout logs\n\nkill 1\n"
+        "# @scene Second\n# @subject S1, index 2, s3 INDEX 4-5, S1 -> all\n# Text,\n# @here too.\n"
+        "kill 2\nkill 3\n"
+    )
+    first, second = walkthrough.scenes
+    assert (first.caption, first.layout, second.layout) == ("Title.", "logs", "logs")
+    assert (second.title, second.caption) == ("Second", "Text, @here too.")
+    assert (second.servers, second.messages) == ({1}, {(1, None)})
+    assert second.entries == {(None, 2), (3, 4), (3, 5)}
+    assert walkthrough.stops == [0, 1, 3]
+
+
+@pytest.mark.parametrize("directive", ["@layout log", "@scene", "@subject the leader"])
+def test_a_script_with_an_invalid_directive_still_plays(directive):
+    walkthrough = walkthrough_of(f"# Title.\n# {directive}\nkill 1\n")
+    assert walkthrough.stops == [0, 1]
+    (problem,) = walkthrough.problems
+    assert problem.startswith(f"line 2: {directive.split()[0]} is ignored: expected ")
 
 
 def test_back_is_where_one_was():
@@ -66,7 +88,6 @@ def test_back_is_where_one_was():
         await run.back()
         assert await told() == before
         assert run.position == 2
-        await run.next()
         await run.next()
         assert run.over
         assert not run.failed
@@ -108,4 +129,5 @@ def test_every_scenario_is_a_walkthrough(name):
     raw = scenarios.path(name).read_bytes()
     walkthrough = parse_walkthrough(raw.decode(), read_script(raw, 25))
     assert walkthrough.title == scenarios.title(name)
-    assert all(scene.caption for scene in walkthrough.scenes)
+    assert all(scene.caption and scene.title for scene in walkthrough.scenes)
+    assert not walkthrough.problems

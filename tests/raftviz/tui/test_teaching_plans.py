@@ -20,8 +20,8 @@ PAGE = Path(__file__).parents[3] / "docs" / "teaching.md"
 SIZE = (120, 36)
 WITHIN = 60.0
 KEY_NAMES = {"Space": "space", "Enter": "enter", "Esc": "escape"}
-TASK = "▌ ▶"
-"""The start of a task in the lesson panel."""
+TASK = "goal: not yet"
+"""The remark below an open task in the lesson panel."""
 
 
 def read_plan(heading):
@@ -71,7 +71,6 @@ async def press(pilot, key):
         for _ in range(20):
             await press(pilot, "pagedown")
             if TASK in text_of(pilot):
-                assert "goal: not yet" in text_of(pilot)
                 return
         pytest.fail(f"no task appeared:\n{text_of(pilot)}")
     await pilot.press(*([*key, "enter"] if key.startswith(":") else [KEY_NAMES.get(key, key)]))

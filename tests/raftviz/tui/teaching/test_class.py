@@ -38,17 +38,17 @@ async def test_one_key_leads_through_a_lesson_and_no_answer_comes_too_early(
 ) -> None:
     slides = (
         ("Read this.", QUESTION.text),
-        (QUESTION.text, "B another"),
-        ("B another", "✓"),
+        (QUESTION.text, "B  another"),
+        ("B  another", "✓ B"),
         ("✓ B another", "Kill S1."),
-        ("▶ Kill S1.", "Explained."),
+        ("► Kill S1.", "Explained."),
         ("Explained.", QUESTION.text),
         ("Read that.", "Kill S1."),
     )
     async with explorer(whole_cluster(), size, TAUGHT, in_class=True) as pilot:
         await settle(pilot)
         for shown, hidden in slides:
-            lesson = text_of(pilot).split("lesson · A sample")[1]
+            lesson = text_of(pilot)
             assert shown in lesson
             assert hidden not in lesson
             await press(pilot, "pagedown")
@@ -58,13 +58,13 @@ async def test_the_guess_of_the_class_is_checked_on_the_next_slide() -> None:
     async with explorer(whole_cluster(), WIDE, TAUGHT, in_class=True) as pilot:
         await settle(pilot)
         await press(pilot, "n", "n", "a")
-        assert "▶ A nobody" in text_of(pilot)
-        assert "✗" not in text_of(pilot)
+        assert "► A nobody" in text_of(pilot)
+        assert "× A" not in text_of(pilot)
         await press(pilot, "n")
-        for expected in ("✗ A nobody", "✓ B another", "A majority decides."):
+        for expected in ("× A nobody", "✓ B another", "A majority decides."):
             assert expected in text_of(pilot)
         await press(pilot, "N")
-        assert "▶ A nobody" in text_of(pilot)
+        assert "► A nobody" in text_of(pilot)
 
 
 async def test_notes_are_seen_by_others_who_attach_and_not_by_the_class() -> None:

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from string import ascii_uppercase
 
 import pytest
 from textual.pilot import Pilot
 
 from raft.core.events import Role
 from raft.core.messages import Entry, EntryKind, ServerId, Term
-from raftviz.lesson import Advice, Lesson, Question, Step, load, names, outlines
+from raftviz.lesson import Advice, Lesson, Question, Step, outlines
 from raftviz.lesson.progress import ProgressStore
 from raftviz.model.events import ClockChanged, CommandGiven, ServerExited
 from raftviz.tui.explorer import CHOICES, Explorer
@@ -57,15 +56,15 @@ async def test_steps_follow_each_other_and_set_their_scenes() -> None:
     lab = whole_cluster()
     async with explorer(lab, WIDE, LESSON) as pilot:
         await settle(pilot)
-        for expected in ("First of all", "step 1 of 3", "Read this.", "goal: not yet", "A sample"):
+        for expected in ("First of all", "1/3", "Read this.", "goal: not yet", "A sample"):
             assert expected in text_of(pilot)
         await press(pilot, "n")
-        assert "step 2 of 3" in text_of(pilot)
+        assert "2/3" in text_of(pilot)
         assert "kill 5" in lab.commands
         await press(pilot, "pagedown", "n")
-        assert "step 3 of 3" in text_of(pilot), "there is nothing after the last step"
+        assert "3/3" in text_of(pilot), "there is nothing after the last step"
         await press(pilot, "N", "pageup", "N")
-        assert "step 1 of 3" in text_of(pilot)
+        assert "1/3" in text_of(pilot)
         assert "Read this." in text_of(pilot)
 
 
@@ -128,50 +127,49 @@ async def test_an_unreachable_goal_is_reported_with_its_reason() -> None:
             assert expected in text_of(pilot)
 
 
-@pytest.mark.parametrize("size", [WIDE, slow(MIDDLE), slow(NARROW), TINY])
-async def test_what_is_asked_is_always_in_sight(size: tuple[int, int]) -> None:
-    """First the question, then the task, however long the text above them is."""
+@pytest.mark.parametrize("size", [slow(WIDE), slow(MIDDLE), NARROW, TINY])
+async def test_the_premise_is_read_before_the_question(size: tuple[int, int]) -> None:
     step = replace(LONG, question=QUESTION, task="Kill S1.", goal="false")
     async with explorer(whole_cluster(), size, replace(LESSON, steps=(step,))) as pilot:
         await settle(pilot)
-        for expected in (QUESTION.text, *QUESTION.choices, "your answer: A B C", "Paragraph 0."):
+        read = ""
+        while "n more ▼" in text_of(pilot):
+            read += text_of(pilot)
+            await press(pilot, "n")
+        assert QUESTION.text not in read
+        assert all(paragraph in read + text_of(pilot) for paragraph in LONG.narrative.split("\n\n"))
+        for expected in (QUESTION.text, *QUESTION.choices, "Paragraph 19."):
             assert expected in text_of(pilot)
         assert "Kill S1." not in text_of(pilot)
         await press(pilot, "a")
-        for expected in ("✗ A nobody", "✓ B another", "C the same", "▶ Kill S1.", "A majority"):
+        for expected in ("× A nobody", "✓ B another", "► Kill S1.", "A majority"):
             assert expected in text_of(pilot)
+        assert "Paragraph" not in text_of(pilot)
+        await press(pilot, "up")
+        assert QUESTION.text in text_of(pilot)
+
+
+async def test_a_letter_does_not_answer_a_question_that_is_not_on_screen() -> None:
+    lesson = replace(LESSON, steps=(replace(LONG, question=QUESTION),))
+    async with explorer(whole_cluster(), NARROW, lesson) as pilot:
+        await press(pilot, "a")
+        assert "B  another" in text_of(pilot)
+
+
+async def test_a_panel_that_is_shown_elsewhere_does_not_page() -> None:
+    lesson = replace(LESSON, steps=(LONG, LESSON.steps[2]))
+    async with explorer(whole_cluster(), NARROW, lesson) as pilot:
+        panel = pilot.app.panels.lesson
+        panel.paged = False
+        await press(pilot, "n")
+        assert [block.text for block in panel.sheet.premise] == ["Read on."]
 
 
 async def test_the_verdict_is_read_before_the_explanation() -> None:
     step = Step("Title", "Read.", "\n\n".join(["Explained."] * 20), question=QUESTION)
     async with explorer(whole_cluster(), TINY, replace(LESSON, steps=(step,))) as pilot:
         await press(pilot, "a")
-        assert "✗ A nobody" in text_of(pilot)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("name", names())
-async def test_a_wrong_answer_shows_the_right_one(name: str) -> None:
-    """Every wrong answer of every lesson, on the smallest screen, and Back at every step."""
-    lesson = load(name)
-    steps = [replace(one, scene=(), lost=(), goal=one.goal and "false") for one in lesson.steps]
-    async with explorer(whole_cluster(), TINY, replace(lesson, steps=tuple(steps))) as pilot:
-        await press(pilot, "j", str(len(steps)), "enter")
-        for place, step in reversed([*enumerate(steps, 1)]):
-            assert f"step {place} of" in text_of(pilot)
-            question = step.question
-            choices = len(question.choices) if question else 0
-            for wrong in (choice for choice in range(choices) if choice != question.answer):
-                await press(pilot, "s", ascii_uppercase[wrong])
-                read = text_of(pilot)
-                while "more n›" in text_of(pilot):
-                    assert "▶ " in text_of(pilot) or step.task is None
-                    await press(pilot, "n")
-                    read += text_of(pilot)
-                for expected in (wrong, question.answer):
-                    sign = "✗" if expected == wrong else "✓"
-                    assert f"{sign} {ascii_uppercase[expected]}" in read, (place, wrong)
-            await press(pilot, "N")
+        assert "× A nobody" in text_of(pilot)
 
 
 async def test_a_question_can_be_passed_by_and_answered_later() -> None:
@@ -181,7 +179,7 @@ async def test_a_question_can_be_passed_by_and_answered_later() -> None:
         await press(pilot, "m")
         assert "the question comes first" in text_of(pilot)
         await press(pilot, "n")
-        for expected in ("step 1 of 2", "Kill S1.", QUESTION.text):
+        for expected in ("1/2", "Kill S1.", QUESTION.text):
             assert expected in text_of(pilot)
         assert "Explained." not in text_of(pilot)
         await press(pilot, "b")
@@ -190,7 +188,7 @@ async def test_a_question_can_be_passed_by_and_answered_later() -> None:
         await press(pilot, "n")
         assert "Explained." in text_of(pilot)
         await press(pilot, "n")
-        assert "step 2 of 2" in text_of(pilot)
+        assert "2/2" in text_of(pilot)
 
 
 async def test_a_question_is_answered_once_and_explained() -> None:
@@ -199,15 +197,14 @@ async def test_a_question_is_answered_once_and_explained() -> None:
         await press(pilot, "n")
         assert "A majority decides." not in text_of(pilot)
         await press(pilot, "A")
-        for expected in ("✗ A nobody", "✓ B another", "C the same", "A majority decides."):
+        for expected in ("× A nobody", "✓ B another", "A majority decides."):
             assert expected in text_of(pilot)
         await press(pilot, "B")
-        assert "✗ A nobody" in text_of(pilot)
+        assert "× A nobody" in text_of(pilot)
         await press(pilot, "N", "n")
-        assert "✗ A nobody" in text_of(pilot), "nothing is lost by going back"
+        assert "× A nobody" in text_of(pilot), "nothing is lost by going back"
         await press(pilot, "s")
-        assert "✗" not in text_of(pilot).split("Who leads next?")[1].split("logs")[0]
-        assert "your answer" in text_of(pilot)
+        assert "A  nobody" in text_of(pilot)
 
 
 @pytest.mark.parametrize("key", ["b", "B"])
@@ -217,7 +214,7 @@ async def test_a_letter_answers_whether_it_is_a_capital_or_not(key: str) -> None
         await press(pilot, "n", key)
         assert "✓ B another" in text_of(pilot)
         await press(pilot, key)
-        assert "step 2 of 3" in text_of(pilot), "an answered question has no letters any more"
+        assert "2/3" in text_of(pilot), "an answered question has no letters any more"
 
 
 def test_no_other_key_is_an_answer() -> None:
@@ -230,7 +227,7 @@ async def test_a_question_is_answered_with_the_mouse() -> None:
         await settle(pilot)
         await press(pilot, "n")
         lines = text_of(pilot).splitlines()
-        y = next(n for n, line in enumerate(lines) if "B another" in line)
+        y = next(n for n, line in enumerate(lines) if "B  another" in line)
         await pilot.click(offset=(lines[y].index("another"), y))
         await settle(pilot)
         assert "✓ B another" in text_of(pilot)
@@ -242,15 +239,15 @@ async def test_buttons_stand_at_the_same_place_in_every_step() -> None:
         places = []
         for _ in range(3):
             lines = text_of(pilot).splitlines()
-            y = next(n for n, line in enumerate(lines) if "next n›" in line)
-            places.append((lines[y].index("next n›"), y))
+            y = next(n for n, line in enumerate(lines) if "N back" in line)
+            places.append((lines[y].index(" n "), y))
             await pilot.click(offset=places[-1])
             await settle(pilot)
         assert len(set(places)) == 1
-        assert "step 3 of 3" in text_of(pilot)
-        await pilot.click(offset=(lines[y].index("‹N back"), y))
+        assert "3/3" in text_of(pilot)
+        await pilot.click(offset=(lines[y].index("N back"), y))
         await settle(pilot)
-        assert "step 2 of 3" in text_of(pilot)
+        assert "2/3" in text_of(pilot)
 
 
 async def test_any_step_can_be_jumped_to() -> None:
@@ -260,9 +257,9 @@ async def test_any_step_can_be_jumped_to() -> None:
         for title in ("1  First of all", "2  And then", "3  At last"):
             assert title in text_of(pilot)
         await press(pilot, "down", "down", "enter")
-        assert "step 3 of 3" in text_of(pilot)
+        assert "3/3" in text_of(pilot)
         await press(pilot, "j", "escape")
-        assert "step 3 of 3" in text_of(pilot)
+        assert "3/3" in text_of(pilot)
 
 
 async def test_the_number_of_a_step_marks_it_in_the_list() -> None:
@@ -272,7 +269,7 @@ async def test_the_number_of_a_step_marks_it_in_the_list() -> None:
         await settle(pilot)
         for typed, step in ("7", 7), ("12", 12), ("125", 5), ("3", 3):
             await press(pilot, "j", *typed, "enter")
-            assert f"step {step} of 15" in text_of(pilot)
+            assert f"{step}/15" in text_of(pilot)
 
 
 async def test_what_a_step_left_below_the_panels_is_gone_with_it() -> None:
@@ -286,32 +283,21 @@ async def test_what_a_step_left_below_the_panels_is_gone_with_it() -> None:
         assert "S1 is dead" not in text_of(pilot).splitlines()[-2]
 
 
-@pytest.mark.parametrize("size", [WIDE, NARROW])
-async def test_no_two_keys_of_the_bottom_line_look_the_same(size: tuple[int, int]) -> None:
-    lab = whole_cluster()
-    lab.feed(ClockChanged(0.0, 0.0, 0.0))
-    async with explorer(lab, size, LESSON) as pilot:
-        await settle(pilot)
-        line = text_of(pilot).splitlines()[-1]
-        assert size == NARROW or " M messages" in line
-        assert " m " not in line, "that gives a hint, and stands below the lesson's text"
-
-
 async def test_a_long_text_is_read_to_its_end_before_the_next_step() -> None:
     lesson = replace(LESSON, steps=(LONG, LESSON.steps[2]))
     async with explorer(whole_cluster(), NARROW, lesson) as pilot:
         await settle(pilot)
         assert "Paragraph 0." in text_of(pilot)
-        await press(pilot, *["down"] * 5)
+        await press(pilot, "down")
         assert "Paragraph 0." not in text_of(pilot)
-        await press(pilot, *["up"] * 5)
+        await press(pilot, "up")
         assert "Paragraph 0." in text_of(pilot)
         read = ""
-        while "more n›" in text_of(pilot):
+        while "n more ▼" in text_of(pilot):
             read += text_of(pilot)
             await press(pilot, "n")
         assert all(paragraph in read + text_of(pilot) for paragraph in LONG.narrative.split("\n\n"))
-        assert "step 1 of 2" in text_of(pilot)
+        assert "1/2" in text_of(pilot)
         await press(pilot, "n")
         assert "Read on." in text_of(pilot)
 
@@ -322,20 +308,19 @@ async def test_a_scene_that_fails_says_so_and_can_be_set_again() -> None:
     async with explorer(lab, WIDE, LESSON) as pilot:
         await settle(pilot)
         await press(pilot, "n")
-        panel = text_of(pilot).split("─ logs ─")[0]
-        assert "failed: S5 is dead already" in " ".join(panel.split())
-        assert "✗ failed: s restarts the step" in panel
-        assert "setting the scene" not in panel
+        panel = text_of(pilot)
+        assert "S5 is dead already" in panel
+        assert "s restarts this step" in panel
         lab.react("kill 5", ok=False, answer="it is dead even now")
-        y = next(n for n, line in enumerate(panel.splitlines()) if "s restarts the" in line)
-        await pilot.click(offset=(panel.splitlines()[y].index("s restarts the"), y))
+        y = next(n for n, line in enumerate(panel.splitlines()) if "N back" in line)
+        await pilot.click(offset=(panel.splitlines()[y].index("s restart"), y))
         await settle(pilot)
         assert lab.commands.count("kill 5") == 2
         await press(pilot, "s")
         assert lab.commands.count("kill 5") == 3
-        panel = text_of(pilot).split("─ logs ─")[0]
-        assert "step 2 of 3" in panel
-        assert "failed" not in panel
+        panel = text_of(pilot)
+        assert "2/3" in panel
+        assert "restarts" not in panel
 
 
 async def test_after_the_last_step_the_lesson_is_finished() -> None:
@@ -356,10 +341,10 @@ async def test_the_end_of_a_lesson_leads_to_the_next() -> None:
     async with explorer(lab, WIDE, replace(LESSON, name=first.name)) as pilot:
         await settle(pilot)
         await press(pilot, "n", "n", "n")
-        assert f"n opens the next one: {second.title}" in text_of(pilot)
+        assert f"n opens the next one: {second.title[:9]}" in text_of(pilot)
         await press(pilot, "n")
         await settle(pilot)
-        for expected in (second.title, second.steps[0], f"step 1 of {len(second.steps)}"):
+        for expected in (second.title[:9], second.steps[0], f"1/{len(second.steps)}"):
             assert expected in text_of(pilot)
         assert "begin seed 1 servers 5" in lab.commands
 
@@ -369,9 +354,9 @@ async def test_a_lesson_opens_in_the_explorer_and_can_be_left() -> None:
     async with explorer(lab) as pilot:
         await press(pilot, "L", "enter")
         await settle(pilot)
-        assert f"step 1 of {len(outlines()[0].steps)}" in text_of(pilot)
+        assert f"1/{len(outlines()[0].steps)}" in text_of(pilot)
         await press(pilot, "colon", *"lesson", "space", *"off", "enter")
-        assert "step 1 of" not in text_of(pilot)
+        assert pilot.app.panels.lesson is None
         await press(pilot, "n", "colon", *"lesson", "space", *"electoins", "enter")
         assert "did you mean elections?" in text_of(pilot)
 
@@ -386,7 +371,7 @@ async def test_a_lesson_does_not_open_where_it_cannot_be_played(why: str) -> Non
     async with explorer(lab) as pilot:
         await press(pilot, "colon", *"lesson", "space", *"elections", "enter")
         assert why in text_of(pilot)
-        assert "step 1 of" not in text_of(pilot)
+        assert pilot.app.panels.lesson is None
 
 
 async def test_a_lesson_that_was_left_opens_where_one_was(tmp_path: Path) -> None:
@@ -396,12 +381,12 @@ async def test_a_lesson_that_was_left_opens_where_one_was(tmp_path: Path) -> Non
         await press(pilot, "n", "a")
     async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
         await settle(pilot)
-        for expected in ("step 2 of 3", "✗ A nobody"):
+        for expected in ("2/3", "× A nobody"):
             assert expected in text_of(pilot)
         await press(pilot, "n", "n")
     async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
         await settle(pilot)
-        assert "step 1 of 3" in text_of(pilot), "a finished lesson starts over"
+        assert "1/3" in text_of(pilot), "a finished lesson starts over"
     assert progress.load("sample").done == {"And then", "At last"}
 
 

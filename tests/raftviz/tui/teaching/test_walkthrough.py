@@ -1,52 +1,92 @@
-"""A story in the explorer: the keys, the caption, and how a line went."""
+"""A walkthrough in the explorer: its keys, its scenes bar, and the caption of the picture."""
 
+from raft.core.messages import ServerId
+from raftviz.model.events import ServerExited
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import parse_walkthrough
 from tests.fake_lab import FakeLab, cluster
 from tests.raftviz.tui.harness import NARROW, explorer, show, text_of
 
-SCRIPT = """\
+PLAIN = """\
 # A title.
 
 # The first part.
 kill 1
-restart 1
+step until leader > 1
 # The second part.
 expect leader == 2
 """
-STORY = parse_walkthrough(SCRIPT, read_script(SCRIPT.encode(), 5))
+STAGED = """\
+# A title.
+
+# @layout logs
+# @scene Crash
+# @subject S1
+# S1 is down: it crashed.
+kill 1
+expect !s1.alive
+kill 2
+
+# @scene Return
+# S1 is back.
+restart 1
+"""
 
 
-async def test_a_key_plays_a_line_and_another_takes_it_back() -> None:
+def story(script):
+    return parse_walkthrough(script, read_script(script.encode(), 5))
+
+
+async def press(pilot, *keys):
+    for key in keys:
+        await pilot.press(key)
+        while any(worker.group == "walkthrough" for worker in pilot.app.workers):
+            await show(pilot)
+        await show(pilot)
+    return text_of(pilot)
+
+
+async def test_a_plain_script_is_played_a_command_at_a_time():
     lab = FakeLab(*cluster(5, leader=1, term=1))
-    lab.react("kill 1", answer="S1 killed")
     lab.react("expect leader == 2", ok=False, answer="it does not hold: leader is 1")
-    async with explorer(lab, NARROW, STORY) as pilot:
-        assert "The first part." in text_of(pilot)
-        await pilot.press("n")
-        await show(pilot)
+    async with explorer(lab, NARROW, story(PLAIN)) as pilot:
+        assert "A title." in text_of(pilot)
+        assert "The first part." in await press(pilot, "n")
         assert lab.commands == ["kill 1"]
-        assert "S1 killed" in text_of(pilot)
-        await pilot.press("n", "n")
-        await show(pilot)
-        assert "The second part." in text_of(pilot)
-        assert "it does not hold" in text_of(pilot)
+        shown = await press(pilot, "n")
+        assert "The first part." in shown
+        assert "until" not in shown
+        assert "it does not hold" in await press(pilot, "n")
         lab.commands.clear()
-        await pilot.press("N")
-        await show(pilot)
-        assert lab.commands == ["begin", "kill 1", "restart 1"]
-        await pilot.click("#lesson", offset=(2, 20))
-        await show(pilot)
-        assert lab.commands[-2:] == ["begin", "kill 1"]
+        assert "The first part." in await press(pilot, "N")
+        assert lab.commands == ["begin", "kill 1", "step until leader > 1"]
 
 
-async def test_one_key_finishes_the_scene_and_another_restarts() -> None:
+async def test_the_caption_describes_the_scene_that_was_played_last():
     lab = FakeLab(*cluster(5, leader=1, term=1))
-    async with explorer(lab, NARROW, STORY) as pilot:
-        await pilot.press("j")
+    async with explorer(lab, NARROW, story(STAGED)) as pilot:
+        state = pilot.app.state
+        assert "S1 is down" not in text_of(pilot)
+        for key in "nj":
+            shown = await press(pilot, key)
+            assert lab.commands[-3:] == ["kill 1", "expect !s1.alive", "kill 2"]
+            assert "S1 is down: it crashed." in shown
+            assert "expect" not in shown
+            assert state.subject.servers == {1}
+            assert not pilot.app.panels.cluster.display
+            assert "S1 is down" not in await press(pilot, "s")
+            assert not state.subject
+        await pilot.click(offset=(text_of(pilot).splitlines()[1].index("Return"), 1))
+        assert "S1 is back." in await press(pilot, "m")
+
+
+async def test_a_caption_is_withdrawn_when_the_cluster_leaves_the_script():
+    lab = FakeLab(*cluster(5, leader=1, term=1))
+    async with explorer(lab, NARROW, story(STAGED)) as pilot:
+        await press(pilot, "n")
+        lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True))
         await show(pilot)
-        assert lab.commands == ["begin", "kill 1", "restart 1"]
-        assert "2/3 j scene" in text_of(pilot)
-        await pilot.press("s")
-        await show(pilot)
-        assert "0/3 j scene" in text_of(pilot)
+        assert "S1 is down" not in text_of(pilot)
+        lab.commands.clear()
+        assert "S1 is down" in await press(pilot, "n")
+        assert lab.commands[0] == "begin"

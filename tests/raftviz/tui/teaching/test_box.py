@@ -1,0 +1,60 @@
+"""Paging loses no text, and puts nothing outside the box."""
+
+import pytest
+
+from raftviz.lesson import load, names
+from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.draw.theme import DARK, Palette
+from raftviz.tui.teaching.box import Box, draw_page, paginate, rows_needed
+from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
+from raftviz.tui.teaching.stages import Reading, Stage, for_class, for_reader
+from raftviz.tui.teaching.typeset import typeset
+from tests.cases import slow
+
+PALETTE = Palette.of(DARK)
+
+
+def letters(rows):
+    return "".join(run.text for row in rows for run in row.runs).replace(" ", "")
+
+
+def sheets_of(name):
+    for step in load(name).steps:
+        for show in (for_reader, for_class):
+            for stage in Stage:
+                yield LessonSheet(step.title, **show(step, stage, Reading(0))._asdict())
+
+
+@pytest.mark.parametrize("name", [name if name == "figure-8" else slow(name) for name in names()])
+@pytest.mark.parametrize("box", [Box(80, 7), slow(Box(100, 9)), slow(Box(42, 26))])
+def test_the_pages_show_every_block_and_the_prompt_comes_last(name, box):
+    for sheet in set(sheets_of(name)):
+        found = paginate(sheet, box)
+        columns = [rows for page in found.pages for rows in (page.left, page.right)]
+        shown = "".join(map(letters, columns))
+        for block in (*sheet.folded, *sheet.premise):
+            assert block.letter or letters(typeset((block,), 200)) in shown
+        assert shown.endswith(letters(typeset(sheet.prompt, 200)))
+        for page in found.pages:
+            assert len(page.left) <= box.rows
+            assert len(page.right) <= box.height
+            for row in page.left:
+                assert sum(width_of(run.text) for run in row.runs) <= page.left_width
+
+
+def test_a_wide_box_has_the_prompt_beside_the_premise():
+    premise, prompt = Block(Kind.TEXT, "word " * 50), Block(Kind.QUESTION, "why " * 50)
+    sheet = LessonSheet("Title", premise=(premise,), prompt=(prompt,))
+    (page,) = paginate(sheet, Box(80, rows_needed(sheet, 80))).pages
+    assert (letters(page.left), letters(page.right)) == ("word" * 50, "why" * 50)
+
+
+@pytest.mark.parametrize("box", [Box(1, 1), Box(9, 3), Box(80, 2), Box(30, 14)])
+def test_any_markdown_can_be_drawn_in_any_box(box):
+    text = "# 见\n\n> - > `x`\n\n|a|b|\n|-|-|\n|1|2|\n\n```\ncode\n```\n[a](b) &#27;[2J\n\n---"
+    choice = Block(Kind.CHOICE, "[bold]x", "A", votes=3)
+    sheet = LessonSheet("Title", 1, 50, premise=(Block(Kind.TEXT, text),), prompt=(choice,))
+    for page in paginate(sheet, box).pages:
+        canvas = Canvas(*box, PALETTE.text)
+        draw_page(canvas, PALETTE, sheet, page, ())
+        assert all(canvas.read(y, 0, box.width).isprintable() for y in range(box.height))
