@@ -17,6 +17,7 @@ from raft.printable import printable
 from raftviz.commands import language, screen
 from raftviz.commands.groups import INTERACTIVE_GROUPS
 from raftviz.commands.language import CommandSpec, Scope
+from raftviz.tui.draw.layout import LAYOUTS
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.keys import Key, by_topic
 from raftviz.tui.state.screen import ScreenState
@@ -24,7 +25,7 @@ from raftviz.tui.state.screen import ScreenState
 TOPIC_WIDTH, NAME_WIDTH, KEY_WIDTH = 13, 21, 7
 TYPED = "…"
 """The mark of a command that opens the command line for its arguments."""
-UNLISTED_KEYS = ("palette", "select", "answer", "copy", "up", "down", "put", "get", "find")
+UNLISTED_KEYS = ("palette", "leave", "read", "select", "answer", "copy", "put", "get", "find")
 """The keys that make no sense in the palette, or that only open the line for a listed command."""
 FORK_KEYS = ("fork", "without")
 
@@ -80,8 +81,9 @@ def _command_entries(
     topic: str, spec: CommandSpec[language.Command], actions: PaletteActions
 ) -> Iterator[PaletteEntry]:
     if spec in screen.SPECS:
-        for text in (f"{spec.name} {word}" for word in spec.words):
-            summary = spec.summary.partition(":")[0]
+        for word in spec.words:
+            text = f"{spec.name} {word}"
+            summary = LAYOUTS[word] if spec.name == "layout" else spec.summary.partition(":")[0]
             yield PaletteEntry(topic, text, "", summary, partial(actions.run, text))
     elif spec.syntax == spec.name:
         yield PaletteEntry(topic, spec.name, "", spec.summary, partial(actions.run, spec.name))
@@ -101,7 +103,7 @@ class PaletteScreen(CommandPalette):
     }
     PaletteScreen #--container { display: block; }
     PaletteScreen #--input { border: round $primary; }
-    PaletteScreen #--input.--list-visible { border-bottom: solid $primary; }
+    PaletteScreen #--input.--list-visible { border-bottom: none; padding-bottom: 1; }
     PaletteScreen SearchIcon { display: none; }
     PaletteScreen CommandInput, PaletteScreen CommandInput:focus {
         border: none;
@@ -151,25 +153,18 @@ class PaletteScreen(CommandPalette):
         words = query.lower().split()
         if not words:
             return list(self._entries)
-        ranks = [(self._rank(entry, words), entry) for entry in self._entries]
+        ranks = [(_rank(entry, words), entry) for entry in self._entries]
         found = [entry for rank, entry in sorted(ranks, key=lambda pair: -pair[0]) if rank]
+        found = found or [one for one in self._entries if self._resembles(one.name, query)]
         typed = next((one for one in self._entries if one.name == f"{words[0]} {TYPED}"), None)
         if typed is not None and words[1:]:
             line = typed._replace(name=printable(query), choose=partial(self._open_line, query))
             found.insert(0 if _is_command(query) else len(found), line)
         return found
 
-    def _rank(self, entry: PaletteEntry, words: list[str]) -> int:
-        """Return how well an entry matches, or 0. Only its name may match with gaps."""
-        query, name = " ".join(words), entry.name.removesuffix(f" {TYPED}")
-        everything = f"{entry.topic} {name} {entry.key} {entry.summary}".lower()
-        if name.startswith(query):
-            return 5 if name == query else 4
-        if all(word in name for word in words):
-            return 3
-        if all(word in everything for word in words):
-            return 2
-        return int(len(query) <= len(name) and self._fuzzy.match(query, name)[0] > 0)
+    def _resembles(self, name: str, query: str) -> bool:
+        """Return whether the letters of the query occur in a name, in order."""
+        return len(query) <= len(name) and self._fuzzy.match(query, name)[0] > 0
 
     def _row(self, entry: PaletteEntry) -> Text:
         # Only foreground colours, so that the highlight shows through.
@@ -194,6 +189,18 @@ class PaletteScreen(CommandPalette):
         for entry in self._matches(query)[row or 0 :][:1]:
             await self.dismiss()
             entry.choose()
+
+
+def _rank(entry: PaletteEntry, words: list[str]) -> int:
+    """Return how well an entry matches, or 0. Its name counts more than its description."""
+    query, name = " ".join(words), entry.name.removesuffix(f" {TYPED}")
+    everything = f"{entry.topic} {name} {entry.key} {entry.summary}".lower()
+    return (
+        (name == query)
+        + name.startswith(query)
+        + all(word in name for word in words)
+        + all(word in everything for word in words)
+    )
 
 
 async def _caught_up(widget: Widget) -> None:

@@ -15,6 +15,7 @@ from raftviz.cli.main import main
 from raftviz.commands.language import TABLE
 from raftviz.lesson import outlines
 from raftviz.lesson.progress import LessonProgress, ProgressStore
+from raftviz.tui.state.preferences.document import Preferences
 
 
 def raftviz(*arguments: str, given: str | None = None) -> Result:
@@ -64,6 +65,15 @@ def screen(monkeypatch: pytest.MonkeyPatch) -> Screen:
 def test_without_a_command_the_explorer_opens(screen: Screen) -> None:
     assert raftviz().exit_code == 7
     assert screen.shown == [(LabOptions(rate=0.1), None)], "slow enough to see an election"
+
+
+@pytest.mark.parametrize("command", [[], ["share"], ["lesson", "elections"], ["play", "figure-8"]])
+def test_the_appearance_can_be_chosen_before_or_after_a_subcommand(screen, command):
+    flags = ("--theme", "dark", "--ascii", *command, "--theme", "light", "--layout", "logs")
+    assert raftviz(*flags).exit_code == 7
+    assert screen.overrides == Preferences("light", "logs", ascii=True)
+    raftviz(*command)
+    assert screen.overrides == Preferences()
 
 
 def test_what_a_killed_lab_left_is_removed_when_the_explorer_ends(

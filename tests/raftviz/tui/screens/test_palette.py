@@ -72,6 +72,6 @@ async def test_the_list_shows_topics_and_the_arrows_choose():
         while pilot.app.screen.query_one(CommandList).option_count not in range(1, 20):
             await pilot.pause()
         await pilot.pause()
-        assert "screen layout logs arrange the panels" in " ".join(text_of(pilot).split())
+        assert "screen layout logs" in " ".join(text_of(pilot).split())
         await pilot.press("down", "down", "down", "enter")
         assert pilot.app.state.layout == "logs"

@@ -1,0 +1,38 @@
+"""Help opens on what a newcomer needs, and finds the rest."""
+
+from tests.raftviz.tui.harness import NARROW, explorer, lab_of, text_of
+from tests.raftviz.tui.scenes import replication
+
+
+def words_of(pilot):
+    return " ".join(text_of(pilot).split())
+
+
+async def test_the_first_page_is_whole_on_a_small_terminal():
+    async with explorer(lab_of(replication()), NARROW) as pilot:
+        await pilot.press("question_mark")
+        lines = [" ".join(line.plain.split()) for line in pilot.app.screen.lines(NARROW[0] - 6)]
+        first_page = lines[: lines.index("Keys: general")]
+        assert "L take a lesson" in " ".join(first_page)
+        assert [line for line in first_page if line not in words_of(pilot)] == []
+
+
+async def test_typing_searches_and_runs_no_shortcut():
+    lab = lab_of(replication())
+    async with explorer(lab, NARROW) as pilot:
+        await pilot.press("question_mark", *"killx", "backspace")
+        assert "Keys: servers" in words_of(pilot)
+        assert "kill SERVERS crash" in words_of(pilot)
+        assert "restart" not in words_of(pilot)
+        await pilot.press("escape", "slash", *"qq")
+        assert "No key, command or symbol matches" in words_of(pilot)
+        await pilot.press("escape", "q")
+        assert len(pilot.app.screen_stack) == 1
+        assert pilot.app.is_running
+    assert lab.commands == []
+
+
+async def test_the_empty_command_line_lists_the_verbs_by_topic():
+    async with explorer(lab_of(replication()), NARROW) as pilot:
+        await pilot.press("colon")
+        assert "clients put get delete load membership add" in words_of(pilot)

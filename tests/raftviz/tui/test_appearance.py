@@ -1,0 +1,142 @@
+"""The theme, the layout and the invitation follow the user's choices, and are remembered."""
+
+import asyncio
+from contextlib import asynccontextmanager
+
+import pytest
+
+from raftviz.api.trust import Trusted
+from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES
+from raftviz.tui.draw.layout import LAYOUTS
+from raftviz.tui.draw.theme import THEMES
+from raftviz.tui.explorer import Explorer
+from raftviz.tui.state.preferences.document import Preferences
+from raftviz.tui.state.preferences.store import MemoryStore
+from tests.raftviz.tui.harness import NARROW, lab_of, promise, show, text_of
+from tests.raftviz.tui.scenes import replication
+
+SAVED = 'theme = "light"\nlayout = "logs"\n'
+
+
+@asynccontextmanager
+async def started(store, lab=None):
+    app = Explorer(promise(lab or lab_of(replication())), preferences=store, now=lambda: 0.0)
+    async with app.run_test(size=NARROW) as pilot:
+        await show(pilot)
+        yield pilot
+
+
+def unstarted(**options):
+    return Explorer(asyncio.Future(), **options)
+
+
+def test_the_commands_name_every_theme_and_layout():
+    assert [f"raftviz-{name}" for name in THEME_NAMES] == [theme.name for theme in THEMES]
+    assert set(LAYOUT_NAMES) == set(LAYOUTS)
+
+
+async def test_a_flag_overrides_the_environment_and_that_the_file(monkeypatch):
+    monkeypatch.setenv("TEXTUAL_THEME", "unknown")
+    store = MemoryStore(SAVED)
+    app = unstarted(preferences=store)
+    assert (app.theme, app.state.layout) == ("raftviz-light", "logs")
+    monkeypatch.setenv("TEXTUAL_THEME", "nord")
+    assert unstarted(preferences=store).theme == "nord"
+    app = unstarted(preferences=store, overrides=Preferences("high-contrast", "cluster"))
+    assert (app.theme, app.state.layout) == ("raftviz-high-contrast", "cluster")
+    assert store.load()[0] == Preferences("light", "logs")
+
+
+async def test_a_terminal_without_utf8_gets_ascii_unless_a_flag_forbids_it():
+    assert not unstarted().appearance.is_ascii
+    assert unstarted(preferences=MemoryStore("ascii = false"), is_utf8=False).appearance.is_ascii
+    assert not unstarted(overrides=Preferences(ascii=False), is_utf8=False).appearance.is_ascii
+
+
+async def test_keys_and_commands_change_the_appearance_and_save_it():
+    store = MemoryStore(SAVED)
+    async with started(store) as pilot:
+        app = pilot.app
+        await pilot.press("T", "V", "z")
+        assert (app.theme, app.state.layout) == ("raftviz-high-contrast", "projector")
+        assert store.load()[0] == Preferences("high-contrast", "projector")
+        assert app.state.enlarged == "cluster"
+        await pilot.press("escape")
+        assert app.state.enlarged is None
+        app.actions.run_typed(Trusted("layout cluster"), Trusted("ascii on"))
+        await show(pilot)
+        assert store.load()[0] == Preferences("high-contrast", "cluster", ascii=True)
+        assert text_of(pilot).isascii()
+        app.actions.run_typed(Trusted("ascii off"))
+        await show(pilot)
+        assert "★" in text_of(pilot)
+
+
+async def test_only_the_user_writes_settings_or_screenshots(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    written = []
+    async with started(MemoryStore(keep=written.append)) as pilot:
+        for command in ("theme light", "layout logs", "ascii on", "screenshot"):
+            pilot.app.actions.run(command)
+            assert "must be typed" in pilot.app.state.last_command.answer.text
+        await show(pilot)
+    assert written == list(tmp_path.iterdir()) == []
+
+
+async def test_the_explorer_starts_despite_a_mistake_and_shows_it():
+    async with started(MemoryStore("\ntheme = light")) as pilot:
+        assert "settings: line 2: invalid value" in text_of(pilot)
+        await pilot.press("l")
+        await show(pilot)
+        assert pilot.app.theme == "raftviz-light"
+        assert "not saved: settings: line 2" in text_of(pilot)
+
+
+async def test_only_a_plain_first_start_shows_the_invitation():
+    assert unstarted(preferences=MemoryStore()).state.inviting
+    assert unstarted(invite=True).state.inviting
+    assert not unstarted().state.inviting
+    assert not unstarted(preferences=MemoryStore(), first=Trusted("share")).state.inviting
+    assert not unstarted(preferences=MemoryStore("invitation = false")).state.inviting
+
+
+@pytest.mark.parametrize(
+    ("keys", "commands", "is_dismissed"),
+    [
+        (["k"], ["kill leader"], True),
+        (["escape"], [], True),
+        (["4", "k"], ["kill 4"], False),
+    ],
+)
+async def test_the_invitation_goes_when_the_user_acts(keys, commands, is_dismissed):
+    store, lab = MemoryStore(), lab_of(replication())
+    async with started(store, lab) as pilot:
+        await pilot.press("x", "escape")
+        assert "Kill the leader" in text_of(pilot)
+        await pilot.press(*keys)
+        await show(pilot)
+        assert "Kill the leader" not in text_of(pilot)
+    assert lab.commands == commands
+    assert (store.load()[0].invitation is False) == is_dismissed
+
+
+async def test_the_invitation_outlasts_a_refused_kill_and_leads_to_the_first_lesson():
+    store, lab = MemoryStore(), lab_of(replication())
+    lab.react("kill leader", ok=False, answer="there is no leader")
+    async with started(store, lab) as pilot:
+        await pilot.press("k")
+        assert pilot.app.state.inviting
+        await pilot.press("L")
+        await show(pilot)
+        assert pilot.app.panels.lesson is not None
+        assert len(pilot.app.screen_stack) == 1
+    assert store.load()[0].invitation is False
+
+
+async def test_a_watcher_is_not_invited_and_dismisses_nothing():
+    store, lab = MemoryStore(), lab_of(replication())
+    lab.watching = True
+    async with started(store, lab) as pilot:
+        assert not pilot.app.state.inviting
+        await pilot.press("escape")
+    assert store.load()[0] == Preferences()
