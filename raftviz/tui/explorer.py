@@ -210,8 +210,7 @@ class Explorer(ObservedApp):
 
     def _apply_theme(self) -> None:
         is_ascii = self.appearance.is_ascii
-        if is_ascii and not self.state.palette.ascii:
-            use_ascii(self)
+        use_ascii(self, is_ascii)
         has_256 = self.console.color_system == "256" and not self.is_headless
         self.state.palette = Palette.of(self.current_theme, ascii=is_ascii, has_256_colours=has_256)
         self.panels.repaint()

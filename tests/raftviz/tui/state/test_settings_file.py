@@ -1,6 +1,7 @@
 """The settings file is read as editors write it, and a save loses nothing."""
 
 import codecs
+import errno
 import fcntl
 import os
 from concurrent.futures import ThreadPoolExecutor
@@ -94,14 +95,21 @@ def test_a_pipe_does_not_block_the_start(path):
     assert "expected a regular file" in SettingsFile(path).load()[1]
 
 
-@pytest.mark.skipif(os.geteuid() == 0, reason="permissions do not bind root")
-@pytest.mark.parametrize("protected", ["settings.toml", "."])
-def test_a_read_only_file_or_folder_is_left_alone(path, protected):
+def denied(*_, **__):
+    raise PermissionError(errno.EACCES, "Permission denied")
+
+
+@pytest.mark.parametrize(
+    ("function", "fake"),
+    [("os.access", lambda *_: False), ("tempfile.mkstemp", denied), ("os.replace", denied)],
+)
+def test_a_read_only_file_or_folder_is_left_alone(path, monkeypatch, function, fake):
+    """The refusals are simulated, because permissions do not bind a test that runs as root."""
     path.write_text("ascii = true")
-    (path.parent / protected).chmod(0o500)
+    monkeypatch.setattr(function, fake)
     assert "Permission denied" in SettingsFile(path).save("theme", "light")
     assert SettingsFile(path).load() == (Preferences(ascii=True), "")
-    path.parent.chmod(0o700)
+    assert list(path.parent.iterdir()) == [path]
 
 
 def test_a_save_keeps_a_symbolic_link_and_the_permissions(path, tmp_path):
