@@ -271,7 +271,8 @@ class Panels:
             self._enlarge(_after(self.state.enlarged, self._enlargeable), size)
         elif self.arrangement is not None:
             tabs = self.arrangement.tabs
-            self.tab = _after(self.tab or tabs[0], tabs) if tabs else None
+            shown = self.tab if self.tab in (*tabs, WHY, DIAGRAM) else None
+            self.tab = _after(shown or tabs[0], tabs) if tabs else None
             self.arrange(size)
 
     def show_feed(self, size: Size) -> None:
