@@ -104,7 +104,7 @@ class Panels:
         self._votes = VotesPanel(state, id=layout.VOTES)
         self._invitation = InvitationPanel(state, id=layout.INVITATION)
         self._scenes_bar: Panel | None = None
-        self._panels: list[Panel | LessonPanel | WalkthroughPanel] = [
+        self._panels: list[Panel] = [
             self._header,
             CaptionLine(state, id="caption"),
             self.cluster,
@@ -121,7 +121,7 @@ class Panels:
             self._votes,
             self._invitation,
         ]
-        self._stale: dict[Panel | LessonPanel | WalkthroughPanel, None] = {}
+        self._stale: dict[Panel, None] = {}
         """The queue of text panels that are waiting to be redrawn."""
         self.hint.display = self.line.display = False
 
@@ -187,7 +187,7 @@ class Panels:
         if due or texts:
             self._draw([*(panel for panel in due if panel in followed), *texts])
 
-    def _draw(self, drawn: Iterable[Panel | LessonPanel | WalkthroughPanel]) -> None:
+    def _draw(self, drawn: Iterable[Panel]) -> None:
         ended = self.state.ended is not None and not self.state.starting
         past = self.state.past is not None
         frozen = (self.state.frozen or past) and not ended

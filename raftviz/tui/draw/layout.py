@@ -46,6 +46,10 @@ FEWEST_ROWS = 4
 """The fewest rows, with its frame, for which a panel is worth showing."""
 WHY_ROWS = 12
 """The rows that the why panel needs to show a broken rule above the correct rule."""
+LEGEND_ROWS = 2
+"""The rows that the logs can do without when they are short of room."""
+BIG_CLUSTER_ROWS = 23
+"""The rows, with a border, in which the cluster has its biggest cards."""
 SERVER_ROWS, GRAPHS_ROWS = 10, 15
 TIMELINE_SERVERS = 9
 """The most servers for which the timeline has a row each."""
@@ -212,7 +216,7 @@ class _Arranger:
             and not (is_taken or situation.enlarged or self._layout in ("logs", "projector"))
             and situation.tab in (None, LOGS)
             and area.width >= SIDE_BY_SIDE_WIDTH
-            and area.height - self._wanted(LOGS, _side_width(area.width), BOX) >= FEWEST_ROWS
+            and area.height - self._logs_rows(area) >= FEWEST_ROWS
         )
 
     # --- Layouts -----------------------------------------------------------------------------
@@ -245,10 +249,11 @@ class _Arranger:
         if self._situation.tab == DIAGRAM:
             self._put(DIAGRAM, area, BOX)
             return
-        most = area.height - CLUSTER_ROWS - 2
+        wanted, most = self._wanted(LOGS, area.width, BOX), area.height - CLUSTER_ROWS - 2
         if self._situation.main == CLUSTER:
-            most = min(most, area.height * 2 // 5)
-        if (rows := min(self._wanted(LOGS, area.width, BOX), most)) >= FEWEST_ROWS:
+            spare = max(area.height - BIG_CLUSTER_ROWS, wanted - LEGEND_ROWS)
+            most = min(most, spare, area.height * 9 // 20)
+        if (rows := min(wanted, most)) >= FEWEST_ROWS:
             area = self._bottom(LOGS, area, rows, BOX)
         self._put(CLUSTER, area, BOX)
 
@@ -341,13 +346,18 @@ class _Arranger:
         else:
             self._logs_and_text(side, frame)
 
+    def _logs_rows(self, side: Region) -> int:
+        """Return the rows of the logs above another panel, with a border or a rule and a gap."""
+        rows = self._wanted(LOGS, _side_width(self._width), BOX)
+        return rows if side.height - rows > self._situation.servers + 2 else rows - LEGEND_ROWS
+
     def _logs_and_text(self, side: Region, frame: str) -> None:
         """Place the logs, and under them the graphs of a load, an election's votes, or events."""
-        rows = self._wanted(LOGS, side.width, frame)
+        rows = self._logs_rows(side)
         if side.height - rows < FEWEST_ROWS:
             self._put(LOGS, side, frame)
             return
-        rest = self._top(LOGS, side, rows + (frame == RULE), frame)
+        rest = self._top(LOGS, side, rows, frame)
         if self._situation.is_loaded and GRAPHS not in self._result.regions:
             self._put(GRAPHS, rest)
         elif self._wanted(VOTES, side.width):

@@ -24,7 +24,7 @@ PANELS = ["cluster", "logs", "feed", "server", "why", "diagram"]
 
 
 def needs(**rows):
-    rows = {"logs": 11, "lesson": 7, "votes": 0, "invitation": 8} | rows
+    rows = {"logs": 13, "lesson": 7, "votes": 0, "invitation": 8} | rows
     return lambda name, _width: rows[name]
 
 
@@ -58,7 +58,7 @@ def random_case(rng):
         picture_only=rng.random() < 0.1,
     )
     rows = needs(
-        logs=(4 if situation.main == "logs" else 2) * servers + 1,
+        logs=(3 if situation.main == "logs" else 2) * servers + 3,
         lesson=rng.randint(3, 40),
         votes=rng.choice([0, 2, 6, 11]),
         invitation=rng.randint(4, 8),
@@ -122,7 +122,7 @@ def test_a_terminal_below_the_minimum_has_no_arrangement(size):
 
 
 @pytest.mark.parametrize(
-    ("size", "cluster"), list(zip(USUAL, [(54, 20), (62, 24), (77, 25), (108, 24)], strict=True))
+    ("size", "cluster"), list(zip(USUAL, [(54, 20), (62, 24), (77, 25), (108, 23)], strict=True))
 )
 def test_the_cluster_keeps_its_size_through_invitation_and_partition(size, cluster):
     for activity in ({}, {"is_inviting": True}, {"is_partitioned": True}):
