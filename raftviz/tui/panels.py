@@ -143,7 +143,7 @@ class Panels:
         self.lesson = None if lesson is None else self._panel_for(lesson)
         if self.lesson is not None:
             self._panels.append(self.lesson)
-        self._keys.lesson = self._header.lesson = self.lesson is not None
+        self._keys.guide = self._header.guide = self.lesson
         self.tab = self.state.enlarged = None
         return self.lesson
 

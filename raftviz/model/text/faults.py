@@ -53,7 +53,7 @@ def disk_mark(disk: faults.DiskChanged) -> str:
     if disk.full:
         marks.append("full")
     if disk.fails_sync:
-        marks.append("fsync✗")
+        marks.append("fsync×")
     if disk.tears:
         marks.append("torn")
     return "disk " + " ".join(marks)

@@ -1,94 +1,135 @@
-"""The footer: the most important keys, each of which is also a button."""
+"""The footer: the keys that suit the situation, each of which is also a button."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Iterator
 from functools import lru_cache
+from typing import NamedTuple
 
 from textual.geometry import Offset
 
+from raftviz.tui.bars.guide import Guide
 from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.state.keys import HELP_ONLY, Key, in_the_past, offered
+from raftviz.tui.state.keys import offered
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
-STEPPING = ("event", "messages")
-"""The keys that single-step the cluster. The footer prefers them while time is frozen."""
+GAP = 3
+NARROW = 76
+"""The width below which the keys stand closer together."""
+WIDE = 120
+"""The width from which the footer also shows how to quit."""
+
+
+class _Button(NamedTuple):
+    name: str
+    cap: str
+    label: str
+
+    @property
+    def width(self) -> int:
+        return width_of(self.cap) + 1 + width_of(self.label)
+
+
+LESSONS, HELP = _Button("lessons", "L", "lessons"), _Button("help", "?", "help")
+QUIT = _Button("quit", "q", "quit")
+EXPLORING = (("why", "why"), ("diagram", "diagram"), ("tab", "panel"), ("find", "find"))
+"""The keys that only look at the cluster, as (name, label)."""
 
 
 class KeysLine(Panel):
-    """The footer row, which shows as many of the most important keyboard shortcuts as fit."""
+    """The row at the bottom of the screen. The way to the lessons and to help is always in it."""
 
     ALLOW_SELECT = False
 
-    lesson = False
-    """Whether a lesson is open, in which case the footer also offers the lesson's keys."""
+    guide: Guide | None = None
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
-        self._buttons: list[tuple[int, int, str]] = []
+        self._buttons: list[tuple[int, _Button]] = []
+        """The buttons as last drawn, each with its first column."""
 
     def draw(self, canvas: Canvas) -> None:
-        palette = self.state.palette
-        canvas.text(0, 0, " " * canvas.width, palette.fill_panel)
-        self._buttons = []
-        gap = 2 if canvas.width >= 100 else 1
+        """Draw the fixed keys on the right, and on the left the most useful keys that fit."""
+        palette, gap = self.state.palette, GAP - (canvas.width < NARROW)
+        has_quit = canvas.width >= WIDE or self.state.ended is not None
+        self._buttons, right = [], canvas.width - 1
+        for button in (QUIT, HELP, LESSONS)[not has_quit :]:
+            self._buttons.append((right - button.width, button))
+            right -= button.width + gap
         x = 1
-        for key in self._keys(canvas.width - 1, gap):
-            end = canvas.text(x, 0, key.shown, palette.fill_key)
-            end = canvas.text(end, 0, f" {key.label}", palette.fill_panel)
-            self._buttons.append((x, end, key.name))
-            x = end + gap
-
-    def _keys(self, width: int, gap: int) -> list[Key]:
-        state = self.state
-        if state.past is not None:
-            return _fitting(in_the_past(can_fork=state.can_fork), width, gap)
-        return _present(width, gap, self.lesson, state.watching, state.frozen, self._labels())
-
-    def _labels(self) -> tuple[tuple[str, str], ...]:
-        """Return (key name, label) overrides: "resume" for a paused server, "thaw" if frozen."""
-        state, server = self.state, self.state.selected_server
-        resume = server is not None and server.paused
-        thaw = state.view.clock.rate == 0 and bool(state.view.servers)
-        return (("pause", "resume"),) * resume + (("freeze", "thaw"),) * thaw
+        for button in self._suggested():
+            if x + button.width > right:
+                break
+            self._buttons.append((x, button))
+            x += button.width + gap
+        dim = palette.style("rv-dim", on="panel")
+        canvas.text(0, 0, " " * canvas.width, dim)
+        for x, button in self._buttons:
+            end = canvas.text(x, 0, button.cap, palette.style("foreground", on="panel", bold=True))
+            canvas.text(end + 1, 0, button.label, dim)
 
     def clicked(self, at: Offset) -> None:
         """Press the key that was clicked."""
-        for start, end, name in self._buttons:
-            if start <= at.x < end:
-                self.post_message(self.Pressed(name))
+        for x, button in self._buttons:
+            if x <= at.x < x + button.width:
+                self.post_message(self.Pressed(button.name))
+
+    def _suggested(self) -> Iterator[_Button]:
+        """Yield the buttons for the situation, most useful first, without those that do nothing."""
+        state, guide = self.state, self.guide
+        caps = _caps(lesson=guide is not None, watching=state.watching)
+        if state.past is not None:
+            caps, keys = _caps(lesson=False, watching=False), _in_the_past(state)
+        elif state.ended is not None:
+            keys = iter((("before", "rewind"), *EXPLORING))
+        else:
+            keys = _in_the_present(state, is_guided=guide is not None)
+        taken = set()
+        if guide is not None and state.past is None:
+            for button in map(_Button._make, guide.footer_keys):
+                taken.add(button.name)
+                yield button
+        for name, label in keys:
+            if name in caps and name not in taken:
+                taken.add(name)
+                yield _Button(name, caps[name], label)
 
 
-@lru_cache(maxsize=32)
-def _present(
-    width: int,
-    gap: int,
-    lesson: bool,
-    watching: bool,
-    frozen: bool,
-    labels: tuple[tuple[str, str], ...],
-) -> list[Key]:
-    """Return the footer's keys for the live cluster. Cached, since they rarely change."""
-    now = dict(labels)
-    keys = [
-        replace(key, label=now.get(key.name, key.label))
-        for key in offered(lesson=lesson, watching=watching)
-    ]
-    if frozen:
-        keys = [replace(key, rank=1) if key.name in STEPPING else key for key in keys]
-    return _fitting(keys, width, gap)
+@lru_cache(maxsize=4)
+def _caps(*, lesson: bool, watching: bool) -> dict[str, str]:
+    """Return what is written on each key that has an effect, by the key's name."""
+    return {key.name: key.shown for key in offered(lesson=lesson, watching=watching)}
 
 
-def _fitting(keys: Sequence[Key], width: int, gap: int) -> list[Key]:
-    """Return the best-ranked keys that fit, in their original order."""
-    chosen = []
-    for key in sorted(keys, key=lambda key: key.rank):
-        if key.rank == HELP_ONLY:
-            break
-        needed = width_of(key.shown) + 1 + width_of(key.label) + gap
-        if needed <= width:
-            width -= needed
-            chosen.append(key)
-    return [key for key in keys if key in chosen]
+def _in_the_past(state: ScreenState) -> Iterator[tuple[str, str]]:
+    yield from (("before", "earlier"), ("step", "later"))
+    if state.can_fork:
+        yield "fork", "fork here"
+    yield from (("leave", "leave"), ("why", "why"))
+    yield from (("mark_before", "previous mark"), ("event", "next mark"), *EXPLORING)
+
+
+def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[tuple[str, str]]:
+    """Yield keys as (name, label). Those that undo a fault come first; a name may repeat."""
+    selected, view = state.selected_server, state.view
+    time = [("freeze", "run"), ("step", "step")] if state.frozen else [("freeze", "freeze")]
+    if state.enlarged is not None:
+        yield "leave", "all panels"
+    if is_guided:
+        yield from time[::-1]
+    if selected is not None and not state.starting:
+        if not selected.alive:
+            yield "restart", "restart"
+        if selected.paused:
+            yield "pause", "resume"
+        if selected.alive and not all(one.alive for one in view.servers.values()):
+            yield from (("select", "select"), ("restart", "restart"))
+    if any(link.blocked for link in view.links.values()):
+        yield from (("heal", "heal"), ("put", "write"))
+    if state.frozen:
+        yield from (*time, ("before", "rewind"), ("why", "why"), ("messages", "messages"))
+    yield from (("kill", "kill"), ("put", "write"), *time, ("cut", "cut link"))
+    yield from (("before", "rewind"), ("why", "why"), ("command", "command"), ("select", "select"))
+    yield from (("restart", "restart"), ("pause", "pause"), ("slower", "slower"))
+    yield from (("faster", "faster"), *EXPLORING)

@@ -1,229 +1,210 @@
-"""The header: live servers, term, leader, time, and the state of the safety properties."""
+"""The header: term, leader, live servers and safety on the left; time and its rate on the right."""
 
 from __future__ import annotations
+
+import math
+from collections.abc import Sequence
 
 from rich.style import Style
 
 from raft.core.events import Role
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
 from raftviz.model.checkers.properties import SafetyProperty
-from raftviz.model.text.events import clock_text, enabled_options, rate_text
-from raftviz.model.text.faults import broken_text, load_text
-from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.model.text.events import enabled_options
+from raftviz.model.text.faults import broken_text
+from raftviz.tui.bars.guide import Guide
+from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.widgets.panel import Panel
 
-Span = tuple[str, Style]
+Form = Sequence[tuple[str, Style]]
+Item = list[Form]
+"""The forms of one item of the header, shortest first. It has none if there is nothing to say."""
+
+LEFT = ("name", "title", "term", "leader", "up", "safety", "broken", "chaos", "load", "options")
+RIGHT = ("guests", "recorded", "lag", "time", "rate")
+BY_PRIORITY = (
+    *("rate", "broken", "safety", "leader", "term", "lag", "up", "guests", "chaos", "title"),
+    *("time", "load", "name", "recorded", "options"),
+)
 GAP = 2
-FIGURE_3 = [one.value for one in SafetyProperty]
-WIDE = 120
-"""The minimum width, in columns, at which the header shows its labels unabbreviated."""
+WIDE_GAP = 3
+MAX_TITLE = 40
+PUBLIC = frozenset({LINEARIZABILITY, *(one.value for one in SafetyProperty)})
+"""The properties that the header names during a lesson. Any other would give away a broken rule."""
 
 
 class Header(Panel):
-    """The bar at the top of the screen, which shows the term, the leader and the time.
-
-    It has a second row if there is room for the names of the safety properties.
-    """
+    """The row at the top of the screen."""
 
     MOVES = True
-    lesson = False
-    """Whether a lesson is open.
-
-    If so, the header does not name broken rules, because the lesson may ask for them.
-    """
+    guide: Guide | None = None
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the items that fit, in order of priority."""
-        palette = self.state.palette
-        for y in range(canvas.height):
-            canvas.text(0, y, " " * canvas.width, palette.fill_panel)
-        name, alive, term, leader = self._state()
-        marks, time, rate, lag = self._marks(), self._time(), self._rate(), self._lag()
-        broken, activity = self._broken(canvas.width), self._activity(canvas.width)
-        settings = self._settings()
-        verdict = self._verdict(canvas.width)
-        by_priority = [
-            rate,
-            broken,
-            verdict,
-            lag,
-            term,
-            leader,
-            alive,
-            marks,
-            time,
-            activity,
-            name,
-        ]
-        by_priority.append(settings)
-        if not self.state.view.verdicts.keys().isdisjoint(FIGURE_3):
-            by_priority.sort(key=lambda item: item is not marks)
-        if canvas.height > 1:
-            by_priority.remove(marks)  # the second row names each property
-            if not self.state.starting:
-                x = canvas.spans(1, 1, self._properties())
-                rules = self._rules()
-                if x + _width(rules) < canvas.width:
-                    canvas.spans(canvas.width - 1 - _width(rules), 1, rules)
-        room, shown = canvas.width - 2, []
-        for item in by_priority:
-            if item and _width(item) + GAP <= room:
-                shown.append(item)
-                room -= _width(item) + GAP
+        """Draw the items that fit, each in the longest form that the others leave room for."""
+        canvas.text(0, 0, " " * canvas.width, self._style())
+        forms, spare = _fitting(self._items(), canvas.width - 2)
+        gap = WIDE_GAP if spare >= len(forms) * (WIDE_GAP - GAP) else GAP
         x = 1
-        for item in (name, broken, alive, term, leader, settings):
-            if item in shown:
-                x = canvas.spans(x, 0, item) + GAP
+        for name in filter(forms.__contains__, LEFT):
+            x = canvas.spans(x, 0, forms[name]) + (GAP if name in LEFT[:3] else gap)
         x = canvas.width - 1
-        for item in (rate, lag, time, marks, verdict, activity):
-            if item in shown:
-                x -= _width(item)
-                canvas.spans(x, 0, item)
-                x -= GAP
+        for name in filter(forms.__contains__, reversed(RIGHT)):
+            canvas.spans(x - _width(forms[name]), 0, forms[name])
+            x -= _width(forms[name]) + gap
 
-    def _state(self) -> tuple[list[Span], list[Span], list[Span], list[Span]]:
-        """Return the program's name, the count of live servers, the term and the leader."""
-        state, palette = self.state, self.state.palette
-        name: list[Span] = [("raftviz", palette.fill_key)]
-        if state.lab:
-            name.append((f" {state.lab}", palette.fill_faint))
+    def _items(self) -> dict[str, Item]:
+        state, view = self.state, self.state.view
+        title = self.guide.heading if self.guide else ""
+        items: dict[str, Item] = {
+            "name": self._texts("raftviz", ink="foreground", bold=True),
+            "title": self._texts(*(clip(title, n) for n in (14, 24, MAX_TITLE)), ink="foreground"),
+            "rate": self._rate(),
+        }
         if state.starting:
-            return name, [], [], []
-        view, ended = state.view, state.ended is not None
-        plain = palette.fill_faint if ended else palette.fill_panel
-        alive = f"{sum(s.alive for s in view.servers.values())}/{len(view.servers)} alive"
-        term = plain if ended else palette.fill_term(view.term)
-        return (
-            name,
-            [(f"last known: {alive}" if ended else alive, plain)],
-            [(f" term {view.term} ", term)],
-            [(self._leader(), plain)],
-        )
+            return items
+        up = f"{sum(one.alive for one in view.servers.values())} of {len(view.servers)} up"
+        paused = sum(one.paused for one in view.servers.values())
+        detailed = f"{up}, {paused} paused" if paused else up
+        decimals = 3 if state.frozen or state.past is not None else 2
+        is_late = state.lag > 0 and state.ended is None
+        about_the_cluster: dict[str, Item] = {
+            **self._leadership(),
+            "up": self._texts(up, f"last known: {up}" if state.ended is not None else detailed),
+            "safety": self._safety(),
+            "broken": self._broken(),
+            "chaos": self._badges("chaos" if view.chaos else "", on="warning"),
+            "load": self._load(),
+            "options": self._texts(", ".join(enabled_options(view.settings))),
+            "guests": self._guests(),
+            "recorded": self._recorded(),
+            "lag": self._badges(f"behind by {state.lag:.0f} s" if is_late else "", on="error"),
+            "time": self._texts(f"{state.virtual:.{decimals}f} s"),
+        }
+        return items | about_the_cluster
 
-    def _leader(self) -> str:
-        """Name the leader, with its term if that is not the newest."""
+    def _style(self, ink: str = "rv-dim", *, bold: bool = False) -> Style:
+        return self.state.palette.style(ink, on="panel", bold=bold)
+
+    def _texts(self, *texts: str, ink: str = "rv-dim", bold: bool = False) -> Item:
+        return [[(text, self._style(ink, bold=bold))] for text in texts if text]
+
+    def _badges(self, *texts: str, on: str) -> Item:
+        style = self.state.palette.style("rv-ink", on=on, bold=True)
+        return [[(f" {text} ", style)] for text in texts if text]
+
+    def _chip(self, text: str, term: int) -> tuple[str, Style]:
+        palette = self.state.palette
+        colour = palette.colours(term if self.state.ended is None else 0).full
+        return f" {text} ", palette.style("rv-ink", on=colour, bold=True)
+
+    def _leadership(self) -> dict[str, Item]:
+        """Return the term and the leader. Each of several leaders gets a chip with its own term."""
         view = self.state.view
-        if view.leader is None:
-            return "no leader"
-        term = view.servers[view.leader].term
-        leaders = [s.id for s in view.servers.values() if s.role is Role.LEADER and s.term == term]
-        names = " ".join(f"S{server}" for server in leaders)  # several, where a rule is broken
-        title = "leader" if len(leaders) == 1 else "leaders"
-        return f"★ {title} {names}" + (f" (term {term})" if term != view.term else "")
+        leaders = sorted((s.term, s.id) for s in view.servers.values() if s.role is Role.LEADER)
+        term: Item = [[self._chip(f"term {view.term}", view.term)]]
+        if len(leaders) < 2:
+            texts = ["no leader"]
+            for its_term, server in leaders:
+                old = f" (term {its_term})" if its_term != view.term else ""
+                texts = [f"★ S{server}{old}", f"★ leader S{server}{old}"]
+            return {"term": term, "leader": self._texts(*texts, ink="foreground", bold=True)}
+        strong, blank = self._style("foreground", bold=True), (" ", self._style())
+        count = "two leaders" if len(leaders) == 2 else f"{len(leaders)} leaders"
+        short, full = (
+            [span for t, s in leaders for span in (blank, self._chip(form.format(s, t), t))]
+            for form in ("★ S{} t{}", "★ S{} term {}")
+        )
+        forms: Item = [[(count, strong)], short[1:], full[1:], [(f"{count}:", strong), *full]]
+        is_newest = leaders[-1][0] == view.term
+        return {"term": [] if is_newest else term, "leader": forms[len(leaders) == 2 :]}
 
-    def _time(self) -> list[Span]:
-        if self.state.starting:
-            return []
-        return [(clock_text(self.state.virtual), self.state.palette.fill_panel)]
-
-    def _rate(self) -> list[Span]:
-        state, palette = self.state, self.state.palette
-        if state.past is not None:
-            return [(" ◀ PAST ", palette.fill_frozen)]
-        if state.ended is not None:
-            return [(" ■ ENDED ", palette.fill_bad)]
-        if state.starting:
-            return [("starting the servers …", palette.fill_panel)]
-        if state.recorded:
-            return [(" ■ RECORDING ", palette.fill_frozen)]
-        if state.frozen:
-            return [(" ❄ FROZEN ", palette.fill_frozen)]
-        reached = "" if state.reached is None else f"(reached: ×{state.reached:g}) "
-        return [(f" ▶ {rate_text(state.view.clock.rate)} {reached}", palette.fill_accent)]
-
-    def _lag(self) -> list[Span]:
-        """Return the warning that the screen lags behind the lab, if it does."""
-        state = self.state
-        if state.lag == 0 or state.ended is not None:
-            return []
-        return [(f" behind by {state.lag:.0f} s ", state.palette.fill_bad)]
-
-    def _settings(self) -> list[Span]:
-        """Return the lab's enabled options, which affect the outcome of commands."""
-        text = ", ".join(enabled_options(self.state.view.settings))
-        return [(text, self.state.palette.fill_faint)] if text else []
-
-    def _broken(self, width: int) -> list[Span]:
-        """Return the warning that this cluster breaks rules on purpose."""
-        if not self.state.view.broken:
-            return []
-        text = " BROKEN ON PURPOSE " if width >= WIDE else " BROKEN "
-        return [(text, self.state.palette.fill_bad)]
-
-    def _verdict(self, width: int) -> list[Span]:
-        """Return a badge for a verdict on a property outside Figure 3, or an empty list.
-
-        A violation of linearizability comes first, then the first other violation (hidden during a
-        lesson), then undecided linearizability.
-        """
-        verdicts, palette = self.state.view.verdicts, self.state.palette
-        names = [
-            name for name, (_, one) in verdicts.items() if one.violated and name not in FIGURE_3
-        ]
-        if LINEARIZABILITY in names:
-            return [(" ✗ NOT LINEARIZABLE " if width >= WIDE else " ✗ READS ", palette.fill_bad)]
-        if names and not self.lesson:
-            return [(f" ✗ {names[0]} ", palette.fill_bad)]
-        if LINEARIZABILITY in verdicts:
-            return [
-                (
-                    " ? linearizability undecided " if width >= WIDE else " ? READS ",
-                    palette.fill_frozen,
-                )
-            ]
-        return []
-
-    def _rules(self) -> list[Span]:
-        """Return the rules that are broken, and where."""
-        broken = self.state.view.broken
-        return [(f" {broken_text(broken)} ", self.state.palette.fill_bad)] if broken else []
-
-    def _activity(self, width: int) -> list[Span]:
-        """Return the recording's size, the number of guests, and the state of chaos and load."""
-        view, palette = self.state.view, self.state.palette
-        spans: list[Span] = []
-        if self.state.past is not None and (size := self.state.recorded_bytes):
-            amount = f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.0f} kB"
-            spans.append((f" {amount} recorded ", palette.fill_faint))
-        if self.state.guests_command:
-            spans.append((f" {self.state.guests} watching, commands on ", palette.fill_accent))
-        elif self.state.guests:
-            spans.append((f" {self.state.guests} watching ", palette.fill_panel))
-        if view.chaos:
-            spans.append((" chaos ", palette.fill_bad))
-        if view.measured is not None:
-            text = load_text(view.measured)
-            text = f"load {text}" if width >= WIDE else text.split()[0]
-            spans.append((f" {text} ", palette.fill_accent))
-        elif view.load and width >= WIDE:
-            spans.append((f" {view.load} ", palette.fill_accent))
-        return spans
-
-    def _properties(self) -> list[Span]:
-        """Return Figure 3's properties by name, each with whether it held so far."""
-        palette = self.state.palette
-        spans: list[Span] = [("safety ", palette.fill_panel)]
+    def _safety(self) -> Item:
+        """Return "safe", or the first violated property with the number of the others."""
         verdicts = self.state.view.verdicts
-        for name in FIGURE_3:
-            if name not in verdicts:
-                spans += [("✓ ", palette.panel_good), (f"{name}  ", palette.fill_panel)]
-            else:
-                text = f" ✗ {name}: broken at {clock_text(verdicts[name][0])} "
-                spans += [(text, palette.fill_bad), ("  ", palette.fill_panel)]
-        return spans
-
-    def _marks(self) -> list[Span]:
-        if self.state.starting:
-            return []
-        palette = self.state.palette
-        marks = [
-            ("✓", palette.panel_good)
-            if name not in self.state.view.verdicts
-            else ("✗", palette.fill_bad)
-            for name in FIGURE_3
+        names = [
+            name
+            for name, (_, one) in verdicts.items()
+            if one.violated and (self.guide is None or name in PUBLIC)
         ]
-        return [("safety ", palette.fill_panel), *marks]
+        if names:
+            names.sort(key=lambda name: name not in PUBLIC)
+            first, more = names[0], f" and {len(names) - 1} more" if names[1:] else ""
+            when = f"× {first} violated at {verdicts[first][0]:.2f} s{more}"
+            return self._badges("× unsafe", f"× {first}", f"× {first} violated", when, on="error")
+        if LINEARIZABILITY in verdicts:
+            return self._texts("undecided", "linearizability undecided", ink="warning")
+        return self._texts("✓ safe", ink="success")
+
+    def _broken(self) -> Item:
+        """Return the warning that rules are broken. A lesson may ask which, so it hides them."""
+        if not (broken := self.state.view.broken):
+            return []
+        named = "" if self.guide else f"BROKEN ON PURPOSE: {broken_text(broken)}"
+        return self._badges("BROKEN", "BROKEN ON PURPOSE", named, on="error")
+
+    def _load(self) -> Item:
+        view = self.state.view
+        if (measured := view.measured) is None or not measured.seconds:
+            return self._texts(" ".join(view.load.split()[:2]), view.load)
+        rate = f"load {measured.ok / measured.seconds:.0f} ops/s"
+        timed = f"{rate}, p99 {measured.p99 * 1000:.0f} ms" if measured.ok else rate
+        counts = {"failed": measured.failed, "unknown": measured.unknown}
+        faults = "".join(f", {count} {word}" for word, count in counts.items() if count)
+        return self._texts(rate, timed, timed + faults)
+
+    def _guests(self) -> Item:
+        watching = f"{self.state.guests} watching"
+        if self.state.guests_command:
+            return self._badges(f"{watching}, commands on", on="warning")
+        return self._texts(watching if self.state.guests else "")
+
+    def _recorded(self) -> Item:
+        if self.state.past is None or not (size := self.state.recorded_bytes):
+            return []
+        amount = f"{size / 1e6:.1f} MB" if size >= 1e6 else f"{size / 1e3:.0f} kB"
+        return self._texts(f"{amount} recorded")
+
+    def _rate(self) -> Item:
+        state = self.state
+        if state.past is not None:
+            return self._badges("◄ past", on="warning")
+        if state.ended is not None:
+            return self._badges("■ ended", on="error")
+        if state.starting:
+            return self._texts("starting the servers…", ink="foreground")
+        if state.recorded or state.frozen:
+            return self._badges("recording" if state.recorded else "frozen", on="foreground")
+        text = f"► {pace_text(state.view.clock.rate)}"
+        reached = "" if state.reached is None else f"{text} (reached: ×{state.reached:g})"
+        return self._texts(text, reached, ink="foreground")
 
 
-def _width(spans: list[Span]) -> int:
-    return sum(width_of(text) for text, _ in spans)
+def pace_text(rate: float) -> str:
+    """Return a rate of simulated time as ``10× slower``, ``real time`` or ``2× faster``."""
+    if rate == math.inf:
+        return "full speed"
+    if rate == 1:
+        return "real time"
+    return f"{round(1 / rate, 2):g}× slower" if rate < 1 else f"{rate:g}× faster"
+
+
+def _fitting(items: dict[str, Item], room: int) -> tuple[dict[str, Form], int]:
+    """Return a form for each item that fits, and the cells left over.
+
+    Warnings grow before the items of low priority are placed, and all others after them.
+    """
+    chosen: dict[str, Form] = {}
+    room += GAP
+    essential = BY_PRIORITY[: BY_PRIORITY.index("title")]
+    passes = (essential, 1), (("safety", "leader"), 2), (BY_PRIORITY[:-1], 1), (BY_PRIORITY, None)
+    for names, most in passes:
+        for name in names:
+            used = _width(chosen[name]) + GAP if name in chosen else 0
+            for form in items.get(name, [])[:most]:
+                if 0 < (more := _width(form) + GAP - used) <= room:
+                    chosen[name], room, used = form, room - more, used + more
+    return chosen, room
+
+
+def _width(form: Form) -> int:
+    return sum(width_of(text) for text, _ in form)

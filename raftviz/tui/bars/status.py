@@ -1,4 +1,4 @@
-"""The status line: the last command and its answer, or a prompt."""
+"""The status line: the last command and its answer, or a notice. Otherwise it is blank."""
 
 from __future__ import annotations
 
@@ -17,15 +17,11 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 Span = tuple[str, Style]
-MORE = "⏎ all"
+MORE = "Enter all"
+MIN_STATUS = 30
+"""The cells that a long status keeps when the next step is shown beside it."""
 BAR = 20
 """The width of the fork's progress bar, in cells."""
-KINDS = {
-    "RequestVote": "RequestVote",
-    "RequestVoteReply": "vote",
-    "AppendEntries": "AppendEntries",
-    "AppendEntriesReply": "answer",
-}
 
 
 class Status(Panel):
@@ -61,10 +57,10 @@ class Status(Panel):
             return
         right = self._next_due() if state.frozen and not state.ended else []
         width = sum(width_of(text) for text, _ in right)
-        if width + 20 > canvas.width:
+        status = self._status()
+        if width + min(sum(width_of(text) for text, _ in status), MIN_STATUS) + 3 > canvas.width:
             right, width = [], 0
         canvas.spans(canvas.width - width - 1, 0, right)
-        status = self._status()
         room = canvas.width - width - 3
         self.is_cut = sum(width_of(text) for text, _ in status) > room
         if self.is_cut:
@@ -88,7 +84,7 @@ class Status(Panel):
             way = "both ways" if state.pending_cut.both_ways else "one way"
             text = f" cut S{state.pending_cut.server} from … "
             return [
-                (text, palette.fill_frozen),
+                (text, palette.fill_ask),
                 (f" press or click the other server ({way}) · Esc", palette.text),
             ]
         if state.forking != NOT_FORKING:
@@ -103,8 +99,7 @@ class Status(Panel):
         if state.notice:
             return [(state.notice, palette.text)]
         if state.last_command is None:
-            offer = f"{state.refusal} · ?" if state.watching else "press : for a command, ?"
-            return [(f"{offer} for help", palette.faint)]
+            return [(state.refusal, palette.dim)]
         return self._last_command()
 
     def _last_command(self) -> list[Span]:
@@ -114,7 +109,7 @@ class Status(Panel):
         if last.answer is None:
             return [command, (f"… {self._wait_reason()}", palette.dim)]
         if not last.answer.ok:
-            return [command, ("✗ ", palette.bad), (last.answer.text, palette.bad)]
+            return [command, ("× ", palette.bad), (last.answer.text, palette.bad)]
         mark = self._mark(last.text)
         in_one_line = last.answer.text.replace("\n", " · ")
         return [command, mark, (f" {in_one_line}", palette.text)]
@@ -124,7 +119,7 @@ class Status(Panel):
         if all(operation.outcome is not None for operation in self.state.view.operations):
             return ""
         if self.state.frozen:
-            return "time is frozen: ␣ resumes it"
+            return "time is frozen: Space resumes it"
         servers = self.state.view.servers.values()
         if 2 * sum(server.is_running for server in servers) <= len(servers):
             return "too few servers are running for a majority"
@@ -148,7 +143,7 @@ class Status(Panel):
             case Outcome.OK:
                 return "✓", palette.good
             case Outcome.FAILED:
-                return "✗", palette.bad
+                return "×", palette.bad
             case Outcome.UNKNOWN:
                 return "?", palette.warn
         return "…", palette.dim
@@ -163,12 +158,10 @@ class Status(Panel):
         when = f" in {milliseconds(at - state.virtual)}"
         if isinstance(what, Flight):
             message = what.message
-            kind = KINDS.get(type(message).__name__, type(message).__name__)
-            look = look_of(message, state.view)
-            face = f" {look.face}" if look.label or look.face not in "●○" else ""
-            text = f"S{message.src} → S{message.dst} {kind}{face}"
+            label = look_of(message, state.view).labels[0]
+            text = f"{label} from S{message.src} to S{message.dst}"
         elif isinstance(what, RequestFlight):
-            text = f"{end_text(what.src)} → {end_text(what.dst)} {what.kind}"
+            text = f"{what.kind} from {end_text(what.src)} to {end_text(what.dst)}"
         else:
-            text = f"S{what} timer"
-        return [(". next: ", palette.dim), (text, palette.frozen), (when, palette.dim)]
+            text = f"S{what}'s timer"
+        return [("next step: ", palette.dim), (text, palette.text), (when, palette.dim)]

@@ -1,4 +1,4 @@
-"""Turns events into lines of text for the event list ("feed") and the headline ("caption")."""
+"""Turns events into lines of text for the events panel (the "feed")."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from raft.core.events import (
     CommitAdvanced,
     ConfigurationChanged,
+    EntriesAppended,
     EntriesTruncated,
     LeaderChanged,
     LogCompacted,
@@ -24,7 +25,7 @@ from raft.core.events import (
     VoteCast,
     VoteReceived,
 )
-from raft.core.messages import Granted, Message, ServerId
+from raft.core.messages import AppendEntries, Granted, Message, ServerId
 from raft.core.value import value
 from raftviz.model.events import (
     CommandGiven,
@@ -38,28 +39,19 @@ from raftviz.model.events import (
     Payload,
     ServerExited,
     ServerPaused,
+    ServerResumed,
+    ServerSpawned,
     Verdict,
     Warned,
 )
 from raftviz.model.text.events import Weight, describe, proof_lines, weight_of
-from raftviz.model.view import ClockView, ClusterView
+from raftviz.model.view import ClusterView
 
 MAX_LINES = 2000
 TOGETHER = 0.005
 """The window, in simulated seconds, within which a broadcast is merged into one line.
 
 A broadcast is a set of equal messages from one server to different receivers.
-"""
-READING, GLANCE = 2.5, 1.0
-"""The real seconds for which the headline above the cluster stays, so that it can be read.
-
-``GLANCE`` applies if the next headline has the weight ``Weight.TURN``, and ``READING`` otherwise. A
-more important event replaces the headline at once.
-"""
-LONG_AGO = 0.3
-"""The age difference, in simulated seconds, beyond which recency decides the headline.
-
-An event that is this much newer is preferred even to a more important one.
 """
 LOOK_BACK = 12
 """The number of recent lines searched for a broadcast into which a message can be merged."""
@@ -75,9 +67,10 @@ class Tone(enum.Enum):
     LEADS = "★"
     CAMPAIGNS = "◇"
     GOOD = "✓"
-    BAD = "✗"
-    GIVEN = " "
-    CHANGED = "~"
+    BAD = "×"
+    GIVEN = "►"
+    CHANGED = "○"
+    STARTS = "▲"
     QUOTED = ""
     """The tone of a line that quotes an earlier event as evidence of a violation.
 
@@ -124,18 +117,15 @@ class FeedLine:
     text: str
     weight: Weight
     round: Round | None = None
-    step: int = 0
-    """The number of commands executed before this line's event.
-
-    While time is frozen, lines with the same number result from the same command.
-    """
     event: int = 0
     """The event's sequence number in the stream."""
+    running_total: ServerId | None = None
+    """The leader whose commitIndex the line reports under load. Its next such line replaces it."""
 
     def numbered(self, sequence: int) -> FeedLine:
         """Return a copy with this ``sequence``. ``replace`` is too slow to call for each event."""
         fields = self.at, self.tone, self.term, self.text, self.weight
-        return FeedLine(sequence, *fields, self.round, self.step, self.event)
+        return FeedLine(sequence, *fields, self.round, self.event, self.running_total)
 
     def with_receiver_of(self, other: FeedLine) -> FeedLine | None:
         """Return this line with the receiver of ``other`` added, or None if they do not merge."""
@@ -159,7 +149,6 @@ class History:
     everything: deque[FeedLine] = field(default_factory=lambda: deque(maxlen=MAX_LINES))
     _batch: list[FeedLine] = field(default_factory=list)
     _count: int = 0
-    _commands: int = 0
     _start_sequence: int = 0
     """The sequence number of ``LabStarted``, shared by all events that restate earlier state."""
     _last_lines: dict[tuple[type, ServerId, ServerId], str] = field(default_factory=dict)
@@ -174,17 +163,17 @@ class History:
         term = getattr(what, "term", None) or (server.term if server else 0)
         text, weight = describe(event, view), weight_of(event, view)
         tone, sent = tone_of(what), _round(what, view)
-        origin = self._commands, event.sequence
-        line = FeedLine(0, event.virtual_time, tone, term, text, weight, sent, *origin)
+        line = FeedLine(0, event.virtual_time, tone, term, text, weight, sent, event.sequence)
         if isinstance(what, LabStarted):
             self._start_sequence = event.sequence
         elif self._is_old(event) or (weight and self._is_repeated(what, line)):
             line = replace(line, weight=Weight.ROUTINE)
+        elif weight and view.load:
+            line = _under_load(line, event)
         self._batch.append(line)
         if isinstance(what, Verdict):
             quoted = replace(line, tone=Tone.QUOTED, weight=Weight.DETAIL)
             self._batch += (replace(quoted, text=one) for one in proof_lines(what))
-        self._commands += isinstance(what, CommandGiven)
         return text
 
     def _is_old(self, event: Event) -> bool:
@@ -204,32 +193,21 @@ class History:
         before, self._last_lines[key] = self._last_lines.get(key), line.text
         return before == line.text
 
-    def flush(self, *, frozen: bool = False) -> FeedLine | None:
-        """Append the batch in order of simulated time; return a line for the caption, or None.
+    def flush(self) -> None:
+        """Append the batch in order of simulated time.
 
         Servers report over separate connections, so their events can arrive out of order. Events of
-        equal time keep the stream's order, in which causes come first. The line returned is the
-        most important recent one; while time is ``frozen``, the most important since the last
-        command.
+        equal time keep the stream's order, in which causes come first.
         """
-        heaviest = None
         for line in sorted(self._batch, key=lambda line: line.at):
             self._count += 1
-            numbered = line.numbered(self._count)
+            numbered, notable = line.numbered(self._count), self.notable
             _add(self.everything, numbered)
+            if line.running_total and notable and notable[-1].running_total == line.running_total:
+                notable.pop()
             if line.weight:
-                _add(self.notable, numbered)
-            if line.weight < Weight.EVENT:
-                continue
-            if (
-                heaviest is None
-                or line.weight >= heaviest.weight
-                or line.at - heaviest.at > LONG_AGO
-                or (frozen and line.step > heaviest.step)
-            ):
-                heaviest = numbered
+                _add(notable, numbered)
         self._batch.clear()
-        return heaviest
 
     def lines(self, *, verbose: bool, search: str = "") -> Sequence[FeedLine]:
         """Return the lines that contain every word of ``search``, oldest first.
@@ -242,39 +220,20 @@ class History:
         return _matching(words, lines) or _matching(words, self.everything)
 
 
-@dataclass(slots=True)
-class Caption:
-    """The headline above the cluster: the most important recent line.
-
-    A line stays long enough to be read, unless a more important one arrives or time is frozen.
-    """
-
-    line: FeedLine | None = None
-    _since: float = 0.0
-    _next: FeedLine | None = None
-
-    def update(self, line: FeedLine | None, now: float, clock: ClockView) -> None:
-        """Offer a new line at the lab's monotonic time ``now``; replace the caption if due."""
-        if line is not None and line.weight >= _weight(self._next):
-            self._next = line
-        if self._next is None:
-            return
-        shown, frozen = (now - self._since) / clock.speed, clock.rate == 0
-        more = self._next.weight - _weight(self.line)
-        wait = GLANCE if self._next.weight is Weight.TURN else READING
-        is_new = frozen and (self.line is None or self._next.step > self.line.step)
-        if more > 0 or shown >= wait or is_new or (frozen and more == 0):
-            self.line, self._next, self._since = self._next, None, now
-        elif frozen:
-            self._next = None  # the caption already describes this step
+def _under_load(line: FeedLine, event: Event) -> FeedLine:
+    """Make the steps of replication routine, so that they do not push elections and faults out."""
+    match event.what:
+        case CommitAdvanced() if line.weight is Weight.NEWS:
+            return replace(line, running_total=event.source)
+        case CommitAdvanced() | EntriesAppended() | MessageSent(message=AppendEntries()):
+            return replace(line, weight=Weight.ROUTINE)
+        case OperationReturned(outcome=Outcome.OK) | MessageDropped():
+            return replace(line, weight=Weight.ROUTINE)
+    return line
 
 
 def _matching(words: list[str], lines: Iterable[FeedLine]) -> list[FeedLine]:
     return [line for line in lines if all(word in line.text.casefold() for word in words)]
-
-
-def _weight(line: FeedLine | None) -> Weight:
-    return Weight.ROUTINE if line is None else line.weight
 
 
 def _round(what: Payload, view: ClusterView) -> Round | None:
@@ -314,6 +273,8 @@ def tone_of(what: Payload) -> Tone:
             return Tone.GOOD
         case EntriesTruncated() | ServerExited() | MessageDropped() | OperationReturned():
             return Tone.BAD
+        case ServerSpawned() | ServerResumed():
+            return Tone.STARTS
         case CommandGiven(ok=True):
             return Tone.GIVEN
         case CommandGiven() | Warned() | Verdict():

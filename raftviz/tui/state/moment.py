@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
@@ -14,7 +13,8 @@ from raftviz.model.events import Event, LabStarted, OperationInvoked, OperationR
 from raftviz.model.explain.causes import Causes
 from raftviz.model.explain.decisions import Decisions
 from raftviz.model.view import ClusterView
-from raftviz.tui.state.feed import Caption, History
+from raftviz.tui.state.caption import Caption
+from raftviz.tui.state.feed import History
 from raftviz.tui.state.load import LoadHistory
 from raftviz.tui.state.messages import MessageLooks
 from raftviz.tui.state.roles import RoleHistory
@@ -73,8 +73,8 @@ class Moment:
         moment = cls()
         moment.fold(events[:-1])
         moment.traffic.ended.clear()
-        moment.caption = Caption(moment.caption.line, -math.inf)  # may be replaced at once
         moment.fold(events[-1:])
+        moment.caption.settle(moment.view)
         return moment
 
     def fold(self, events: Iterable[Event], now: float | None = None) -> str:
@@ -95,6 +95,7 @@ class Moment:
             self.traffic.apply(event, self.view, event.monotonic_time if now is None else now)
             self.causes.apply(event, self.view, self.history.apply(event, self.view))
             self.decisions.apply(event, self.view)
+            self.caption.apply(event, self.view)
             self.load.apply(event, self.view)
             self.view.apply(event)
             self.roles.apply(event, self.view)
@@ -102,8 +103,8 @@ class Moment:
             if isinstance(event.what, Warned):
                 warning = event.what.text
         seen = self.view.monotonic if now is None else now
-        clock = self.view.clock
-        self.caption.update(self.history.flush(frozen=clock.rate == 0), seen, clock)
+        self.history.flush()
+        self.caption.update(self.view, seen)
         self.traffic.prune(seen)
         self.last_leader = self.view.leader or self.last_leader
         return warning

@@ -15,7 +15,8 @@ from raftviz.model.explain.decisions import Decisions
 from raftviz.model.text.events import program_warnings
 from raftviz.model.view import ClusterView, ServerView
 from raftviz.tui.draw.theme import DARK, Palette
-from raftviz.tui.state.feed import Caption, History
+from raftviz.tui.state.caption import Caption
+from raftviz.tui.state.feed import History
 from raftviz.tui.state.messages import MessageLooks
 from raftviz.tui.state.moment import Committed, Moment
 from raftviz.tui.state.subject import NO_SUBJECT, Subject

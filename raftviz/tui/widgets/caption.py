@@ -1,52 +1,55 @@
-"""The headline above the cluster: the most important recent event."""
+"""The caption below the picture: what just happened, in bold, and why."""
 
 from __future__ import annotations
 
+from functools import lru_cache
+from textwrap import wrap
+
 from textual.geometry import Offset
 
-from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.state.feed import Tone
-from raftviz.tui.widgets.feed import mark_style
+from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.widgets.panel import Panel
 
-PAST_KEYS = " , . move · f fork here · Esc "
-"""The hint on the keys for navigating the past, shown if the cluster panel has no title for it."""
+TEXT = 3
+"""The column at which the text starts, after a bar in the term's colour."""
+ONE_ROW = 76
+"""The width from which one row is enough."""
 
 
 class CaptionLine(Panel):
-    """The row above the cluster that shows the most important recent event as a headline.
-
-    It changes slowly enough to be read from across a room.
-    """
+    """The line that shows ``state.caption``. A click asks for the causes of its event."""
 
     FADES = True
     MOVES = True
 
     def rows_wanted(self, width: int) -> int:
         """Return the rows to reserve. Only the width matters, so that the picture stays put."""
-        return 1 if width >= 76 else 2
+        return 1 if width >= ONE_ROW else 2
 
     def clicked(self, at: Offset) -> None:
         """Ask for the causes of the caption's event."""
-        if self.state.caption.line is not None:
-            self.post_message(self.ExplainRequested(self.state.caption.line.event))
+        if event := self.state.caption.event:
+            self.post_message(self.ExplainRequested(event))
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the caption. A new leader is highlighted in its term's colour."""
+        """Draw the caption, wrapped to the rows of the canvas."""
         line, palette = self.state.caption.line, self.state.palette
-        is_title = self.screen.has_class("ruled")
-        room = canvas.width
-        if is_title:
-            past = self.state.past is not None
-            rule = palette.frozen if self.state.frozen or past else palette.line
-            canvas.text(0, 0, "─" * canvas.width, rule)
-            if past and room > 2 * len(PAST_KEYS):
-                room -= len(PAST_KEYS)
-                canvas.text(room, 0, PAST_KEYS, palette.frozen)
         if line is None:
-            canvas.text(1, 0, " cluster " if is_title else "", palette.dim)
             return
-        leads = line.tone is Tone.LEADS
-        style = palette.fill_term(line.term) if leads else palette.strong
-        x = canvas.text(1, 0, f" {line.tone.value} ", style if leads else mark_style(line, palette))
-        canvas.text(x, 0, f"{line.text} ", style, width=room - x)
+        colour = "error" if line.is_bad else palette.colours(line.term).full
+        width, bold = canvas.width - TEXT, len(line.lead)
+        for y, row in enumerate(_rows(line.text, width, canvas.height)):
+            canvas.text(1, y, "▌", palette.style(colour))
+            canvas.text(TEXT, y, row, palette.text, width=width)
+            end = TEXT + width_of(row[: max(bold, 0)])
+            canvas.paint(y, TEXT, max(min(end, canvas.width), TEXT), palette.strong)
+            bold -= len(row) + 1
+
+
+@lru_cache(maxsize=16)
+def _rows(text: str, width: int, height: int) -> list[str]:
+    """Wrap a text. The last row takes all that remains, and is shortened when it is drawn."""
+    if width < 1:
+        return []
+    rows = wrap(text, width, break_on_hyphens=False)
+    return rows if len(rows) <= height else [*rows[: height - 1], " ".join(rows[height - 1 :])]

@@ -2,29 +2,33 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from functools import lru_cache
 from textwrap import wrap
+from typing import NamedTuple
 
 from rich.style import Style
 from textual import events
 from textual.geometry import Offset
 
-from raftviz.model.text.events import clock_text
-from raftviz.tui.draw.canvas import Canvas, clip
+from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.feed import FeedLine, Tone
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
-TEXT = 13
-"""The column at which a line's text starts, after its time and glyph."""
+ARROWS = str.maketrans({"→": "►", "↔": "◄►", "»": ":"})
+"""Replacements for the symbols of ``raftviz run`` that many terminal fonts lack."""
+DETAILS = re.compile(r"(?<=.:) | (?=with the votes of )")
+"""The pattern of the blank after which a line gives reasons or details."""
 
 
 class Feed(Panel):
     """The panel that lists events as text. It follows the newest until the user scrolls back."""
 
-    BORDER_TITLE = "what happened"
+    BORDER_TITLE = "Events"
+    BORDER_SUBTITLE = "/ find"
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
@@ -76,19 +80,20 @@ class Feed(Panel):
         lines = self._lines()
         newest = len(lines) - 1
         bottom = newest if self._pinned is None else self._bottom([line.sequence for line in lines])
-        rows: list[tuple[FeedLine, str, bool]] = []
+        indent = len(_time_text(lines[bottom])) + 5 if lines else 0
+        rows: list[tuple[FeedLine, _Part]] = []
         for index in range(bottom, -1, -1):
-            parts = _parts(lines[index].text, max(canvas.width - TEXT - 1, 10))
-            rows += [(lines[index], part, n == 0) for n, part in reversed([*enumerate(parts)])]
+            parts = _parts(lines[index].text, max(canvas.width - indent, 10))
+            rows += [(lines[index], part) for part in reversed(parts)]
             if len(rows) >= canvas.height:
                 break
         rows = rows[canvas.height - 1 :: -1] if len(rows) >= canvas.height else rows[::-1]
-        self._row_lines = [line for line, _, _ in rows]
-        for y, (line, text, is_first) in enumerate(rows):
-            self._draw_row(canvas, y, line, text, is_first)
+        self._row_lines = [line for line, _ in rows]
+        for y, (line, part) in enumerate(rows):
+            self._draw_row(canvas, indent, y, line, part)
         if bottom < newest:
             draw_note(
-                canvas, canvas.height - 1, f"↓ {newest - bottom} newer", self.state.palette.fill_key
+                canvas, canvas.height - 1, f"▼ {newest - bottom} newer", self.state.palette.fill_key
             )
 
         search, note = self.state.search, ""
@@ -99,20 +104,37 @@ class Feed(Panel):
         if note:
             draw_note(canvas, 0, clip(note, canvas.width - 4), self.state.palette.fill_key)
 
-    def _draw_row(self, canvas: Canvas, y: int, line: FeedLine, text: str, is_first: bool) -> None:
+    def _draw_row(self, canvas: Canvas, x: int, y: int, line: FeedLine, part: _Part) -> None:
         palette = self.state.palette
-        if is_first and line.tone is not Tone.QUOTED:
-            canvas.text(1, y, clock_text(line.at), palette.faint)
-            canvas.text(TEXT - 2, y, line.tone.value, mark_style(line, palette))
-        canvas.text(TEXT, y, text, _text_style(line, palette), width=canvas.width - TEXT)
+        if part.is_first and line.tone is not Tone.QUOTED:
+            time = _time_text(line)
+            canvas.text(x - 4 - len(time), y, time, palette.dim)
+            canvas.text(x - 2, y, line.tone.value, _mark_style(line, palette))
+        is_strong = line.tone in (Tone.LEADS, Tone.GIVEN)
+        canvas.text(x, y, part.text, palette.dim, width=max(canvas.width - x, 0))
+        end = min(x + width_of(part.text[: part.lead]), canvas.width)
+        if end > x:
+            canvas.paint(y, x, end, palette.strong if is_strong else palette.text)
 
 
-def mark_style(line: FeedLine, palette: Palette) -> Style:
+class _Part(NamedTuple):
+    """One row of a wrapped line. Its first ``lead`` characters precede the line's details."""
+
+    text: str
+    lead: int
+    is_first: bool
+
+
+def _time_text(line: FeedLine) -> str:
+    return f"{line.at:.3f}"
+
+
+def _mark_style(line: FeedLine, palette: Palette) -> Style:
     """Return the style of a line's glyph."""
     match line.tone:
         case Tone.LEADS | Tone.CAMPAIGNS:
             return palette.term(line.term, bold=True)
-        case Tone.GOOD:
+        case Tone.GOOD | Tone.STARTS:
             return palette.good
         case Tone.BAD:
             return palette.bad
@@ -123,13 +145,15 @@ def mark_style(line: FeedLine, palette: Palette) -> Style:
     return palette.faint
 
 
-def _text_style(line: FeedLine, palette: Palette) -> Style:
-    if line.tone in (Tone.LEADS, Tone.CAMPAIGNS):
-        return palette.term(line.term, bold=True)
-    return palette.strong if line.tone is Tone.GIVEN else palette.text
-
-
 @lru_cache(maxsize=1024)
-def _parts(text: str, width: int) -> list[str]:
+def _parts(text: str, width: int) -> list[_Part]:
     """Wrap a text. Cached, since the same lines are drawn in every frame."""
-    return wrap(text, width) or [""]
+    text = text.removeprefix("» ").translate(ARROWS)
+    details = DETAILS.search(text)
+    lead, start = details.start() if details else len(text), 0
+    parts: list[_Part] = []
+    for row in wrap(text, width) or [""]:
+        start = max(text.find(row, start), start)
+        parts.append(_Part(row, max(lead - start, 0), not parts))
+        start += len(row)
+    return parts

@@ -2,27 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import zip_longest
+from textwrap import wrap
 
 from rich.style import Style
 from textual import events
 
-from raft.core.events import Role, TimerKind, VoteCast
-from raft.core.messages import Granted
-from raft.core.words import entries_text, short_vote_refusal, vote_refusal
+from raft.core.events import Role, TimerKind
+from raft.core.messages import Granted, ServerId
+from raft.core.words import short_vote_refusal, vote_refusal
 from raft.printable import printable
+from raftviz.model.explain.ballots import voters_of
 from raftviz.model.text.events import exit_text, milliseconds
 from raftviz.model.text.faults import disk_text
 from raftviz.model.view import ServerView
 from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.scene.servers import NO, OPEN, YES, bar, role_mark, role_name, time_left
+from raftviz.tui.scene.cards.face import status_of, time_left
+from raftviz.tui.scene.cards.parts import bar, timer_style
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
 LABEL = 13
-BAR = 16
-TIMER = 30
-"""The cells reserved for the text beside the bar that shows the server's timer."""
+"""The width of a variable's name with the blanks after it."""
+COLUMN = 20
+"""The least width of one of two columns."""
+BAR = 12
 MAX_PAIR = 24
 
 Span = tuple[str, Style]
@@ -34,7 +39,7 @@ Row = list[tuple[int, str, Style]]
 class ServerPanel(Panel):
     """The panel that shows the selected server's Raft state, timer and faults."""
 
-    BORDER_TITLE = "selected server"
+    BORDER_TITLE = "Selected server"
     FADES = True
     MOVES = True
 
@@ -56,23 +61,24 @@ class ServerPanel(Panel):
         self.scroll(-1)
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw a fixed headline, and below it the state as labelled, scrollable rows."""
-        state, palette = self.state, self.state.palette
-        server = state.view.servers.get(state.selected) if state.selected else None
+        """Draw a fixed headline, and below it the state as scrollable rows."""
+        palette, server = self.state.palette, self.state.selected_server
         if server is None:
-            canvas.text(1, 0, "no server yet", palette.faint)
+            canvas.text(1, 0, "no server yet", palette.dim)
             return
-        canvas.spans(1, 0, self._headline(server))
-        rows = [row for fact in self._facts(server) for row in self._flow(*fact, canvas.width)]
+        x = 1
+        for text, style in self._headline(server):
+            x = canvas.text(x, 0, text, style, width=max(canvas.width - x, 0))
         room = canvas.height - 1
+        rows = _spaced([rows for rows in self._sections(server, canvas.width - 1) if rows], room)
         self._top = min(self._top, max(len(rows) - room, 0))
         for y, row in enumerate(rows[self._top : self._top + room], 1):
             for x, text, style in row:
-                canvas.text(x, y, text, style, width=max(canvas.width - x, 0))
+                canvas.text(x + 1, y, text, style, width=max(canvas.width - x - 1, 0))
         if below := max(len(rows) - self._top - room, 0):
-            draw_note(canvas, 0, f"↓ {below} more", palette.fill_key)
+            draw_note(canvas, 0, f"▼ {below} more", palette.fill_key)
         elif self._top:
-            draw_note(canvas, 0, f"↑ {self._top} more", palette.fill_key)
+            draw_note(canvas, 0, f"▲ {self._top} more", palette.fill_key)
 
     def _headline(self, server: ServerView) -> list[Span]:
         palette = self.state.palette
@@ -80,156 +86,196 @@ class ServerPanel(Panel):
         simulated = self.state.view.settings.in_process
         process = "" if simulated else f"pid {server.pid} · "
         where = f"{process}{server.address}" if server.pid else "no process yet"
-        how = f" · {exit_text(server.exit, simulated=simulated)}" if server.exit else ""
-        return [
-            (f"{role_mark(server)}S{server.id} {role_name(server)}", style),
-            (f"   {where}{how}", palette.dim),
-        ]
+        role = status_of(server).label.lower() + ", paused" * server.paused
+        return [(f"S{server.id} {role}", style), (f"   {where}", palette.dim)]
 
-    def _facts(self, server: ServerView) -> Iterable[tuple[str, list[Item]]]:
-        """Yield each label with its items."""
+    def _sections(self, server: ServerView, width: int) -> Iterator[list[Row]]:
+        """Yield the groups of rows. A dead server has only what is on its disk."""
         palette = self.state.palette
-        vote = "none" if server.voted_for is None else f"S{server.voted_for}"
-        yield (
-            "on disk",
-            [
-                self._fact("currentTerm", str(server.term), palette.term(server.term, bold=True)),
-                self._fact("votedFor", vote),
-                self._fact("log", _log_text(server)),
-            ],
-        )
-        if faults := self._faults(server):
-            yield "faults", faults
+        faults = (row for fault in self._faults(server) for row in wrap(fault, max(width, 1)))
+        yield [[(0, row, palette.bad)] for row in faults]
+        half = width // 2 if width >= 2 * COLUMN else 0
+        yield _beside(self._on_disk(server), self._in_memory(server), half)
         if not server.alive:
+            yield self._configuration(server, width)
             return
-        leader = "unknown" if server.leader is None else f"S{server.leader}"
-        yield (
-            "in memory",
-            [
-                self._fact("commitIndex", str(server.commit_index)),
-                self._fact("lastApplied", str(server.last_applied)),
-                self._fact("leader", leader),
-                *self._transfer(server),
-            ],
-        )
-        yield "timer", [self._timer(server)]
-        if server.role is not Role.FOLLOWER:
-            yield "votes", self._votes(server)
-        if server.progress:
-            yield "followers", self._followers(server)
-        if server.refused is not None and server.refused.term == server.term:
-            yield "refused", [self._refused(server.refused, server)]
-        yield "key-value", self._pairs(server)
+        yield [
+            *self._labelled("timer", [self._timer(server, width - LABEL)], width),
+            *self._labelled("votes", self._votes(server, width - LABEL), width),
+            *self._labelled("denied", self._denial(server, width - LABEL), width),
+            *self._progress(server, width),
+        ]
+        pairs = self._pairs(server)
+        if not half or any(_width(pair) >= half for pair in pairs) or server.configuration.outgoing:
+            half = 0
+        machine = [[(0, "state machine", palette.dim)], *_flow(pairs, 0, (half or width + 1) - 1)]
+        yield _beside(machine, self._configuration(server, half or width), half)
 
-    def _faults(self, server: ServerView) -> list[Item]:
-        """Return the server's broken rules, lost state, and disk and clock faults."""
-        palette = self.state.palette
-        faults = [f"BREAKS {rule} on purpose" for rule in server.broken]
+    def _faults(self, server: ServerView) -> Iterator[str]:
+        """Yield how the server exited, its broken rules, and its disk and clock faults."""
+        if server.exit:
+            yield exit_text(server.exit, simulated=self.state.view.settings.in_process)
+        yield from (f"BREAKS {rule} on purpose" for rule in server.broken)
         if server.forgotten:
-            faults.append("lost its state: cannot vote, does not count")
+            yield "lost its state: cannot vote, does not count"
         if server.disk is not None:
-            faults.append(f"its disk {disk_text(server.disk)}")
+            yield f"its disk {disk_text(server.disk)}"
         if server.clock != 1:
-            faults.append(f"its clock runs ×{server.clock:g}")
-        return [[(text, palette.bad)] for text in faults]
+            yield f"its clock runs ×{server.clock:g}"
 
-    def _transfer(self, server: ServerView) -> list[Item]:
-        to = server.transferee
-        return [] if to is None else [self._fact("hands over to", f"S{to}")]
-
-    def _fact(self, name: str, value: str, style: Style | None = None) -> Item:
+    def _on_disk(self, server: ServerView) -> list[Row]:
         palette = self.state.palette
-        return [(f"{name} ", palette.dim), (value, style or palette.strong)]
+        first, last = server.first_index, server.last_index
+        indexes = f"{first}–{last}" if first < last else str(last)
+        rows = [
+            [(0, "on disk", palette.dim)],
+            self._variable("currentTerm", server.term, palette.term(server.term, bold=True)),
+            self._variable("votedFor", f"S{server.voted_for}" if server.voted_for else "none"),
+            self._variable("log", indexes if server.log else "empty"),
+        ]
+        if server.log:
+            rows.append(self._variable("lastLogTerm", server.last_term))
+        if server.snapshot:
+            rows.append(self._variable("snapshot", f"1–{server.snapshot[0]}"))
+        return rows
 
-    def _timer(self, server: ServerView) -> Item:
+    def _in_memory(self, server: ServerView) -> list[Row]:
+        title: Row = [(0, "in memory", self.state.palette.dim)]
+        if not server.alive:
+            return [title, [(0, "nothing", self.state.palette.text)]]
+        rows = [
+            title,
+            self._variable("commitIndex", server.commit_index),
+            self._variable("lastApplied", server.last_applied),
+            self._variable("leader", f"S{server.leader}" if server.leader else "unknown"),
+        ]
+        if server.transferee is not None:
+            rows.append(self._variable("transfer to", f"S{server.transferee}"))
+        return rows
+
+    def _variable(self, name: str, value: object, style: Style | None = None) -> Row:
+        palette = self.state.palette
+        return [(0, name, palette.text), (LABEL, str(value), style or palette.strong)]
+
+    def _labelled(self, label: str, items: list[Item], width: int) -> list[Row]:
+        rows = _flow(items, LABEL, width)
+        return [[(0, label, self.state.palette.text), *rows[0]], *rows[1:]] if rows else []
+
+    def _timer(self, server: ServerView, room: int) -> Item:
         palette = self.state.palette
         if not server.is_armed:
-            return [("none", palette.faint)]
+            return [("none", palette.dim)]
         kind = "heartbeat" if server.timer_kind is TimerKind.HEARTBEAT else "election"
-        share = time_left(server, self.state.virtual)
-        left = milliseconds(share * server.timer_interval)
-        return [
+        share, whole = time_left(server, self.state.virtual), milliseconds(server.timer_interval)
+        spans = [
             (f"{kind} ", palette.dim),
-            (bar(share, min(max(self._room - TIMER, 4), BAR)), palette.term(server.term)),
-            (f"  {left:>7}", palette.strong),
-            (f" of {milliseconds(server.timer_interval)}", palette.dim),
+            (milliseconds(share * server.timer_interval).rjust(len(whole)), palette.strong),
+            (f" of {whole} ", palette.dim),
         ]
+        cells = min(room - _width(spans), BAR)
+        drawn = [(bar(share, cells), timer_style(server.term, palette))] if cells > 3 else []
+        return [*spans, *drawn]
 
-    def _votes(self, server: ServerView) -> list[Item]:
+    def _votes(self, server: ServerView, room: int) -> list[Item]:
         palette = self.state.palette
         items: list[Item] = []
-        known = server.configuration
-        for voter in sorted({*known.voters, *known.outgoing}) or self.state.view.servers:
-            outcome = server.votes.get(voter)
+        for voter in voters_of(server, self.state.view) if server.role is not Role.FOLLOWER else ():
+            outcome, name = server.votes.get(voter), (f"S{voter} ", palette.dim)
             if voter in server.late_votes:
-                items.append([(f"S{voter} ", palette.dim), (f"{YES} late", palette.dim)])
+                items.append([name, ("● late", palette.dim)])
             elif outcome is None:
-                items.append([(f"S{voter} ", palette.dim), (OPEN, palette.dim)])
+                items.append([name, ("○", palette.dim)])
             elif isinstance(outcome, Granted):
-                items.append([(f"S{voter} ", palette.dim), (YES, palette.good)])
+                items.append([name, ("●", palette.term(server.term))])
             else:
-                reason = self._sized(vote_refusal(outcome, voter), short_vote_refusal(outcome), 5)
-                items.append([(f"S{voter} ", palette.dim), (f"{NO} {reason}", palette.bad)])
+                long, short = vote_refusal(outcome, voter), short_vote_refusal(outcome)
+                items.append([name, (f"× {long if len(long) + 6 <= room else short}", palette.bad)])
         return items
 
-    def _followers(self, server: ServerView) -> list[Item]:
-        palette = self.state.palette
-        return [
-            [
-                (f"S{follower} ", palette.dim),
-                (f"match {known.match_index} ", palette.text),
-                (f"next {known.next_index}", palette.text),
-                (" does not count" if known.forgotten else "", palette.bad),
-            ]
-            for follower, known in server.progress.items()
-        ]
+    def _denial(self, server: ServerView, room: int) -> list[Item]:
+        """Return the vote that the server last denied in its current term, with the reason."""
+        if (cast := server.refused) is None or cast.term != server.term:
+            return []
+        long, short = vote_refusal(cast.outcome, server.id), short_vote_refusal(cast.outcome)
+        reason = long if len(long) + 5 <= room else short
+        return [[(f"S{cast.candidate}: {reason}", self.state.palette.bad)]]
 
-    def _refused(self, cast: VoteCast, server: ServerView) -> Item:
-        outcome = cast.outcome
-        reason = self._sized(vote_refusal(outcome, server.id), short_vote_refusal(outcome), 22)
-        return [(f"did not vote for S{cast.candidate}: {reason}", self.state.palette.bad)]
-
-    def _sized(self, text: str, short: str, used: int) -> str:
-        """Return ``text`` if it fits beside ``used`` cells, else ``short``."""
-        return text if used + width_of(text) <= self._room else short
-
-    @property
-    def _room(self) -> int:
-        """The width of a row after its label."""
-        return self.content_size.width - LABEL
+    def _progress(self, server: ServerView, width: int) -> Iterator[Row]:
+        """Yield a leader's matchIndex and nextIndex as tables with a column for each follower."""
+        palette, known = self.state.palette, list(server.progress.values())
+        pitch = max((max(len(str(f.next_index)), len(f"S{f.follower}")) for f in known), default=0)
+        count = max((width - LABEL + 2) // (pitch + 2), 1)
+        for start in range(0, len(known), count):
+            heads: Row = [(0, "follower", palette.dim)]
+            matches: Row = [(0, "matchIndex", palette.text)]
+            nexts: Row = [(0, "nextIndex", palette.text)]
+            for column, one in enumerate(known[start : start + count]):
+                x = LABEL + column * (pitch + 2)
+                heads.append((x, f"S{one.follower}", palette.bad if one.forgotten else palette.dim))
+                matches.append((x, str(one.match_index), palette.strong))
+                nexts.append((x, str(one.next_index), palette.strong))
+            yield from (heads, matches, nexts)
+        for one in known:
+            if one.forgotten:
+                yield [(0, f"S{one.follower} lost its state and does not count", palette.bad)]
 
     def _pairs(self, server: ServerView) -> list[Item]:
         palette = self.state.palette
         pairs: list[Item] = [
             [
-                (printable(key, MAX_PAIR), palette.dim),
-                ("=", palette.faint),
+                (f"{printable(key, MAX_PAIR)}=", palette.text),
                 (printable(value, MAX_PAIR), palette.strong),
             ]
             for key, value in sorted(server.kv.items())
         ]
         if server.unknown_through:
             note = f"the effect of entries up to {server.unknown_through} is unknown"
-            return [[(note, palette.faint)], *pairs]
-        return pairs or [[("empty", palette.faint)]]
+            return [[(note, palette.dim)], *pairs]
+        return pairs or [[("empty", palette.text)]]
 
-    def _flow(self, label: str, items: list[Item], width: int) -> list[Row]:
-        """Return a label and its items as rows, with as many items in each as fit."""
-        rows: list[Row] = [[(1, label, self.state.palette.faint)]]
-        x = LABEL
-        for item in items:
-            if x > LABEL and x + sum(width_of(text) for text, _ in item) > width:
-                rows.append([])
-                x = LABEL
-            for text, style in item:
-                rows[-1].append((x, text, style))
-                x += width_of(text)
-            x += 3
-        return rows
+    def _configuration(self, server: ServerView, width: int) -> list[Row]:
+        palette, known = self.state.palette, server.configuration
+        groups: list[tuple[str, Sequence[ServerId]]] = [
+            ("old", known.outgoing),
+            ("new" if known.outgoing else "", known.voters),
+            ("learners", known.learners),
+        ]
+        rows: list[Row] = [[(0, "configuration", palette.dim)]]
+        for label, members in groups:
+            items = [[(label, palette.dim)]] if label and members else []
+            items += [[(f"S{member}", palette.text)] for member in members]
+            rows += _flow(items, 0, width, gap=1)
+        return rows if rows[1:] else [*rows, [(0, "none", palette.text)]]
 
 
-def _log_text(server: ServerView) -> str:
-    after = f", after a snapshot up to {server.snapshot[0]}" if server.snapshot else ""
-    if not server.log:
-        return f"empty{after}"
-    return f"{entries_text(len(server.log))}, the last of term {server.last_term}{after}"
+def _width(item: Item) -> int:
+    return sum(width_of(text) for text, _ in item)
+
+
+def _flow(items: Iterable[Item], left: int, right: int, gap: int = 2) -> list[Row]:
+    """Return the items as rows between two columns, with as many items in each as fit."""
+    rows: list[Row] = []
+    x = left
+    for item in items:
+        if not rows or x + _width(item) > right:
+            rows.append([])
+            x = left
+        for text, style in item:
+            rows[-1].append((x, text, style))
+            x += width_of(text)
+        x += gap
+    return rows
+
+
+def _beside(left: list[Row], right: list[Row], x: int) -> list[Row]:
+    """Return two groups of rows with the second at column ``x``, or stacked if they collide."""
+    if not x or any(start + width_of(text) >= x for row in left for start, text, _ in row):
+        return [*left, *right]
+    moved = ([(start + x, text, style) for start, text, style in row] for row in right)
+    return [[*(one or ()), *(other or ())] for one, other in zip_longest(left, moved)]
+
+
+def _spaced(sections: list[list[Row]], room: int) -> list[Row]:
+    """Return the rows of all sections, with a blank row between them if there is room."""
+    gap: list[Row] = [[]] if sum(len(rows) + 1 for rows in sections) - 1 <= room else []
+    return [row for rows in sections for row in (*gap, *rows)][len(gap) :]

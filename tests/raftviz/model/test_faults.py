@@ -169,7 +169,7 @@ def test_faults_are_described(what: ev.Payload, line: str) -> None:
 
 def test_faults_have_short_labels() -> None:
     assert disk_mark(SLOW) == "disk +50ms"
-    assert disk_mark(WORST) == "disk +50ms full fsync✗ torn"
+    assert disk_mark(WORST) == "disk +50ms full fsync× torn"
     broken = {S2: ("vote-twice",), S3: ("vote-twice", "gaps-accepted")}
     assert broken_text(broken) == "vote-twice in S2 and S3, gaps-accepted in S3"
 

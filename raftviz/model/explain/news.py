@@ -1,0 +1,436 @@
+"""States what an earlier event means now, or nothing if later events have overtaken it.
+
+No sentence is stored. ``statement_of`` builds it anew from the current view, so a caller that asks
+again after each change never shows a sentence that has become false.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+from raft.core import events as core
+from raft.core.events import Role, RoleReason
+from raft.core.messages import AppendEntriesReply, Granted, LogBehind, Mismatch, ServerId
+from raft.core.words import configuration_text, vote_refusal
+from raft.printable import printable
+from raftviz.model import events as ev
+from raftviz.model.explain.ballots import election_term
+from raftviz.model.explain.situation import situation_of, split_vote, uncommittable
+from raftviz.model.explain.statement import (
+    Statement,
+    is_quorum,
+    known_holders,
+    names_of,
+    reaches_quorum,
+    share_text,
+)
+from raftviz.model.key_value import command_text
+from raftviz.model.text.events import LONG, SHORT, Weight, exit_text, operation_text
+from raftviz.model.text.faults import disk_text
+from raftviz.model.view import ClusterView, ServerView
+
+
+class News(NamedTuple):
+    """An event that a caption may report, with the little that it needs of the state before it."""
+
+    event: ev.Event
+    server: ServerId
+    """The server that the event is about; 0 if there is none."""
+    role_before: Role
+
+
+def news_of(event: ev.Event, view: ClusterView) -> News | None:
+    """Return the event as news, or None if it is routine. ``view`` is the state just before it."""
+    what, about = event.what, event.source
+    if type(what) not in _OF_SERVER and type(what) not in _OF_LAB:
+        return None
+    if isinstance(what, ev.MessageSent):
+        reply = what.message
+        if not (isinstance(reply, AppendEntriesReply) and isinstance(reply.outcome, Mismatch)):
+            return None
+        about = reply.src
+    elif isinstance(what, ev.LinkChanged):
+        link = view.links.get((what.src, what.dst))
+        if link is None or what.kind or link.blocked == what.rules.blocked:
+            return None
+    elif type(what) in _OF_SERVER:
+        about = getattr(what, "server", about)
+    server = view.servers.get(about)
+    if isinstance(what, ev.ServerSpawned) and (server is None or server.exit is None):
+        return None
+    return News(event, about, server.role if server else Role.FOLLOWER)
+
+
+def statement_of(news: News, view: ClusterView) -> Statement | None:
+    """Return what the news means in this view, or None if it no longer describes the view."""
+    what = news.event.what
+    if (of_lab := _OF_LAB.get(type(what))) is not None:
+        return of_lab(what, view)
+    if (server := view.servers.get(news.server)) is None:
+        return None
+    return _OF_SERVER[type(what)](what, _Context(server, view, news.role_before))
+
+
+class _Context(NamedTuple):
+    server: ServerView
+    view: ClusterView
+    role_before: Role
+
+    @property
+    def me(self) -> str:
+        return f"S{self.server.id}"
+
+    @property
+    def leader(self) -> ServerView | None:
+        """The server that this one follows, if that still leads this server's term."""
+        leader = self.view.servers.get(self.server.leader or ServerId(0))
+        is_current = leader and (leader.role, leader.term) == (Role.LEADER, self.server.term)
+        return leader if is_current else None
+
+    def says(self, predicate: str, reason: str, weight: Weight, **rest: Any) -> Statement:
+        """Return a statement with this server as its subject."""
+        return Statement(f"{self.me} {predicate}", reason, weight, self.server.term, **rest)
+
+    def by_the_rules(self, reason: str) -> str:
+        """Return a reason that follows from Raft's rules, unless this server breaks one."""
+        return "" if self.server.broken else reason
+
+
+# --- Processes and faults ----------------------------------------------------------------------
+
+
+def _exited(what: ev.ServerExited, at: _Context) -> Statement | None:
+    if at.server.alive:
+        return None
+    if not what.expected:
+        how = exit_text(what.how, simulated=at.view.settings.in_process)
+        return at.says("exited unexpectedly", printable(how, LONG), Weight.TURN, is_bad=True)
+    running = {one.id for one in at.view.servers.values() if one.is_running}
+    share = share_text(running, at.server, at.view)
+    if not is_quorum(running, at.server, at.view):
+        reason = f"that leaves {share} voters running, which is not a majority"
+    elif at.role_before is Role.LEADER:
+        reason = "it was the leader, so its heartbeats have stopped"
+    else:
+        reason = f"that leaves {share} voters running, which is still a majority"
+    return at.says("crashed", reason, Weight.TURN, is_bad=True)
+
+
+def _spawned(what: ev.ServerSpawned, at: _Context) -> Statement | None:
+    if not at.server.is_running or at.server.role is not Role.FOLLOWER or at.server.forgotten:
+        return None
+    return at.says("restarted as a follower", "it kept only what was on its disk", Weight.NEWS)
+
+
+def _paused(what: ev.ServerPaused | ev.ServerResumed, at: _Context) -> Statement | None:
+    if isinstance(what, ev.ServerPaused) and at.server.paused:
+        reason = "it answers nothing, and its timer stands still"
+        return at.says("is paused", reason, Weight.TURN, is_bad=True)
+    if isinstance(what, ev.ServerResumed) and at.server.is_running:
+        return at.says("runs again", "it does not know that time has passed", Weight.NEWS)
+    return None
+
+
+def _disk_changed(what: ev.DiskChanged, at: _Context) -> Statement | None:
+    if at.server.disk != (None if what.is_healthy else what):
+        return None
+    return Statement(f"{at.me}'s disk {disk_text(what)}", "", Weight.NEWS, 0, not what.is_healthy)
+
+
+def _disk_damaged(what: ev.DiskDamaged, at: _Context) -> Statement | None:
+    headline, damage = f"{at.me}'s disk is damaged", printable(what.what, LONG)
+    return None if at.server.alive else Statement(headline, damage, Weight.TURN, is_bad=True)
+
+
+def _clock_changed(what: ev.ServerClockChanged, at: _Context) -> Statement | None:
+    if at.server.clock != what.factor:
+        return None
+    pace = "sooner" if what.factor > 1 else "later"
+    reason = "" if what.factor == 1 else f"its timers run out {pace}"
+    return Statement(f"{at.me}'s clock runs at ×{what.factor:g}", reason, Weight.NEWS)
+
+
+def _rules_changed(what: ev.RuleBroken | ev.RuleMended, at: _Context) -> Statement | None:
+    """Report broken rules without their names, because a lesson may ask for them."""
+    if not (broken := at.view.broken):
+        return Statement("Every server follows Raft's rules again", "", Weight.TURN)
+    headline = f"{names_of(broken)} break{'s' * (len(broken) == 1)} a rule on purpose"
+    return Statement(headline, "Raft's guarantees may now fail", Weight.TURN, is_bad=True)
+
+
+def _forgotten(what: core.PromisesForgotten, at: _Context) -> Statement | None:
+    if at.server.forgotten != what.forgotten or not at.server.alive:
+        return None
+    if not what.forgotten:
+        return at.says("has recovered", "it votes and counts toward a majority again", Weight.NEWS)
+    reason = "it neither votes nor counts until it has recovered"
+    return at.says("lost its disk", reason, Weight.TURN, is_bad=True)
+
+
+# --- Elections ---------------------------------------------------------------------------------
+
+_ROLE_REASONS = {
+    RoleReason.ELECTION_TIMEOUT: "it heard no heartbeat, so its timer ran out",
+    RoleReason.ASKED: "a command made its timer run out",
+    RoleReason.PRE_VOTES_WON: "a majority granted it a pre-vote",
+    RoleReason.TRANSFER: "the leader sent it TimeoutNow",
+    RoleReason.HIGHER_TERM: "a message carried a higher term (§5.1)",
+    RoleReason.LEADER_EXISTS: "it heard from the leader of its term",
+    RoleReason.QUORUM_LOST: "it heard from no majority for an election timeout",
+    RoleReason.REMOVED: "the committed configuration has no vote for it",
+    RoleReason.FORGOTTEN: "it lost its persistent state",
+}
+
+
+def _role_changed(what: core.RoleChanged, at: _Context) -> Statement | None:
+    server, reason = at.server, _ROLE_REASONS.get(what.reason, "")
+    if server.term != what.term or not server.is_running:
+        return None
+    if what.reason is RoleReason.ELECTION_TIMEOUT and at.role_before is not Role.FOLLOWER:
+        reason = "its timer ran out before it got a majority"
+    if (what.role, server.role) == (Role.CANDIDATE, Role.LEADER):
+        return at.says("started an election", reason, Weight.EVENT)  # too quick to read otherwise
+    if server.role is not what.role:
+        return None
+    if what.role is Role.LEADER:
+        votes = f"it got {share_text(server.granted, server, at.view)} votes"
+        is_majority = is_quorum(server.granted, server, at.view)
+        return at.says(f"wins term {what.term}", votes + ", a majority" * is_majority, Weight.TURN)
+    if what.role is Role.FOLLOWER:
+        if at.role_before is Role.LEADER:
+            return at.says("steps down", reason, Weight.TURN)
+        was_running = at.role_before is not Role.FOLLOWER
+        return at.says("abandons its election", reason, Weight.DETAIL) if was_running else None
+    action = "starts an election" if what.role is Role.CANDIDATE else "asks for pre-votes"
+    statement = at.says(action, reason, Weight.NEWS, is_brief=what.role is Role.PRE_CANDIDATE)
+    return _of_election(statement, server, at.view)
+
+
+def _of_election(statement: Statement, candidate: ServerView, view: ClusterView) -> Statement:
+    """Rank a step of an election. One that cannot succeed repeats forever, so it ranks low."""
+    weight = statement.weight if reaches_quorum(candidate, view) else Weight.DETAIL
+    ranked = replace(statement, weight=weight, term=election_term(candidate))
+    return (split_vote(view) if weight > Weight.DETAIL else None) or ranked
+
+
+def _vote_cast(what: core.VoteCast | core.PreVoteCast, at: _Context) -> Statement | None:
+    is_trial = isinstance(what, core.PreVoteCast)
+    term = what.election_term if isinstance(what, core.PreVoteCast) else what.term
+    candidate = at.view.servers.get(what.candidate)
+    role = Role.PRE_CANDIDATE if is_trial else Role.CANDIDATE
+    if candidate is None or (candidate.role, election_term(candidate)) != (role, term):
+        return None
+    if what.candidate == at.server.id or not at.server.alive:
+        return None
+    vote, rival = "pre-vote" if is_trial else "vote", f"S{what.candidate}"
+    if isinstance(what.outcome, Granted):
+        known = "it knows no leader" if is_trial else "it had no other vote"
+        reason = at.by_the_rules(f"{known}, and {rival}'s log is up-to-date")
+        statement = at.says(f"grants {rival} its {vote}", reason, Weight.EVENT, is_brief=True)
+    else:
+        is_behind = isinstance(what.outcome, LogBehind)
+        reason = vote_refusal(what.outcome, at.server.id)
+        reason = "its own log is more up-to-date (§5.4.1)" if is_behind else reason
+        statement = at.says(f"denies {rival} its {vote}", reason, Weight.EVENT, is_brief=True)
+    return _of_election(statement, candidate, at.view)
+
+
+def _vote_received(what: core.VoteReceived, at: _Context) -> Statement | None:
+    server = at.server
+    if (server.role, server.term) != (Role.CANDIDATE, what.term) or what.voter == server.id:
+        return None
+    votes = f"has {share_text(server.granted, server, at.view)} votes"
+    statement = at.says(votes, "it needs a majority to win", Weight.EVENT, is_brief=True)
+    return _of_election(statement, server, at.view)
+
+
+def _transfer(what: core.TransferChanged, at: _Context) -> Statement | None:
+    if what.target is None or at.server.transferee != what.target:
+        return None
+    reason = f"it sends TimeoutNow once S{what.target}'s log is complete"
+    return at.says(f"hands over to S{what.target}", reason, Weight.NEWS, is_brief=True)
+
+
+# --- Logs --------------------------------------------------------------------------------------
+
+
+def _appended(what: core.EntriesAppended, at: _Context) -> Statement | None:
+    server, leader, index = at.server, at.leader, what.first_index + len(what.entries) - 1
+    entry = server.entry(index)
+    if leader is None or entry is None or index != server.last_index:
+        return None
+    if entry != leader.known_entry(index):
+        return None
+    name = printable(command_text(entry), SHORT)
+    if leader is server:
+        if server.commit_index >= index:
+            return None
+        headline = f"{at.me} appends {name} at index {index}"
+        holders, reason = [server.id], "a majority must store it to commit it"
+    else:
+        followers = (one for one in at.view.servers.values() if one is not leader)
+        holders = [one.id for one in followers if one.known_entry(index) == entry]
+        is_one = len(holders) == 1
+        headline = f"{names_of(holders)} store{'s' * is_one} {name}"
+        logs = "its log matches" if is_one else "their logs match"
+        reason = at.by_the_rules(f"{logs} the leader's up to index {index}")
+    entries = frozenset((holder, index) for holder in holders)
+    weight = Weight.EVENT if leader.commit_index < index else Weight.DETAIL
+    return Statement(headline, reason, weight, entry.term, is_brief=True, entries=entries)
+
+
+def _committed(what: core.CommitAdvanced, at: _Context) -> Statement | None:
+    server, index = at.server, what.index
+    if server.commit_index != index or at.leader is None:
+        return None
+    entries = frozenset({(server.id, index)})
+    if at.leader is not server:
+        reason = "the leader's AppendEntries carries its commitIndex"
+        return at.says(f"commits index {index}", reason, Weight.DETAIL, entries=entries)
+    if at.role_before is not Role.LEADER:
+        return None
+    entry = server.known_entry(index)
+    is_safe = entry is not None and entry.term == server.term
+    is_safe = is_safe and is_quorum(known_holders(server, index), server, at.view)
+    reason = "a majority stores it, and it is from the current term" if is_safe else ""
+    return at.says(f"commits index {index}", reason, Weight.NEWS, entries=entries)
+
+
+def _progressed(what: core.ProgressChanged, at: _Context) -> Statement | None:
+    server, index = at.server, what.match_index
+    known = server.progress.get(what.follower)
+    if known is None or known.match_index != index or index <= server.commit_index:
+        return None
+    share = share_text(known_holders(server, index), server, at.view)
+    return uncommittable(server, at.view) or at.says(
+        f"learns that S{what.follower} stores index {index}",
+        f"it knows of {share} copies",
+        Weight.DETAIL,
+        entries=frozenset({(what.follower, index)}),
+    )
+
+
+def _rejected(what: ev.MessageSent, at: _Context) -> Statement | None:
+    reply, leader = what.message, at.leader
+    assert isinstance(reply, AppendEntriesReply)
+    assert isinstance(reply.outcome, Mismatch)
+    index = reply.outcome.prev_log_index
+    if leader is None or leader.term != reply.term or index < at.server.known_from:
+        return None
+    if at.server.known_entry(index) == leader.known_entry(index):
+        return None
+    reason = f"it lacks the leader's entry at index {index}"
+    entries = frozenset({(at.server.id, index), (leader.id, index)})
+    return at.says("rejects AppendEntries", reason, Weight.NEWS, is_brief=True, entries=entries)
+
+
+def _truncated(what: core.EntriesTruncated, at: _Context) -> Statement | None:
+    if at.leader is None or at.leader is at.server:
+        return None
+    action = f"deleted its entries from index {what.from_index}"
+    entries = frozenset({(at.server.id, what.from_index)})
+    return at.says(action, "they conflicted with the leader's", Weight.TURN, entries=entries)
+
+
+def _configured(what: core.ConfigurationChanged, at: _Context) -> Statement | None:
+    if at.server.role is not Role.LEADER or at.server.configuration != what or not what.index:
+        return None
+    action = "enters joint consensus" if what.outgoing else "uses a new configuration"
+    entries = frozenset({(None, what.index)})
+    return at.says(action, configuration_text(what), Weight.TURN, entries=entries)
+
+
+def _compacted(what: core.LogCompacted | core.SnapshotInstalled, at: _Context) -> Statement | None:
+    if at.server.snapshot != (what.index, what.term) or not at.server.alive:
+        return None
+    reason = f"it stands for all entries up to index {what.index}"
+    if isinstance(what, core.LogCompacted):
+        return at.says("took a snapshot", reason, Weight.DETAIL if at.view.load else Weight.EVENT)
+    return at.says("installed a snapshot", reason, Weight.NEWS)
+
+
+def _snapshot_sent(what: core.SnapshotSent, at: _Context) -> Statement | None:
+    follower = at.view.servers.get(what.follower)
+    if at.server.role is not Role.LEADER or follower is None or not follower.is_running:
+        return None
+    if follower.commit_index >= what.index:
+        return None
+    reason = f"it has compacted entries that S{follower.id} lacks"
+    return at.says(f"sends S{follower.id} a snapshot", reason, Weight.NEWS, is_brief=True)
+
+
+# --- The network, the clients and the checker --------------------------------------------------
+
+
+def _link_changed(what: ev.LinkChanged, view: ClusterView) -> Statement | None:
+    blocked = [ends for ends, link in view.links.items() if link.blocked]
+    if not blocked:
+        return Statement("The network is healed", "every link carries messages again", Weight.NEWS)
+    situation, ends = situation_of(view), {server for link in blocked for server in link}
+    if len(ends) > 2 or situation.weight is Weight.TURN:
+        return replace(situation, weight=Weight.TURN)
+    if len(blocked) == 1:
+        ((src, dst),) = blocked
+        headline, reason = f"S{src} cannot reach S{dst}", "the link works in the other direction"
+    else:
+        headline, reason = f"{names_of(ends)} cannot reach each other", "their link is blocked"
+    return Statement(headline, reason, Weight.NEWS, is_bad=True)
+
+
+def _returned(what: ev.OperationReturned, view: ClusterView) -> Statement | None:
+    operation = view.operation(what.operation_id)
+    if operation is None or view.load:
+        return None
+    name, detail = operation_text(operation), printable(what.detail, LONG)
+    if what.outcome is ev.Outcome.FAILED:
+        return Statement(f"{name} failed with no effect", detail, Weight.NEWS, is_bad=True)
+    if what.outcome is ev.Outcome.UNKNOWN:
+        reason = "the client cannot tell whether it took effect"
+        return Statement(f"{name} has an unknown outcome", reason, Weight.NEWS, is_bad=True)
+    if operation.kind is not ev.OperationKind.GET:
+        return None  # the leader's commit says more
+    answer = printable(what.value, SHORT) if what.found else "no value"
+    return Statement(f"{name} returned {answer}", "", Weight.NEWS)
+
+
+def _verdict(what: ev.Verdict, view: ClusterView) -> Statement | None:
+    if what.promise not in view.verdicts or view.verdicts[what.promise][1] != what:
+        return None
+    finding = "was violated" if what.violated else "is undecided"
+    headline = f"{printable(what.promise, LONG)} {finding}"
+    return Statement(headline, printable(what.text, 2 * LONG), Weight.TURN, is_bad=what.violated)
+
+
+_OF_SERVER: dict[type, Callable[[Any, _Context], Statement | None]] = {
+    ev.ServerExited: _exited,
+    ev.ServerSpawned: _spawned,
+    ev.ServerPaused: _paused,
+    ev.ServerResumed: _paused,
+    ev.DiskChanged: _disk_changed,
+    ev.DiskDamaged: _disk_damaged,
+    ev.ServerClockChanged: _clock_changed,
+    ev.RuleBroken: _rules_changed,
+    ev.RuleMended: _rules_changed,
+    ev.MessageSent: _rejected,
+    core.PromisesForgotten: _forgotten,
+    core.RoleChanged: _role_changed,
+    core.VoteCast: _vote_cast,
+    core.PreVoteCast: _vote_cast,
+    core.VoteReceived: _vote_received,
+    core.TransferChanged: _transfer,
+    core.EntriesAppended: _appended,
+    core.CommitAdvanced: _committed,
+    core.ProgressChanged: _progressed,
+    core.EntriesTruncated: _truncated,
+    core.ConfigurationChanged: _configured,
+    core.LogCompacted: _compacted,
+    core.SnapshotInstalled: _compacted,
+    core.SnapshotSent: _snapshot_sent,
+}
+_OF_LAB: dict[type, Callable[[Any, ClusterView], Statement | None]] = {
+    ev.LinkChanged: _link_changed,
+    ev.OperationReturned: _returned,
+    ev.Verdict: _verdict,
+}

@@ -1,0 +1,124 @@
+"""States what matters most about the cluster's present state, without looking at any event."""
+
+from __future__ import annotations
+
+from raft.core.events import Role
+from raftviz.model.explain.ballots import candidates_of, election_term, voters_of
+from raftviz.model.explain.statement import (
+    Statement,
+    is_quorum,
+    known_holders,
+    names_of,
+    reached_by,
+    reaches_quorum,
+    share_text,
+)
+from raftviz.model.text.events import Weight
+from raftviz.model.view import ClusterView, ServerView
+
+
+def situation_of(view: ClusterView) -> Statement:
+    """Return the most important statement that is true of the view."""
+    servers = view.servers.values()
+    if not any(server.alive for server in servers):
+        if not any(server.exit is not None for server in servers):
+            return Statement("The servers are starting")
+        return _stuck("Every server is down", "only their terms, votes and logs survive, on disk")
+    leaders = sorted((one for one in servers if one.role is Role.LEADER), key=lambda one: one.term)
+    if len(leaders) > 1:
+        return _of_rivals(leaders, view)
+    return _of_leader(leaders[0], view) if leaders else _without_leader(view)
+
+
+def split_vote(view: ClusterView) -> Statement | None:
+    """Return a statement if the newest term has several candidates, and none of them can win."""
+    term = view.term
+    rivals = [one for one in candidates_of(view) if (one.role, one.term) == (Role.CANDIDATE, term)]
+    if len(rivals) < 2 or (view.leader and view.servers[view.leader].term == term):
+        return None
+    votes = {one.id: one.voted_for for one in view.servers.values() if one.term == term}
+    for rival in rivals:
+        undecided = {one for one in reached_by(rival, view) if votes.get(one) is None}
+        granted = {one for one, choice in votes.items() if choice == rival.id}
+        if rival.broken or is_quorum({*undecided, *granted, *rival.granted}, rival, view):
+            return None
+    reason = "no candidate can get a majority before a timeout"
+    return Statement(f"Split vote in term {term}", reason, Weight.TURN, term)
+
+
+def _stuck(headline: str, reason: str) -> Statement:
+    return Statement(headline, reason, Weight.TURN, is_bad=True)
+
+
+def _of_rivals(leaders: list[ServerView], view: ClusterView) -> Statement:
+    *older, newest = leaders
+    if older[-1].term == newest.term:
+        names = names_of(one.id for one in leaders if one.term == newest.term)
+        return _stuck(f"{names} lead term {newest.term}", "that violates Election Safety (§5.2)")
+    verb = "has" if len(older) == 1 else "have"
+    unaware = f"{names_of(one.id for one in older)} {verb} not heard of term {newest.term}"
+    if [one.id for one in leaders if reaches_quorum(one, view)] == [newest.id]:
+        headline, reason = f"Only S{newest.id} can commit", f"it has a majority. {unaware}"
+    else:
+        headline, reason = f"{names_of(one.id for one in leaders)} act as leaders", unaware
+    return Statement(headline, reason, Weight.TURN, newest.term)
+
+
+def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
+    me, term, reached = f"S{leader.id}", leader.term, reached_by(leader, view)
+    share = share_text(reached, leader, view)
+    if leader.paused:
+        return _stuck(f"{me}, the leader, is paused", "it sends no heartbeats and commits nothing")
+    if not is_quorum(reached, leader, view):
+        return _stuck(f"{me} cannot commit", f"it reaches only {share} voters, not a majority")
+    if newer := [one for one in reached if view.servers[one].term > term]:
+        reason = f"it steps down when it hears from S{min(newer)}, whose term is higher"
+        return Statement(f"{me}'s term is over", reason, term=term, is_brief=True)
+    if (old := uncommittable(leader, view)) is not None:
+        return old
+    if leader.configuration.outgoing:
+        reason = "it needs majorities of the old and the new voters"
+        return Statement(f"{me} is in joint consensus", reason, term=term)
+    if not reached.issuperset(voters_of(leader, view)):
+        reason = "a majority is enough to commit entries"
+        return Statement(f"{me} leads with {share} voters", reason, term=term)
+    if len(view.servers) == 1:
+        return Statement(f"{me} leads alone", "it is a majority by itself", term=term)
+    if view.load:
+        reason = "it commits each write once a majority stores it"
+        return Statement(f"{me} serves the load", reason, term=term)
+    reason = "each one resets a follower's election timer"
+    return Statement(f"{me} sends heartbeats", reason, term=term)
+
+
+def uncommittable(leader: ServerView, view: ClusterView) -> Statement | None:
+    """Return a statement if the newest entry on a majority is of an older term (Figure 8)."""
+    matches = {one.match_index for one in leader.progress.values()}
+    waiting = sorted((index for index in matches if index > leader.commit_index), reverse=True)
+    index = next((i for i in waiting if is_quorum(known_holders(leader, i), leader, view)), 0)
+    entry = leader.entry(index)
+    if entry is None or entry.term == leader.term or leader.broken:
+        return None
+    return Statement(
+        f"S{leader.id} must not commit index {index} yet",
+        "a majority stores it, but its term is old",
+        Weight.NEWS,
+        entry.term,
+        is_brief=True,
+        entries=frozenset({(None, index)}),
+    )
+
+
+def _without_leader(view: ClusterView) -> Statement:
+    if not any(reaches_quorum(server, view) for server in view.servers.values()):
+        return _stuck("No leader can be elected", "no server reaches a majority of the voters")
+    if (split := split_vote(view)) is not None:
+        return split
+    hopeful = [one for one in candidates_of(view) if reaches_quorum(one, view)]
+    if not hopeful:
+        return Statement("There is no leader", "the first server to time out starts an election")
+    first, term = hopeful[0], election_term(hopeful[0])
+    rivals = [one.id for one in hopeful if (one.role, one.term) == (first.role, first.term)]
+    kind = "votes" if first.role is Role.CANDIDATE else "pre-votes"
+    headline = f"{names_of(rivals)} {'asks' if len(rivals) == 1 else 'ask'} for {kind}"
+    return Statement(headline, f"it takes a majority to lead term {term}", term=term, is_brief=True)

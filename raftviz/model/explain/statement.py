@@ -1,0 +1,80 @@
+"""A sentence about the cluster for the caption, and the counting that such sentences share."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+
+from raft.core.messages import ServerId
+from raft.core.value import value
+from raftviz.model.explain.ballots import electorates, is_connected
+from raftviz.model.text.events import Weight
+from raftviz.model.view import ClusterView, ServerView
+
+MAX_NAMED = 3
+
+
+@value
+class Statement:
+    """What is the case (``headline``) and why (``reason``). It is true of the view it came from."""
+
+    headline: str
+    reason: str = ""
+    weight: Weight = Weight.ROUTINE
+    term: int = 0
+    """The term that the statement is about; 0 if there is none."""
+    is_bad: bool = False
+    is_brief: bool = False
+    """Whether the statement usually holds for only one round trip."""
+    entries: frozenset[tuple[ServerId | None, int]] = frozenset()
+    """The log entries that it is about, as (server, index). A server of None means every log."""
+
+    @property
+    def lead(self) -> str:
+        """The headline with the punctuation that follows it."""
+        return self.headline + (":" if self.reason else ".")
+
+    @property
+    def text(self) -> str:
+        """The whole sentence."""
+        return f"{self.lead} {self.reason}." if self.reason else self.lead
+
+
+def names_of(servers: Iterable[ServerId]) -> str:
+    """Return ``S1``, ``S1, S2 and S3``, or for more servers ``4 servers``."""
+    *others, last = (f"S{server}" for server in sorted(servers))
+    if len(others) >= MAX_NAMED:
+        return f"{len(others) + 1} servers"
+    return f"{', '.join(others)} and {last}" if others else last
+
+
+def is_quorum(servers: Collection[ServerId], judge: ServerView, view: ClusterView) -> bool:
+    """Return whether the servers are a majority in the configuration of ``judge``."""
+    halves = electorates(judge, view)
+    return all(2 * sum(one in servers for one in half) > len(half) for half in halves)
+
+
+def share_text(servers: Collection[ServerId], judge: ServerView, view: ClusterView) -> str:
+    """Return ``3 of 5``, or in a joint configuration ``2 of 3 old and 1 of 3 new``."""
+    halves = electorates(judge, view)
+    shares = [f"{sum(one in servers for one in half)} of {len(half)}" for half in halves]
+    return shares[0] if len(shares) == 1 else f"{shares[0]} old and {shares[1]} new"
+
+
+def reached_by(server: ServerView, view: ClusterView) -> set[ServerId]:
+    """Return the servers that can answer this one and count toward a majority, and itself."""
+    return {
+        other.id
+        for other in view.servers.values()
+        if other.is_running and not other.forgotten and is_connected(view, server.id, other.id)
+    }
+
+
+def reaches_quorum(server: ServerView, view: ClusterView) -> bool:
+    """Return whether the server runs and can exchange messages with a majority."""
+    return server.is_running and is_quorum(reached_by(server, view), server, view)
+
+
+def known_holders(leader: ServerView, index: int) -> set[ServerId]:
+    """Return the servers of which a leader knows that they store its entry at ``index``."""
+    matching = (one for one in leader.progress.values() if one.match_index >= index)
+    return {leader.id, *(one.follower for one in matching if not one.forgotten)}

@@ -1,0 +1,190 @@
+"""Chooses the caption: a statement that is true now, and that stays long enough to be read.
+
+The caption is about a recent event (``explain.news``) or else about the present state
+(``explain.situation``). Either is stated anew after every change, so truth never depends on timing.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from raft.core.events import CommitAdvanced, EntriesAppended, ProgressChanged
+from raft.core.messages import ServerId
+from raftviz.model.events import CommandBegun, Event, LabStarted, Verdict
+from raftviz.model.explain.news import News, news_of, statement_of
+from raftviz.model.explain.situation import situation_of
+from raftviz.model.explain.statement import Statement
+from raftviz.model.text.events import Weight
+from raftviz.model.view import ClusterView
+from raftviz.tui.state.subject import NO_SUBJECT, Subject
+
+READING = 3.0
+"""The real seconds for which a caption about an event stays, unless a more important one waits."""
+GLANCE = 1.0
+"""The real seconds for which any caption stays while it is true and time runs."""
+BLINK = 0.3
+"""The real seconds that a brief statement must have lasted, or be expected to last, to be shown."""
+SLOW = 0.2
+"""The rate up to which a newer event replaces a more important one after a glance."""
+RECENT = 0.3
+"""The simulated seconds for which an event can be the caption while time stands still."""
+INSTANT = 0.001
+"""The simulated seconds within which events count as simultaneous."""
+MAX_HURRIED = 2
+"""The captions in a row that may become false within a glance, before an overview replaces them."""
+
+_CHAOS = Statement("Chaos is on", "random faults hit the cluster, and the checker watches safety")
+_TOO_FAST = Statement("The cluster changes too fast to follow", "slow time down, or freeze it")
+_PER_ENTRY = EntriesAppended, CommitAdvanced, ProgressChanged
+
+
+class _Item(NamedTuple):
+    news: News
+    command: int
+    """The number of commands that had begun before the event."""
+
+
+@dataclass(slots=True)
+class Caption:
+    """The sentence below the picture. Call ``apply`` for each event, and ``update`` each frame."""
+
+    line: Statement | None = None
+    """The sentence to show. It stays the same object for as long as its content does."""
+    _item: _Item | None = None
+    """The event that ``line`` reports; None if it states the situation."""
+    _items: dict[tuple[type, ServerId], _Item] = field(default_factory=dict)
+    """The newest event of each kind about each server, unless it has been overtaken."""
+    _since: float = -math.inf
+    _hurried: int = 0
+    _commands: int = 0
+    _start_sequence: int = 0
+    _settled: int = -1
+    """The sequence number of the view that ``line`` was chosen for while time stood still."""
+    _reported: int = 0
+    """The sequence number of the newest event that has been the caption."""
+
+    @property
+    def event(self) -> int:
+        """The sequence number of the event that the caption reports; 0 if there is none."""
+        return 0 if self._item is None else self._item.news.event.sequence
+
+    @property
+    def subject(self) -> Subject:
+        """The log entries that the caption is about."""
+        entries = self.line.entries if self.line else None
+        return Subject(entries=entries) if entries else NO_SUBJECT
+
+    def apply(self, event: Event, view: ClusterView) -> None:
+        """Remember an event that may become the caption. Call this before ``view`` applies it."""
+        if isinstance(event.what, LabStarted):
+            self._start_sequence = event.sequence
+        elif isinstance(event.what, CommandBegun):
+            self._commands += 1
+        elif event.sequence != self._start_sequence and (news := news_of(event, view)) is not None:
+            self._items[type(event.what), news.server] = _Item(news, self._commands)
+
+    def update(self, view: ClusterView, now: float) -> None:
+        """Restate or replace the caption at the lab's monotonic time ``now``."""
+        if not view.servers:
+            return
+        if view.clock.rate == 0:
+            if view.sequence != self._settled:
+                self.settle(view)
+            self._since, self._hurried = now, 0
+            return
+        self._settled = -1
+        shown = (now - self._since) / view.clock.speed
+        shown = math.inf if shown < 0 else shown  # a fork sets the clock back
+        current = self._restated(view)
+        if current is not None and shown < (READING if current is _TOO_FAST else GLANCE):
+            self._show(current, self._item)
+            return
+        self._hurried = self._hurried + 1 if shown < GLANCE else 0
+        if self._hurried >= MAX_HURRIED or (self._hurried and view.chaos):
+            statement, item = _overview(view), None
+        else:
+            statement, item = self._next(view, now, current if shown < READING else None)
+        if item is not self._item or (item is None and statement != self.line):
+            self._since = now
+        self._show(statement, item)
+
+    def settle(self, view: ClusterView) -> None:
+        """Describe the last step, for a view that stands still: frozen time, or the past."""
+        self._settled, situation = view.sequence, situation_of(view)
+        true = [
+            (statement, item)
+            for item in self._items.values()
+            if view.time - item.news.event.virtual_time <= RECENT
+            and (statement := statement_of(item.news, view)) is not None
+            and (statement.weight >= situation.weight or _is_at(item, view.time))
+        ]
+        if not true:
+            self._show(situation, None)
+            return
+        newest = max((item for _, item in true), key=lambda item: item.news.event.sequence)
+        at = newest.news.event.virtual_time
+        last = (one for one in true if one[1].command == newest.command and _is_at(one[1], at))
+        self._show(*max(last, key=_importance))
+
+    def _restated(self, view: ClusterView) -> Statement | None:
+        """Return the caption as it reads for this view, or None if it is no longer true."""
+        if self._item is not None:
+            return statement_of(self._item.news, view)
+        if self.line is _overview(view):
+            return self.line
+        situation = situation_of(view)
+        return situation if situation == self.line else None
+
+    def _next(
+        self, view: ClusterView, now: float, unread: Statement | None
+    ) -> tuple[Statement, _Item | None]:
+        """Choose a caption while time runs. ``unread`` is the current one, if it may stay."""
+        situation, speed = situation_of(view), view.clock.speed
+        trips_last = 2 * view.settings.delay / speed >= BLINK
+        waiting = []
+        for key, item in list(self._items.items()):
+            event = item.news.event
+            age = (now - event.monotonic_time) / speed
+            if age > READING + GLANCE and view.time - event.virtual_time > RECENT:
+                del self._items[key]
+            elif self._is_unreported(event, view) and age <= READING + GLANCE:
+                statement = statement_of(item.news, view)
+                if statement is None or statement.weight < max(situation.weight, Weight.EVENT):
+                    continue
+                if trips_last or age >= BLINK or not statement.is_brief:
+                    waiting.append((statement, item))
+        best = max(waiting, key=_importance, default=None)
+        if unread is not None and self._item is not None:
+            is_outranked = best is not None and (speed <= SLOW or best[0].weight >= unread.weight)
+            if not is_outranked and situation.weight <= unread.weight:
+                return unread, self._item
+        return best or (situation, None)
+
+    def _is_unreported(self, event: Event, view: ClusterView) -> bool:
+        """Return whether an event is still news. Under load, single entries pass too quickly."""
+        if view.load and isinstance(event.what, _PER_ENTRY):
+            return False
+        return event.sequence > self._reported
+
+    def _show(self, statement: Statement, item: _Item | None) -> None:
+        self._item = item
+        self._reported = max(self._reported, self.event)
+        if statement != self.line:
+            self.line = statement
+
+
+def _overview(view: ClusterView) -> Statement:
+    """Return a statement that stays true however fast the cluster changes."""
+    return _CHAOS if view.chaos else _TOO_FAST
+
+
+def _is_at(item: _Item, time: float) -> bool:
+    return abs(time - item.news.event.virtual_time) <= INSTANT
+
+
+def _importance(choice: tuple[Statement, _Item]) -> tuple[bool, Weight, int]:
+    statement, item = choice
+    event = item.news.event
+    return isinstance(event.what, Verdict), statement.weight, event.sequence

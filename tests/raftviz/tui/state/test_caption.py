@@ -1,0 +1,145 @@
+"""The caption is true in every frame of a real run, and stays long enough to be read."""
+
+import asyncio
+from dataclasses import replace
+from functools import cache
+from itertools import groupby, pairwise
+
+import pytest
+
+from raftviz.model.events import CommandGiven
+from raftviz.model.view import ClusterView
+from raftviz.tui.state.caption import GLANCE, Caption
+from raftviz.tui.state.moment import Moment
+from tests.cases import few
+from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, with_lab
+from tests.raftviz.tui.state.caption_claims import check_caption
+
+FRAME = 1 / 30
+ELECTED = "rate 1; timeout 1; wait settled; put x 1"
+TOUR = (
+    f"{ELECTED}; get x; cut 1 -> 2; cut 1 2; heal all; partition 1 2 | 3 4 5; put y 2 &; "
+    "wait 600ms; heal all; wait 300ms; pause leader; wait 50ms; resume all; wait 300ms; kill 2; "
+    "put a 1; put b 2; put c 3; put d 4; put e 5; restart 2; wait 200ms; add 6; wait 100ms; "
+    "kill 1 2 3 4; wait 400ms; restart all; wait 700ms"
+)
+
+
+@cache
+def events_of(script, **options):
+    events, pending = [], []
+
+    async def play(lab):
+        for command in script.split("; "):
+            if command.endswith(" &"):
+                pending.append(asyncio.ensure_future(lab.client.command(command[:-2])))
+            else:
+                await lab.do(command)
+        await asyncio.gather(*pending)
+        events.extend(lab.events)
+
+    with_lab(play, replace(OPTIONS, **options))
+    return events
+
+
+def frames(events):
+    """Yield the real time, the caption and the view of each frame."""
+    view, caption, waiting = ClusterView(), Caption(), list(reversed(events))
+    now, real = events[0].monotonic_time, 0.0
+    while waiting:
+        now, real = now + FRAME * view.clock.speed, real + FRAME
+        while waiting and waiting[-1].monotonic_time <= now:
+            caption.apply(waiting[-1], view)
+            view.apply(waiting.pop())
+        caption.update(view, now)
+        yield real, caption.line.text, view
+
+
+def checked_steps(events):
+    """Check the caption as if time stood still after each event; return the kinds of claim."""
+    view, caption, kinds = ClusterView(), Caption(), set()
+    for event, following in pairwise(events):
+        caption.apply(event, view)
+        view.apply(event)
+        is_last = (event.virtual_time, event.source) != (following.virtual_time, following.source)
+        if is_last or isinstance(event.what, CommandGiven):
+            caption.settle(view)
+            kinds |= check_caption(caption.line.text, view)
+    return kinds
+
+
+def story(script, **options):
+    texts = (text for _, text, _ in frames(events_of(script, **options)))
+    return [text for text, _ in groupby(texts)]
+
+
+def last_caption(script, **options):
+    moment = Moment()
+    moment.fold(events_of(script, **options))
+    return moment.caption
+
+
+def test_every_kind_of_claim_is_true_in_the_past_and_in_frozen_time():
+    kinds = checked_steps(events_of(TOUR, snapshot_entries=4))
+    assert kinds >= {"crashed", "follows", "paused", "election", "vote", "tally", "wins", "healed"}
+    assert kinds >= {"only_one_commits", "in_a_minority", "leaderless", "steady", "cut", "learns"}
+    assert kinds >= {"appends", "stores", "commits", "truncates", "snapshot", "configuration"}
+
+
+def test_every_frame_of_a_tour_is_true():
+    for _, text, view in frames(events_of(TOUR, snapshot_entries=4)):
+        check_caption(text, view)
+
+
+@pytest.mark.parametrize("seed", few(range(1, 25), 1))
+def test_under_chaos_and_load_the_caption_is_true_and_does_not_flicker(seed):
+    script = f"{ELECTED}; load 10/s; chaos on every 300ms; wait 4s"
+    events = events_of(script, seed=seed, pre_vote=seed % 2 == 0, check_quorum=seed % 3 == 0)
+    changes, shown = [], ""
+    for real, text, view in frames(events):
+        check_caption(text, view)
+        if (headline := text.split(":")[0]) != shown:
+            changes.append(real)
+            shown = headline
+    assert len(changes) > 3
+    assert all(last - first >= GLANCE for first, last in zip(changes, changes[3:], strict=False))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(1, 13))
+def test_under_chaos_and_load_every_step_is_true(seed):
+    script = f"{ELECTED}; load 20/s; chaos on every 300ms; wait 10s"
+    options = {"seed": seed, "pre_vote": seed % 2 == 0, "snapshot_entries": 50}
+    assert {"commits", "stores"} <= checked_steps(events_of(script, **options))
+
+
+def test_a_failover_in_slow_motion_is_told_in_order():
+    told = story(f"{ELECTED}; rate 1/10; wait 400ms; kill 1; wait 1200ms")
+    crash = told.index("S1 crashed: it was the leader, so its heartbeats have stopped.")
+    assert told[crash - 1] == "S1 sends heartbeats: each one resets a follower's election timer."
+    assert told[crash + 1].endswith("an election: it heard no heartbeat, so its timer ran out.")
+    assert any(text.endswith("wins term 2: it got 3 of 5 votes, a majority.") for text in told)
+    assert told[-1].endswith("leads with 4 of 5 voters: a majority is enough to commit entries.")
+
+
+def test_under_load_the_caption_names_no_index_that_is_out_of_date():
+    told = story("rate 1; timeout 1; wait settled; load 10/s; wait 4500ms", servers=3)
+    assert told[-1] == "S1 serves the load: it commits each write once a majority stores it."
+    assert not any("index" in text for text in told)
+
+
+def test_breaking_a_rule_in_frozen_time_leaves_no_server_dead():
+    caption = last_caption(f"{ELECTED}; freeze; break vote-twice")
+    assert caption.line.text.startswith("5 servers break a rule on purpose")
+
+
+def test_a_split_vote_is_named():
+    script = f"{ELECTED}; kill 1; delay 2 4 40ms; delay 3 5 40ms; timeout 2; timeout 3; wait 25ms"
+    caption = last_caption(f"{script}; freeze")
+    assert caption.line.text.startswith("Split vote in term 2")
+
+
+def test_a_commit_points_at_its_entry():
+    caption = last_caption(f"{ELECTED}; freeze")
+    assert caption.line.headline == "S1 commits index 2"
+    assert caption.subject.entries == {(1, 2)}
