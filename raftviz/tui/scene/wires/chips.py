@@ -145,7 +145,17 @@ def _spots(
         if not spots or (spots[-1].x, spots[-1].y) != (best, y):
             slack = (max(low, x - width + 1), min(high - width, x))
             spots += [Spot(step, best, y, *slack)] * (1 + is_upright)
-    return tuple(spots), fitting / len(route.cells)
+    return tuple(spots or _beside(route, width, hard)), fitting / len(route.cells)
+
+
+def _beside(route: Route, width: int, walls: dict[int, list[tuple[int, int]]]) -> Iterator[Spot]:
+    """Yield spots next to the ends of a route that is too short to lie under a chip."""
+    for step in (0, len(route.cells) - 1):
+        x, y = route.cells[step]
+        for left in (x + 1, x - width):
+            if all(end <= left or start >= left + width for start, end in walls[y]):
+                yield Spot(step, left, y, left, left)
+                break
 
 
 def _centre(x: int, width: int, low: int, high: int) -> int:
@@ -163,7 +173,7 @@ def _gap(walls: Sequence[tuple[int, int]], x: int) -> tuple[int, int]:
 def _walls(wiring: Wiring) -> list[list[tuple[int, int]]]:
     """Return the ranges of columns in each row that chips keep out of, with the panel's edges."""
     width, height = wiring.seating.size
-    rows = [[(-1, 0), (width, width + 1)] for _ in range(height)]
+    rows = [[(-width, 0), (width, 2 * width)] for _ in range(height)]
     for region in wiring.obstacles:
         for y in region.line_range:
             rows[y].append(region.column_span)

@@ -23,8 +23,8 @@ Corners = tuple[Cell, ...]
 
 CHIP_WIDTH = 13
 """The width of a typical chip. A path should have room for one."""
-BEND, CRAMPED_BEND, NO_ROOM = 12, 24, 60
-"""Costs, in columns of length: of a bend, of one in or near a port, and of a path with no chip room."""
+BEND, CRAMPED_BEND, NO_ROOM = 12, 24, 100
+"""Costs, in columns of length: of a bend, of one close to a port, and of no room for a chip."""
 
 
 class Port(NamedTuple):
@@ -71,8 +71,9 @@ class Router:
         self._blocked = 0
         for region in obstacles:
             self._blocked |= self._area(region)
-        self._beside = self._blocked << 1 | self._blocked >> 1
+        self._beside = _widen(self._blocked, 1)
         self._free = self._area(size.region) & ~self._blocked
+        self._close = _widen(self._blocked, 4)
         starts = self._free & ~self._beside
         for _ in range(CHIP_WIDTH - 1):
             starts &= starts >> 1
@@ -90,19 +91,28 @@ class Router:
             far_x, far_y = far_x + dx, far_y + dy
         return Port(x, y, dx, dy, far_x if dx else far_y, cost)
 
-    def ports(self, region: Region) -> Ports:
-        """Return the free ports around a region. Those near the middle of a side cost least."""
+    def ports(self, region: Region, towards: Region) -> Ports:
+        """Return the free ports around a region. Those near its corners cost more.
+
+        If the region is above or below ``towards``, one of its ports lines up with one of those.
+        """
         x, y, width, height = region
         rows = range(y + 1, y + height - 1) if height > 2 else range(y, y + height)
-        middle_x, middle_y, step = x + width // 2, y + (height - 1) / 2, max(width // 6, 2)
+        middle_x, middle_y = x + width // 2, y + (height - 1) / 2
+        inner, outer = max(width // 5, min(3, width // 3)), max(width // 2 - 1, 0)
+        offsets = {0: 8.0} | dict.fromkeys((-outer, outer), 2 + (outer - inner) * 1.2)
+        offsets |= dict.fromkeys((-inner, inner), 2.0)
+        left, right = max(x, towards.x) + 1, min(region.right, towards.right) - 1
+        if left < right:
+            offsets[(left + right) // 2 - middle_x] = 4.0
         sides = [
             (column, row, dx, 0, abs(row - middle_y))
             for row in rows
             for column, dx in ((x - 1, -1), (x + width, 1))
         ]
         ends = [
-            (middle_x + n * step, row, 0, dy, abs(n) * step * 0.7 + 2)
-            for n in range(-2, 3)
+            (middle_x + offset, row, 0, dy, cost)
+            for offset, cost in offsets.items()
             for row, dy in ((y - 1, -1), (y + height, 1))
         ]
         return tuple(self.port(*one) for one in (*sides, *ends) if self.is_free(*one[:2]))
@@ -127,9 +137,7 @@ class Router:
 
         ``related`` paths are often in use at the same time as this one, and ``others`` rarely.
         """
-        near, roomy = 0, self._roomy if has_chips else self._free
-        for shift in range(1, 6):
-            near |= related.down << shift | related.down >> shift
+        near, roomy = _widen(related.down, 5), self._roomy if has_chips else self._free
         best, lowest = None, float("inf")
         for cost, start, end, corners in _options(starts, ends):
             if cost >= lowest:
@@ -143,6 +151,7 @@ class Router:
                 _conflict(used, others) * 0.3
                 + (used.down & near).bit_count() * 1.5
                 + (used.down & self._beside).bit_count() * 3
+                + (used.down & self._close).bit_count() * 1.5
                 + (cells & ~roomy).bit_count() * 0.3
                 + (0 if cells & roomy else NO_ROOM)
             )
@@ -181,6 +190,13 @@ def _options(starts: Ports, ends: Ports) -> list[tuple[float, Port, Port, Corner
         for corners in _simple_paths(start, end)
     ]
     return sorted(found, key=itemgetter(0))
+
+
+def _widen(cells: int, columns: int) -> int:
+    """Return the cells that are at most ``columns`` to the left or right of the given ones."""
+    for _ in range(columns):
+        cells |= cells << 1 | cells >> 1
+    return cells
 
 
 def _conflict(one: Footprint, other: Footprint) -> float:

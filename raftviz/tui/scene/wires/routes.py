@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import cached_property, lru_cache, reduce
 from itertools import combinations, pairwise
 
-from textual.geometry import Region
+from textual.geometry import NULL_REGION, Region
 
 from raft.core.messages import ServerId
 from raftviz.tui.scene.seats import Seating
@@ -70,16 +70,14 @@ class Wiring:
         ]
         self._side = {server: n for n, group in enumerate(seating.groups) for server in group}
         self._router = Router(seating.size, self.obstacles)
-        cards = seating.cards if seating.has_wires else {}
-        self._ports = {server: self._router.ports(card) for server, card in cards.items()}
+        cards = self._cards = seating.cards if seating.has_wires else {}
         self._footprints: dict[Pair, Footprint] = {}
         self._routes: dict[Pair, Route] = {}
         self._extra: dict[tuple[ServerId, object], tuple[Route, Route] | None] = {}
         self._reserved = Footprint()
         if cards and seating.clients[0] and not seating.boundaries:
             # The client's wire to the top card has few options, so the others keep clear of it.
-            client = self._router.ports(seating.clients[0])
-            if path := self._find((), self._ports[next(iter(cards))], client):
+            if path := self._join((), cards[seating.groups[0][0]], seating.clients[0]):
                 self._reserved = self._router.footprint(path.corners)
         pairs = [pair for pair in combinations(cards, 2) if not self.is_across(*pair)]
         for pair, path in self._solve(sorted(pairs, key=self._distance)).items():
@@ -97,7 +95,7 @@ class Wiring:
         paths = {}
         for pair in first[::-1] + rest * (3 if len(pairs) <= FEW_PAIRS else 1):
             self._footprints.pop(pair, None)
-            if path := self._find(pair, self._ports[pair[0]], self._ports[pair[1]]):
+            if path := self._join(pair, self._cards[pair[0]], self._cards[pair[1]]):
                 paths[pair], self._footprints[pair] = path, self._router.footprint(path.corners)
         return paths
 
@@ -107,31 +105,33 @@ class Wiring:
 
     def route(self, src: ServerId, dst: ServerId) -> Route | None:
         """Return the route of a message, or None if there is no wire for it."""
-        if src not in self._ports or dst not in self._ports:
+        if src not in self._cards or dst not in self._cards:
             return None
         if not self.is_across(src, dst):
             return self._routes.get((src, dst))
         is_down = self._side[dst] > self._side[src]
         row = self.seating.boundaries[self._side[src] - (not is_down)]
         if (src, row) not in self._extra:
-            self._add(src, row, self._boundary_ports(row, -1 if is_down else 1))
+            starts = self._router.ports(self._cards[src], NULL_REGION)
+            path = self._find((src,), starts, self._boundary_ports(row, -1 if is_down else 1))
+            self._extra[src, row] = _both_ways(path) if path else None
         return found[0] if (found := self._extra[src, row]) else None
 
     def client_route(self, client: Region, server: ServerId, *, is_reply: bool) -> Route | None:
         """Return the route between a client's box and a server on its side."""
-        if server not in self._ports or not client:
+        if server not in self._cards or not client:
             return None
         if (server, client) not in self._extra:
-            self._add(server, client, self._router.ports(client))
+            path = self._join((server,), self._cards[server], client)
+            self._extra[server, client] = _both_ways(path) if path else None
         return found[not is_reply] if (found := self._extra[server, client]) else None
 
     def routes_of(self, server: ServerId) -> list[Route]:
         """Return the routes from a server to the others on its side."""
         return [route for (src, _), route in self._routes.items() if src == server]
 
-    def _add(self, server: ServerId, target: object, ports: Ports) -> None:
-        path = self._find((server,), self._ports[server], ports)
-        self._extra[server, target] = _both_ways(path) if path else None
+    def _join(self, servers: Sequence[ServerId], one: Region, two: Region) -> Path | None:
+        return self._find(servers, self._router.ports(one, two), self._router.ports(two, one))
 
     def _boundary_ports(self, row: int, dy: int) -> Ports:
         columns = range(TITLE_WIDTH + 1, self.seating.size.width - 1)
@@ -143,7 +143,7 @@ class Wiring:
         )
 
     def _find(self, servers: Sequence[ServerId], starts: Ports, ends: Ports) -> Path | None:
-        """Return a path for these servers' wire. A wire between two servers needs room for chips."""
+        """Return a path for these servers' wire. One between two needs room for chips."""
         own = (used for pair, used in self._footprints.items() if {*pair} & {*servers})
         related, others = _union(own).union(self._reserved), _union(self._footprints.values())
         return self._router.best(starts, ends, related, others, has_chips=len(servers) == 2)

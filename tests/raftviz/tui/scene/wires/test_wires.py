@@ -1,0 +1,327 @@
+"""Seats, wires and chips: what is drawn, what is counted, and that nothing is covered."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from itertools import combinations, pairwise, permutations
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from textual.geometry import Region
+
+from raft.core.messages import AlreadyVoted, Granted
+from raftviz.model.events import (
+    ClockChanged,
+    DropReason,
+    LabStarted,
+    LinkChanged,
+    MessageDelivered,
+    MessageDropped,
+    MessageDuplicated,
+    MessageHeld,
+    MessageSent,
+)
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.scene.frame import Frame
+from raftviz.tui.scene.seats import seating
+from raftviz.tui.scene.sides import groups_of
+from raftviz.tui.scene.wires import draw_chips, draw_wires, link_at, message_at
+from raftviz.tui.scene.wires.routes import Wiring, wiring
+from raftviz.tui.scene.wires.traffic import traffic_of
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.subject import Subject
+from tests.fake_lab import Stream
+from tests.raftviz.tui.scenes import LOG, append, ask, beat, stored, vote
+
+SIZES = [(54, 13), (54, 20), (62, 24), (64, 14), (77, 25), (106, 21), (158, 42)]
+FIVE = ((1, 2, 3, 4, 5),)
+DELAY = 0.01
+
+
+def frame_of(*events, servers=5, size=(77, 25), rate=0.05, share=0.5, **fields):
+    """Return the frame ``share`` of a delay after the events."""
+    state = ScreenState()
+    started = LabStarted("", tuple(range(1, servers + 1)), 0.0, 0.0, 0.0, 0)
+    state.fold(Stream().events(started, ClockChanged(0.0, 0.0, rate), *events), 0.0)
+    frame = Frame(
+        view=state.view,
+        traffic=state.traffic,
+        palette=state.palette,
+        now=0.0,
+        virtual=share * DELAY,
+        selected=None,
+        animated=True,
+        seating=seating(groups_of(state.view), *size),
+    )
+    return replace(frame, **fields)
+
+
+def sent(*messages):
+    return [MessageSent(number, message, DELAY) for number, message in enumerate(messages, 1)]
+
+
+def cut(*links, **rules):
+    return [LinkChanged(*link, **{"cut": not rules, "delay": 0.0, **rules}) for link in links]
+
+
+def between(one, other):
+    return [link for a in one for b in other for link in ((a, b), (b, a))]
+
+
+def lines_of(frame):
+    canvas = Canvas(*frame.seating.size, frame.palette.text)
+    draw_wires(canvas, frame)
+    draw_chips(canvas, frame)
+    return [canvas.read(y, 0, canvas.width) for y in range(canvas.height)]
+
+
+def text_of(frame):
+    return "\n".join(lines_of(frame))
+
+
+def find(frame, text):
+    return next((line.index(text), y) for y, line in enumerate(lines_of(frame)) if text in line)
+
+
+# --- Seats and routes ------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("size", "card"), [((54, 13), (13, 4)), ((54, 20), (15, 5)), ((62, 24), (21, 5))]
+)
+@pytest.mark.parametrize("groups", [FIVE, ((1, 2), (3, 4, 5)), ((1, 2, 4, 5), (3,))])
+def test_a_partition_keeps_the_size_of_cards_the_wires_and_the_clients(groups, size, card):
+    seats = seating(groups, *size)
+    assert seats.cards[1].size == card
+    assert len(seats.boundaries) == len(groups) - 1
+    assert all(seats.clients)
+    assert all(wiring(seats).route(*link) for link in permutations(range(1, 6), 2))
+
+
+def test_the_ring_runs_clockwise_from_the_top():
+    one, two, three, four, five = seating(FIVE, 77, 25).cards.values()
+    assert one.y < two.y == five.y < three.y == four.y
+    assert five.x < four.x < one.x < three.x < two.x
+
+
+@pytest.mark.parametrize("size", SIZES)
+def test_the_four_wires_of_a_server_have_their_own_lanes_and_ports(size):
+    for server in FIVE[0]:
+        for one, two in combinations(wiring(seating(FIVE, *size)).routes_of(server), 2):
+            assert one.cells[0] != two.cells[0]
+            assert set(pairwise(one.cells)).isdisjoint(pairwise(two.cells))
+
+
+# --- Chips -----------------------------------------------------------------------------------
+
+
+def test_an_idle_healthy_network_is_not_drawn():
+    assert not text_of(frame_of()).strip()
+
+
+@pytest.mark.parametrize("size", SIZES[1:3] + SIZES[4:])
+def test_two_candidates_ask_at_once_and_every_request_has_a_chip(size):
+    asks = sent(*(ask(src, dst, 2) for src in (2, 4) for dst in FIVE[0] if dst != src))
+    frame = frame_of(*asks, size=size)
+    for step in range(12):
+        traffic = traffic_of(replace(frame, virtual=DELAY * step / 11))
+        assert [bool(chip.place) for chip in traffic.chips] == [True] * 8
+
+
+def test_a_chip_moves_forward_in_small_steps():
+    frame = frame_of(*sent(beat(1, 4, 1)))
+    frames = (replace(frame, virtual=DELAY * step / 60) for step in range(61))
+    places = [traffic_of(one).chips[0].place for one in frames]
+    assert places[-1].y - places[0].y > 8
+    for one, two in pairwise(places):
+        assert one.step <= two.step
+        assert abs(one.y - two.y) <= 1
+
+
+def test_without_animation_a_chip_stands_still():
+    frame = frame_of(*sent(beat(1, 4, 1)), animated=False)
+    assert text_of(replace(frame, virtual=0.0)) == text_of(replace(frame, virtual=DELAY))
+    assert "heartbeat" in text_of(frame)
+
+
+def test_details_need_room():
+    events = sent(append(1, 4, 3, 5, LOG[5:8]), vote(2, 5, 3, AlreadyVoted(3)))
+    wide, narrow = (text_of(frame_of(*events, size=size)) for size in ((106, 21), (54, 13)))
+    assert " AppendEntries 6–8 " in wide
+    assert " × no vote: voted S3 " in wide
+    assert " AppendEntries " in narrow
+    assert " × no vote " in narrow
+
+
+def test_a_crowd_on_one_wire_shares_a_chip():
+    text = text_of(frame_of(*sent(*(append(1, 4, 3, n, LOG[n : n + 1]) for n in range(5)))))
+    assert text.count("AppendEntries") == text.count("AppendEntries +4") == 1
+
+
+def test_messages_that_are_too_fast_stand_still_and_are_counted():
+    events = sent(append(1, 4, 3, 5, LOG[5:8]), beat(1, 4, 3), stored(4, 1, 3, 8))
+    frame = frame_of(*events, MessageDelivered(1), rate=1.0, size=(106, 21))
+    assert text_of(replace(frame, virtual=0.0)) == text_of(replace(frame, virtual=DELAY))
+    assert " AppendEntries " in text_of(frame)
+    assert "1 heartbeat  1 ✓ ok" in text_of(frame)
+
+
+def test_held_and_duplicated_messages_are_marked():
+    events = (*sent(beat(1, 4, 1), ask(2, 5, 2)), MessageHeld(1), MessageDuplicated(2, 3, 0.02))
+    text = text_of(frame_of(*events, size=(106, 21)))
+    assert "■ held heartbeat" in text
+    assert "RequestVote copy" in text
+
+
+def test_the_subject_is_pointed_at():
+    subject = Subject(messages=frozenset({(None, 4)}))
+    text = text_of(frame_of(*sent(beat(1, 4, 1), beat(1, 3, 1)), subject=subject))
+    assert text.count("►heartbeat◄") == text.count(" heartbeat ") == 1
+    assert "┃" in text
+
+
+def test_a_lost_message_ends_at_the_dead_server_the_boundary_or_on_its_wire():
+    message = sent(beat(1, 4, 1))
+    frame = frame_of(*message, MessageDropped(1, DropReason.SERVER_DOWN))
+    assert frame.seating.cards[4].grow((1, 1, 1, 1)).contains(*find(frame, "×"))
+    partition = cut(*between((1, 2), (3, 4, 5)))
+    frame = frame_of(*partition, *message, MessageDropped(1, DropReason.LINK_CUT))
+    assert frame.seating.boundaries == (find(frame, "×")[1],)
+    assert "× heartbeat lost" in text_of(frame_of(*message, MessageDropped(1, DropReason.LOSS)))
+
+
+def test_a_large_cluster_has_counts_instead_of_wires():
+    events = sent(*(ask(1, dst, 2) for dst in range(2, 26)), vote(3, 2, 2, Granted()))
+    text = text_of(frame_of(*cut((7, 9)), *events, servers=25))
+    assert " ".join(text.split()) == "S7►S9 × cut 24 RequestVote 1 ✓ vote"
+
+
+# --- Faults and the mouse --------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("rules", "label"),
+    [
+        ({}, "× cut"),
+        ({"reset": True}, "× reset"),
+        ({"stalled": True}, "■ stalled"),
+        ({"held": True}, "■ held"),
+        ({"loss": 0.5}, "50% loss"),
+        ({"delay": 0.08}, "slow 80 ms"),
+        ({"bandwidth": 2000.0}, "2 kB/s"),
+        ({"kind": "RequestVote", "cut": True}, "RequestVote cut"),
+    ],
+)
+def test_a_faulty_link_is_labelled_with_its_direction_and_can_be_clicked(rules, label):
+    frame = frame_of(*cut((5, 2), **rules), size=(106, 21))
+    assert f" {label} S5►S2 " in text_of(frame)
+    assert link_at(frame, *find(frame, label)) == link_at(frame, *find(frame, "╌")) == (2, 5)
+    mutual = text_of(frame_of(*cut((5, 2), (2, 5), **rules), size=(106, 21)))
+    assert mutual.replace("╌", "").strip() == label
+
+
+def test_a_boundary_stands_for_cuts_but_not_for_other_faults():
+    links = between((1, 2), (3, 4, 5))
+    assert not text_of(frame_of(*cut(*links))).strip()
+    assert "■ stalled" in text_of(frame_of(*cut(*links, stalled=True)))
+
+
+def test_a_rule_of_all_links_is_stated_once():
+    text = text_of(frame_of(*cut(*permutations(FIVE[0], 2), loss=0.1)))
+    assert text.strip() == "all links: 10% loss"
+
+
+def test_a_click_finds_a_chip_or_a_wire_in_use():
+    frame = frame_of(*sent(beat(1, 4, 1)))
+    assert message_at(frame, *find(frame, "heartbeat")).message_id == 1
+    wire = find(frame, "│")
+    assert (message_at(frame, *wire), link_at(frame, *wire)) == (None, (1, 4))
+    assert link_at(frame_of(), *wire) is None
+
+
+# --- Any cluster at any size -----------------------------------------------------------------
+
+
+@st.composite
+def frames(draw, most_servers):
+    count = draw(st.integers(1, 7) | st.integers(1, most_servers))
+    servers = range(1, count + 1)
+    sides = draw(st.sampled_from([1, 1, 2, 2, 3, 9]))
+    side = draw(st.lists(st.integers(1, sides), min_size=count, max_size=count))
+    events = cut(*((a, b) for a, b in permutations(servers, 2) if side[a - 1] != side[b - 1]))
+    links = st.permutations(servers).map(lambda order: order[:2]) if count > 1 else st.nothing()
+    rules = st.sampled_from([{}, {"loss": 0.3}, {"stalled": True}, {"delay": 0.5}])
+    for link, rule in draw(st.lists(st.tuples(links, rules), max_size=3 * (count > 1))):
+        events += cut(link, **rule)
+    kinds = [ask, beat, lambda *m: append(*m, 5, LOG[5:8]), lambda *m: vote(*m, AlreadyVoted(1))]
+    flights = st.tuples(links, st.sampled_from(kinds), st.floats(0.001, 0.5), st.integers(0, 11))
+    for n, (link, kind, due, fate) in enumerate(draw(st.lists(flights, max_size=30 * (count > 1)))):
+        fates = [MessageHeld(n), MessageDelivered(n), MessageDuplicated(n, 100 + n, due)]
+        fates += [MessageDropped(n, reason) for reason in (DropReason.LOSS, DropReason.SERVER_DOWN)]
+        events += [MessageSent(n, kind(*link, 2), due), *fates[fate : fate + 1]]
+    return frame_of(
+        *events,
+        servers=count,
+        size=draw(st.sampled_from(SIZES) | st.tuples(st.integers(0, 170), st.integers(0, 50))),
+        rate=draw(st.sampled_from([0.0, 0.05, 1.0, float("inf")])),
+        share=draw(st.floats(0, 5)),
+        animated=draw(st.booleans()),
+    )
+
+
+def cells_of(region):
+    return [(x, y) for y in region.line_range for x in region.column_range]
+
+
+def check_nothing_is_covered(frame):
+    seats, traffic = frame.seating, traffic_of(frame)
+    places = [one.place for one in (*traffic.chips, *traffic.broken)]
+    places = [place for place in places + [loss.mark for loss in traffic.losses] if place]
+    labels = [Region(place.x, place.y, len(place.text), 1) for place in places]
+    cells = [cell for region in (*seats.regions, *labels) for cell in cells_of(region)]
+    assert len(cells) == len(set(cells))
+    assert all(seats.size.contains(*cell) for cell in cells)
+    lines = lines_of(frame)
+    assert all(lines[place.y][place.x :].startswith(place.text) for place in places)
+    kept_free = (region for region in seats.regions if region != seats.counts)
+    assert all(lines[y][x] == " " for region in kept_free for x, y in cells_of(region))
+
+
+def check_nothing_is_dropped(frame):
+    seats, traffic = frame.seating, traffic_of(frame)
+    drawn = [flight.message_id for chip in traffic.chips for flight in chip.stands_for]
+    counted = [one.flight.message_id for one in traffic.counted]
+    assert sorted(drawn + counted) == sorted(frame.view.flights)
+    if seats.size.width >= 54 and seats.size.height >= 13:
+        assert seats.cards.keys() == frame.view.servers.keys()
+        lines = lines_of(frame)
+        assert not counted or any(lines[y][x].isdigit() for x, y in cells_of(seats.counts))
+
+
+def check_routes_depend_on_the_seats_alone(frame):
+    used, fresh = wiring(frame.seating), Wiring(frame.seating)
+    links = [*permutations(frame.seating.cards, 2)] if frame.seating.has_wires else []
+    for link in reversed(links):
+        one, two = used.route(*link), fresh.route(*link)
+        assert (one and one.cells) == (two and two.cells)
+        assert one or used.is_across(*link)
+
+
+def check(frame):
+    check_nothing_is_covered(frame)
+    check_nothing_is_dropped(frame)
+    check_routes_depend_on_the_seats_alone(frame)
+
+
+@settings(max_examples=15)
+@given(frames(most_servers=15))
+def test_any_picture_is_complete_and_legible(frame):
+    check(frame)
+
+
+@pytest.mark.slow
+@settings(max_examples=1500)
+@given(frames(most_servers=101))
+def test_many_pictures_are_complete_and_legible(frame):
+    check(frame)
