@@ -150,7 +150,7 @@ class Router:
             total += (
                 _conflict(used, others) * 0.3
                 + (used.down & near).bit_count() * 1.5
-                + (used.down & self._beside).bit_count() * 3
+                + (used.down & self._beside).bit_count() * 10
                 + (used.down & self._close).bit_count() * 1.5
                 + (cells & ~roomy).bit_count() * 0.3
                 + (0 if cells & roomy else NO_ROOM)

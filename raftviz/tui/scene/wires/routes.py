@@ -75,10 +75,10 @@ class Wiring:
         self._routes: dict[Pair, Route] = {}
         self._extra: dict[tuple[ServerId, object], tuple[Route, Route] | None] = {}
         self._reserved = Footprint()
-        if cards and seating.clients[0] and not seating.boundaries:
-            # The client's wire to the top card has few options, so the others keep clear of it.
-            if path := self._join((), cards[seating.groups[0][0]], seating.clients[0]):
-                self._reserved = self._router.footprint(path.corners)
+        # The client's wire to the top card has few options, so the others keep clear of it.
+        is_ring = cards and not seating.boundaries
+        if is_ring and (path := self._join((), cards[seating.groups[0][0]], seating.clients[0])):
+            self._reserved = self._router.footprint(path.corners)
         pairs = [pair for pair in combinations(cards, 2) if not self.is_across(*pair)]
         for pair, path in self._solve(sorted(pairs, key=self._distance)).items():
             self._routes[pair], self._routes[pair[::-1]] = _both_ways(path)

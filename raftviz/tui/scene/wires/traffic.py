@@ -3,7 +3,8 @@
 - In slow motion each message is a chip that moves along its wire. A delivered one rests at its
   receiver for a moment, unless a later message uses the wire.
 - Two candidates that ask at once have a wire each to every voter, and share the one between them.
-  Older messages are placed first, so a new chip never displaces one that is under way.
+  Where chips would collide, the subject goes first, heartbeats last, and otherwise the chip on the
+  flatter wire, which has fewer rows to dodge to.
 - If more than ``MOST_CHIPS`` messages go one way on a wire, as under load, those of one kind share
   the chip of the foremost: "AppendEntries +4".
 - When messages are too fast to follow, nothing moves. Each wire in use stays lit, with one chip for
@@ -15,7 +16,6 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -38,6 +38,10 @@ class Sighting(NamedTuple):
 
     flight: Flight
     look: Look
+
+
+Bundle = tuple[Route, list[Sighting]]
+"""The messages that share a chip, with their route."""
 
 
 class Chip(NamedTuple):
@@ -160,8 +164,8 @@ class _Planner:
             (moving if is_slow else fleeting).append(Sighting(flight, look))
         return moving, fleeting
 
-    def _bundles(self, moving: list[Sighting]) -> Iterator[tuple[Route, list[Sighting]]]:
-        """Yield the messages that share a chip, in the order in which chips are placed."""
+    def _bundles(self, moving: list[Sighting]) -> list[Bundle]:
+        """Return the messages that share a chip, in the order in which chips are placed."""
         by_route: dict[Route, list[Sighting]] = defaultdict(list)
         for one in moving:
             if route := self._wiring.route(one.flight.src, one.flight.dst):
@@ -174,12 +178,15 @@ class _Planner:
                 is_crowded = len(sightings) > MOST_CHIPS
                 kind = (one.look.name, one.flight.held) if is_crowded else one.flight.message_id
                 bundles[route, kind].append(one)
-        for (route, _), bundle in sorted(bundles.items(), key=lambda item: self._rank(item[1][0])):
-            yield route, bundle
+        return sorted(((route, bundle) for (route, _), bundle in bundles.items()), key=self._rank)
 
-    def _rank(self, one: Sighting) -> tuple[bool, bool, int]:
-        is_subject = self._frame.subject.has_message(one.flight.message)
-        return not is_subject, one.look.is_routine, one.flight.message_id
+    def _rank(self, bundle: Bundle) -> tuple[bool, bool, int]:
+        route, ((flight, look), *_) = bundle
+        return (
+            not self._frame.subject.has_message(flight.message),
+            look.is_routine,
+            len(route.upright),
+        )
 
     def _add_moving(self, route: Route, bundle: list[Sighting]) -> None:
         flight, look = bundle[0]
