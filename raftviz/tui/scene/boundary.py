@@ -21,14 +21,8 @@ def draw_dashes(canvas: Canvas, y: int, palette: Palette, phase: int = 0) -> Non
 
 
 def draw_title(canvas: Canvas, y: int, palette: Palette) -> None:
-    """Name a boundary, at the rightmost place where the line carries nothing else."""
-    if not 0 <= y < canvas.height:
-        return
-    for x in range(canvas.width - len(TITLE) - len(DASH), 0, -1):
-        under = canvas.read(y, x - 1, x + len(TITLE) + 1)
-        if DASH in under and set(under) <= set(DASH):
-            canvas.text(x, y, TITLE, palette.bad_bold)
-            return
+    """Name a boundary, in its middle."""
+    canvas.text((canvas.width - len(TITLE)) // 2, y, TITLE, palette.bad_bold)
 
 
 def draw_label(canvas: Canvas, region: Region, side: Side, arrow: str, palette: Palette) -> None:

@@ -1,93 +1,110 @@
-"""The legend of symbols, drawn in the free corners beside the ring and in the help screen."""
+"""The legend under the cluster, and the table of symbols in the help screen."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
+
 from rich.style import Style
+from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas, width_of
-from raftviz.tui.draw.geometry import RingLayout
+from raft.core.value import value
+from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.scene.links import CUT, HELD, RESET, SHAPED, STALLED
+from raftviz.tui.scene.boundary import DASH
+from raftviz.tui.scene.cards.face import Face, Status
+from raftviz.tui.scene.cards.parts import Spans, bar, fractions, length, paused_style, timer_style
 
-Row = list[tuple[str, Style]]
+GAP = 4
+"""The columns between two items of a legend."""
 
 
-def message_rows(palette: Palette) -> list[Row]:
-    """Return the legend of messages."""
-    return [
-        [(" ? ", palette.fill_ask), (" asks for a vote", palette.faint)],
-        [
-            (" + ", palette.fill_good),
-            (" votes yes  ", palette.faint),
-            (" − ", palette.fill_bad),
-            (" no", palette.faint),
+@value
+class Symbol:
+    """A sample of something in the picture, and what it means."""
+
+    sample: tuple[tuple[str, Style], ...]
+    meaning: str
+
+
+def symbols(palette: Palette) -> dict[str, list[Symbol]]:
+    """Return the symbols of the picture under their headings, in rows of at most 36 cells."""
+    style, first, second = palette.style, palette.colours(1), palette.colours(2)
+    request, reply = palette.fill_term(1), palette.fill_ask
+    table = {
+        "Servers (colour = term)": [
+            (" ★ LEADER ", request, "accepts writes"),
+            (" follower ", style("foreground", on=first.tint), "copies the leader's log"),
+            (bar(0.7, 10), timer_style(1, palette), "election timer"),
+            ("┃ ◇ ●●○  ┃", style(second.full, bold=True), "candidate, 2 of 3 votes"),
+            ("│learner │", style(first.full), "does not vote"),
+            ("× crashed", palette.bad, "keeps only its disk"),
+            (" ■ PAUSED ", paused_style(palette), "alive, but not running"),
+            (" ! ", palette.fill_bad, "bad disk, clock or rule"),
+            ("┏        ┓", palette.strong, "selected server"),
+            ("▛▀▀▀▀▀▀▀▀▜", palette.strong, "subject of this step"),
         ],
-        [
-            (" ● ", palette.term(1, bold=True)),
-            (" heartbeat  ", palette.faint),
-            (" ○ ", palette.dim),
-            (" answer", palette.faint),
+        "Messages": [
+            (" request ", request, "in its term's colour"),
+            (" ✓ reply ", reply, "✓ accepted, × refused"),
+            ("heartbeat", style(first.full, bold=True), "an empty AppendEntries"),
+            ("────×", palette.bad, "lost on its way"),
         ],
-        [(" x=1 ", palette.fill_term(1)), (" new entries", palette.faint)],
-        [
-            (" ✓ ", palette.fill_good),
-            (" stored  ", palette.faint),
-            (" ✗ ", palette.fill_bad),
-            (" refused", palette.faint),
+        "Links": [
+            ((DASH * 2).rstrip(), palette.bad, "partition"),
+            ("╌╌ cut ╌╌", palette.bad, "delivers nothing"),
+            ("╌╌ slow ╌╌", palette.warn, "delays or loses some"),
         ],
-    ]
-
-
-def server_rows(palette: Palette) -> list[Row]:
-    """Return the legend of servers."""
-    return [
-        [("★ ", palette.strong), ("leader: double rim", palette.faint)],
-        [("◇ ", palette.strong), ("candidate: dashes", palette.faint)],
-        [("◔ ", palette.strong), ("rim: its timer", palette.faint)],
-        [
-            ("✕ ", palette.bad),
-            ("dead  ", palette.faint),
-            ("‖ ", palette.warn),
-            ("paused", palette.faint),
+        "Logs": [
+            (" t1 x=1 ", style("foreground", on=first.committed), "term 1, known committed"),
+            ("[t2 x=3]", style(second.full), "term 2, not yet"),
+            ("no-op", palette.text, "a leader's first entry"),
         ],
-        [("   ", palette.text), ("colour: the term", palette.faint)],
-    ]
+    }
+    return {
+        heading: [Symbol(((text, ink),), meaning) for text, ink, meaning in rows]
+        for heading, rows in table.items()
+    }
 
 
-def link_rows(palette: Palette) -> list[Row]:
-    """Return the legend of link faults and held messages."""
-    return [
-        [(f"{CUT} ", palette.bad), ("cut: messages are lost", palette.faint)],
-        [(f"{RESET} ", palette.bad), ("reset: the connection is broken", palette.faint)],
-        [(f"{STALLED} ", palette.bad), ("stalled: messages wait until it heals", palette.faint)],
-        [(f"{HELD} ", palette.bad), ("held: messages wait for release", palette.faint)],
-        [(f"{SHAPED} ", palette.warn), ("slower, lossier … than the others", palette.faint)],
-        [(f"{STALLED}● ", palette.fill_frozen), (" a message that is held", palette.faint)],
-    ]
+def draw_legend(canvas: Canvas, region: Region, faces: Sequence[Face], palette: Palette) -> None:
+    """Explain the timer, and the tally during an election or else the heartbeat."""
+    term = max((face.term for face in faces), default=0)
+    strong = palette.term(term, bold=True)
+    timer = [(bar(0.8, 5), timer_style(term, palette)), (" election timer", palette.dim)]
+    if any(face.tally for face in faces):
+        other = [("●", strong), (" vote received  ", palette.dim)]
+        other += [("○", strong), (" still needed", palette.dim)]
+    else:
+        other = [("heartbeat", strong), (" = an empty AppendEntries", palette.dim)]
+    _draw_items(canvas, region, [timer, other], ())
 
 
-def draw_legend(canvas: Canvas, ring: RingLayout, palette: Palette) -> None:
-    """Draw each half of the legend only if it covers no server and no link."""
-    left, right = message_rows(palette), server_rows(palette)
-    _draw(canvas, ring, left, 1)
-    _draw(canvas, ring, right, canvas.width - _width(right) - 1)
+def draw_summary(canvas: Canvas, region: Region, faces: Sequence[Face], palette: Palette) -> None:
+    """Draw what the smallest cards cannot hold: the term of each colour, and the tallies."""
+    _draw_items(canvas, region, list(_summary(faces, palette)), [("…", palette.dim)])
 
 
-def _width(rows: list[Row]) -> int:
-    return max(sum(width_of(text) for text, _ in row) for row in rows)
+def _summary(faces: Sequence[Face], palette: Palette) -> Iterator[Spans]:
+    """Yield the leaders, then the candidates by their votes, then the remaining terms."""
+    active = [face for face in faces if face.status is Status.LEADER or face.tally]
+    active.sort(key=lambda face: (bool(face.tally), -face.term, [-n.have for n in face.tally]))
+    for face in active:
+        votes = f": {fractions(face.tally)} votes" if face.tally else ""
+        text = f"{face.status.sign} S{face.id} term {face.term}{votes}"
+        yield [(text, palette.term(face.term, bold=True))]
+    terms = {face.term for face in faces} - {face.term for face in active}
+    for term in sorted(terms, reverse=True):
+        colours = palette.colours(term)
+        yield [(f" term {term} ", palette.style(colours.full, on=colours.tint))]
 
 
-def _draw(canvas: Canvas, ring: RingLayout, rows: list[Row], x: int) -> None:
-    width = _width(rows)
-    blank = all(
-        char == " " for chars, _ in canvas.rows[: len(rows)] for char in chars[x : x + width]
-    )
-    covers = any(
-        ring.at(column, row) is not None
-        for row in range(len(rows) + 1)
-        for column in range(x - 1, x + width + 2)
-    )
-    if x < 0 or len(rows) > canvas.height or not blank or covers:
-        return
-    for y, row in enumerate(rows):
-        canvas.spans(x, y, row)
+def _draw_items(canvas: Canvas, region: Region, items: Sequence[Spans], more: Spans) -> None:
+    """Centre as many items as fit in a row, followed by ``more`` if some are left out."""
+    for count in range(len(items), 0, -1):
+        shown = [*items[:count], more] if more and count < len(items) else items[:count]
+        width = sum(map(length, shown)) + GAP * (len(shown) - 1)
+        if width <= region.width:
+            x = region.x + (region.width - width) // 2
+            for item in shown:
+                x = canvas.spans(x, region.y, item) + GAP
+            return

@@ -1,37 +1,44 @@
-"""The cluster panel: servers on a ring, their links, and the messages in flight."""
+"""The cluster panel: the servers' cards, the clients, and the messages in flight."""
 
 from __future__ import annotations
 
-from textual.geometry import Offset
+from collections.abc import Sequence
+
+from textual.geometry import Offset, Size
 from textual.message import Message
 
 from raft.core.messages import ServerId
-from raftviz.model.view import Flight, LinkView
+from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.geometry import RingLayout, ring
-from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.boundary import arrow_to, draw_dashes, draw_label, draw_title
+from raftviz.tui.scene.cards.deck import Deck
+from raftviz.tui.scene.cards.face import Face, face_of, time_left
+from raftviz.tui.scene.cards.glide import Glide
+from raftviz.tui.scene.cards.parts import draw_brackets
+from raftviz.tui.scene.clients import Client, clients_of, draw_client, wire_of
 from raftviz.tui.scene.frame import Frame
-from raftviz.tui.scene.groups import Groups, draw_groups, draw_sizes, groups_of, ring_order
-from raftviz.tui.scene.legend import draw_legend
-from raftviz.tui.scene.links import draw_links, link_at
-from raftviz.tui.scene.messages import draw_faces, draw_trails, ended_sprites, message_at, sprites
-from raftviz.tui.scene.servers import draw_servers
+from raftviz.tui.scene.legend import draw_legend, draw_summary
+from raftviz.tui.scene.seats import Seating, seating
+from raftviz.tui.scene.sides import Side, groups_of, sides_of
+from raftviz.tui.scene.wires import draw_chips, draw_client_wire, draw_wires, link_at, message_at
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
-Layer = tuple[RingLayout, Palette, dict[tuple[ServerId, ServerId], LinkView], Canvas]
-
 
 class ClusterPanel(Panel):
-    """The animated cluster. Links, outlines and legend are cached in a static layer."""
+    """The animated cluster.
 
-    BORDER_TITLE = "cluster"
+    What changes only with events is cached: the faces, the cards, and a backdrop of boundaries,
+    labels, clients and legend. Each frame adds the wires, the timers and the chips.
+    """
+
+    BORDER_TITLE = "Cluster"
     ALLOW_SELECT = False
     FADES = True
     MOVES = True
 
     class LinkClicked(Message):
-        """The middle of a link was clicked."""
+        """A link was clicked."""
 
         def __init__(self, one: ServerId, two: ServerId) -> None:
             super().__init__()
@@ -47,69 +54,108 @@ class ClusterPanel(Panel):
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
-        self._layer: Layer | None = None
-        self._links: dict[tuple[ServerId, ServerId], LinkView] = {}
-        self._groups: Groups = ()
-        self._order: tuple[ServerId, ...] = ()
+        self._deck = Deck()
+        self._glide = Glide()
+        self._backdrop = Canvas(0, 0, state.palette.text)
+        self._backdrop_inputs: object = None
+
+    def boundary_rows(self) -> tuple[int, ...]:
+        """Return the rows of the screen that separate the sides of a partition."""
+        top = self.content_region.y
+        return tuple(top + row for row in self._seating(self.content_size).boundaries)
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw servers and messages over the static layer."""
-        self._update_groups()
-        frame = self._frame(canvas.width, canvas.height)
-        canvas.rows = self._static_layer(canvas, frame.ring).copy().rows
-        messages = sprites(frame), ended_sprites(frame)
-        draw_trails(canvas, frame, *messages)
-        if len(self._groups) > 1:
-            draw_sizes(canvas, frame, self._groups)
-        if frame.ring.is_round:
-            draw_servers(canvas, frame)
-        draw_faces(canvas, frame, *messages)
-        if not frame.ring.is_round:  # a message would hide a card's text
-            draw_servers(canvas, frame)
+        """Draw the backdrop, the wires, the cards and the chips, in that order."""
+        state, view = self.state, self.state.view
+        sides = sides_of(view)
+        seats = seating(tuple(side.servers for side in sides), canvas.width, canvas.height)
+        frame = self._frame(seats)
+        self._glide.advance(seats, state.real_now if state.animated else None)
+        state.gliding = self._glide.is_moving
+        faces = [
+            face_of(server, view, is_subject=server.id in state.subject.servers)
+            for server in view.servers.values()
+        ]
+        clients = [] if state.gliding else clients_of(view, seats)
+        canvas.rows = self._cached_backdrop(seats, sides, faces, clients).copy().rows
+        if state.gliding:
+            self._draw_cards(canvas, frame, faces)
+            return
+        draw_wires(canvas, frame)
+        for client in clients:
+            if (wire := wire_of(client, view, frame.virtual)) is not None:
+                draw_client_wire(
+                    canvas,
+                    frame,
+                    client.region,
+                    wire.server,
+                    is_reply=wire.is_reply,
+                    is_lost=wire.is_lost,
+                )
+        self._draw_cards(canvas, frame, faces)
+        draw_chips(canvas, frame)
 
-    def _update_groups(self) -> None:
-        """Recompute the groups and the ring order if a link or the set of servers changed."""
-        view = self.state.view
-        if self._links != view.links or len(self._order) != len(view.servers):
-            self._links, self._groups = dict(view.links), groups_of(view)
-            self._order = ring_order(view, self._groups)
+    def on_hide(self) -> None:
+        """End a glide: a hidden panel is not drawn, and would keep the screen awake."""
+        self._glide, self.state.gliding = Glide(), False
 
-    def _frame(self, width: int, height: int) -> Frame:
+    def _seating(self, size: Size) -> Seating:
+        return seating(groups_of(self.state.view), *size)
+
+    def _frame(self, seats: Seating) -> Frame:
         state = self.state
         return Frame(
             view=state.view,
             traffic=state.traffic,
             palette=state.palette,
-            ring=ring(max(len(state.view.servers), 1), width, height),
-            order=self._order,
             now=state.shown_time,
             virtual=state.virtual,
             selected=state.selected,
             animated=state.animated,
+            seating=seats,
+            subject=state.subject,
         )
 
-    def _static_layer(self, canvas: Canvas, where: RingLayout) -> Canvas:
-        state = self.state
-        if self._layer is not None:
-            ring_then, palette, links, layer = self._layer
-            same = ring_then == where and palette is state.palette and links is self._links
-            if same and (layer.width, layer.height) == (canvas.width, canvas.height):
-                return layer
-        layer = Canvas(canvas.width, canvas.height, canvas.ground)
-        draw_links(layer, state.view, where, state.palette, self._groups)
-        if len(self._groups) > 1:
-            draw_groups(layer, where, self._order, self._groups, state.palette)
-        draw_legend(layer, where, state.palette)
-        self._layer = where, state.palette, self._links, layer
+    def _draw_cards(self, canvas: Canvas, frame: Frame, faces: Sequence[Face]) -> None:
+        state, places = self.state, self._glide.places
+        for face in faces:
+            if (place := places.get(face.id)) is not None:
+                share = time_left(frame.view.servers[face.id], frame.virtual)
+                self._deck.draw(canvas, place, face, share, frame.palette)
+        marked = state.chosen if state.pending_cut is None else state.pending_cut.server
+        if marked is not None and marked in places:
+            draw_brackets(canvas, places[marked], frame.palette)
+
+    def _cached_backdrop(
+        self, seats: Seating, sides: Sequence[Side], faces: list[Face], clients: list[Client]
+    ) -> Canvas:
+        palette, left = self.state.palette, self.content_region.x if self.is_mounted else 0
+        inputs = seats, sides, faces, clients, palette, left
+        if inputs == self._backdrop_inputs:
+            return self._backdrop
+        layer = Canvas(*seats.size, palette.text)
+        for row in seats.boundaries:
+            draw_dashes(layer, row, palette, left)
+            draw_title(layer, row, palette)
+        for side, label in zip(sides, seats.labels, strict=True):
+            if label:
+                cards = [seats.cards[server] for server in side.servers]
+                draw_label(layer, label, side, arrow_to(label, cards), palette)
+        for client in clients:
+            draw_client(layer, client, palette)
+        if seats.legend is not None:
+            is_tiny = all(card.height == 1 for card in seats.cards.values())
+            (draw_summary if is_tiny else draw_legend)(layer, seats.legend, faces, palette)
+        self._backdrop, self._backdrop_inputs = layer, inputs
         return layer
 
     def clicked(self, point: Offset) -> None:
-        """Report a click on a server, a message or a link's middle, in that order of priority."""
-        frame = self._frame(self.content_size.width, self.content_size.height)
-        at = frame.ring.at(point.x, point.y)
-        if at is not None and at < len(frame.order):
-            self.post_message(self.ServerClicked(frame.order[at]))
+        """Report a click on a server, a message or a link, in that order of priority."""
+        frame = self._frame(self._seating(self.content_size))
+        hits = (server for server, place in self._glide.places.items() if point in place)
+        if (server := next(hits, None)) is not None:
+            self.post_message(self.ServerClicked(server))
         elif (flight := message_at(frame, point.x, point.y)) is not None:
             self.post_message(self.MessageClicked(flight))
-        elif (link := link_at(frame.order, frame.ring, point.x, point.y)) is not None:
+        elif (link := link_at(frame, point.x, point.y)) is not None:
             self.post_message(self.LinkClicked(*link))

@@ -71,7 +71,7 @@ def draw_box(
     """Draw a box, such as ``ROUNDED``, and clear its inside."""
     x, top, width, height = region
     for y in range(height):
-        left, inner, right = rows[0 if y == 0 else 2 if y == height - 1 else 1]
+        left, inner, right = tuple(rows[0 if y == 0 else 2 if y == height - 1 else 1])
         between = inner * (width - 2), inside if inner == " " else edge
         canvas.spans(x, top + y, ((left, edge), between, (right, edge)))
 
