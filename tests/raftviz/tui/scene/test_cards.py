@@ -1,0 +1,132 @@
+"""What the cards say, in each of their sizes."""
+
+import pytest
+from textual.geometry import Region
+
+from raft.core.events import Role
+from raft.core.messages import InstallSnapshot, LogBehind
+from raftviz.model import events as ev
+from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.theme import DARK, Palette
+from raftviz.tui.scene.cards.deck import Deck
+from raftviz.tui.scene.cards.face import face_of
+from raftviz.tui.scene.cards.parts import bar
+from raftviz.tui.scene.cards.row_head import draw_row_head
+from raftviz.tui.scene.seats import CARDS
+from tests.raftviz.tui.scene.clusters import (
+    campaign,
+    cluster,
+    emit,
+    kill,
+    members,
+    panel_of,
+    text_in,
+)
+
+PALETTE = Palette.of(DARK)
+
+
+def card(view, server, size=(21, 5), left=0.5, palette=PALETTE, is_subject=False):
+    canvas = Canvas(*size, palette.text)
+    face = face_of(view.servers[server], view, is_subject=is_subject)
+    Deck().draw(canvas, Region(0, 0, *size), face, left, palette)
+    return text_in(canvas)
+
+
+def test_a_bar_grows_in_eighths_of_a_cell():
+    assert [bar(share, 2) for share in (-1, 1 / 16, 0.75, 2)] == ["  ", "▏ ", "█▌", "██"]
+
+
+def test_a_candidate_has_a_frame_a_tab_and_a_tally():
+    view = cluster()
+    campaign(view.servers[3], [3])
+    assert card(view, 3).splitlines() == [
+        "┏━━━━ CANDIDATE ━━━━┓",
+        "┃   ▀▀█  term 1     ┃",
+        "┃    ▀█  1 vote ●○○ ┃",
+        "┃ S ▄▄█  █████      ┃",
+        "┗━━━━━━━━━━━━━━━━━━━┛",
+    ]
+
+
+def test_a_joint_tally_counts_both_halves_and_no_learner():
+    view = cluster(6)
+    view.servers[3].configuration = members(range(1, 6), outgoing=(1, 2, 3), learners=(6,))
+    campaign(view.servers[3], [3, 4, 6])
+    assert "●○ + ●●○" in card(view, 3)
+
+
+def test_ascii_mode_spells_the_id_out():
+    assert "S2 " in card(cluster(), 2, palette=Palette.of(DARK, ascii=True))
+
+
+@pytest.mark.parametrize("size", CARDS)
+def test_timer_pause_fault_and_subject_show_at_every_size(size):
+    view = cluster()
+    plain = card(view, 2, size)
+    assert plain != card(view, 2, size, left=0.25)
+    assert card(view, 1, size) == card(view, 1, size, left=0.25)  # the leader has none
+    view.servers[2].clock = 2
+    faulty = card(view, 2, size)
+    assert ("clock" if size.height > 2 else "!") in faulty
+    view.servers[2].paused = True
+    assert ("PAUSED" if size.height > 2 else "■") in card(view, 2, size)
+    assert ("▛" in card(view, 3, size, is_subject=True)) == (size.height > 2)
+
+
+@pytest.mark.parametrize(
+    ("fields", "text"),
+    [
+        ({"broken": ("a",), "clock": 2}, "breaks a rule +1"),
+        ({"forgotten": True}, "lost its state"),
+        ({"disk": ev.DiskChanged(2, 0.05)}, "disk +50ms"),
+        ({"role": Role.LEADER, "transferee": 3}, "transfer to S3"),
+        ({"role": Role.PRE_CANDIDATE}, "PRE-CANDIDATE"),
+        ({"role": Role.CANDIDATE, "votes": {4: LogBehind(1, 1)}}, "× S4: newer log"),
+        ({"leader": None, "voted_for": 3}, "voted for S3"),
+        ({"configuration": members([1], learners=[2])}, "learner"),
+        ({"configuration": members([1])}, "non-member"),
+        ({"alive": False}, "starting"),
+        ({"alive": False, "exit": "exit status 0"}, "■ stopped"),
+        ({"alive": False, "exit": "exit status 3"}, "× crashed"),
+    ],
+)
+def test_a_card_names_the_state_of_its_server(fields, text):
+    view = cluster()
+    for name, content in fields.items():
+        setattr(view.servers[2], name, content)
+    assert text in card(view, 2)
+
+
+def test_a_server_that_has_not_heard_of_its_removal_is_marked():
+    view = cluster()
+    view.servers[1].configuration = members([1, 3, 4, 5], index=3)
+    assert ["removed" in card(view, server) for server in (1, 2, 3)] == [False, True, False]
+
+
+def test_a_snapshot_shows_its_progress_until_it_is_installed_or_lost():
+    view = cluster()
+    emit(view, ev.MessageSent(1, InstallSnapshot(1, 2, 1, 9, 1, b"", 10, 0, 2, b"ab"), 0.0))
+    emit(view, ev.MessageDelivered(1))
+    assert "snapshot 40%" in card(view, 2)
+    view.servers[2].commit_index = 9
+    assert "snapshot" not in card(view, 2)
+    emit(view, ev.ServerExited(2, 1, "killed (SIGKILL)", True))
+    assert view.snapshot_received(2) is None
+
+
+@pytest.mark.parametrize(
+    ("size", "lines"),
+    [
+        ((23, 3), ["S1 ★ LEADER  term 1", "S2 follower  term 1", "S3 × crashed term 1"]),
+        ((15, 3), ["S1 ★ term 1", "S2   term 1", "S3 × term 1"]),
+        ((5, 1), ["S1 ★", "S2 t1", "S3 ×"]),
+    ],
+)
+def test_a_row_head_keeps_what_fits(size, lines):
+    view = cluster(3)
+    kill(view.servers[3])
+    for server, line in zip(view.servers.values(), lines, strict=True):
+        canvas = Canvas(*size, PALETTE.text)
+        draw_row_head(canvas, Region(0, 0, *size), server, panel_of(view).state)
+        assert line in text_in(canvas)

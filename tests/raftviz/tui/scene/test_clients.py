@@ -1,0 +1,83 @@
+"""The client boxes show each request on the side of the server that has it."""
+
+import pytest
+
+from raft.core.events import Role
+from raftviz.model import events as ev
+from raftviz.tui.scene.clients import Wire, clients_of, wire_of
+from raftviz.tui.scene.seats import seating
+from raftviz.tui.scene.sides import groups_of
+from tests.raftviz.tui.scene.clusters import cluster, emit, kill, picture, split
+
+PUT, GET = ev.OperationKind.PUT, ev.OperationKind.GET
+
+
+def ask(view, value=b"1", server=0, kind=PUT):
+    number = len(view.operations) + 1
+    emit(view, ev.OperationInvoked(number, kind, b"x", value, server))
+    return number
+
+
+def answer(view, number, outcome=ev.Outcome.OK, value=b""):
+    emit(view, ev.OperationReturned(number, outcome, bool(value), value, ""))
+
+
+def wires(view, virtual=0.0):
+    clients = clients_of(view, seating(groups_of(view), 77, 25))
+    return [wire_of(client, view, virtual) for client in clients]
+
+
+@pytest.mark.parametrize(
+    ("kind", "outcome", "value", "text"),
+    [
+        (PUT, ev.Outcome.OK, b"", "✓ OK"),
+        (PUT, ev.Outcome.FAILED, b"", "× failed"),
+        (PUT, ev.Outcome.UNKNOWN, b"", "unknown"),
+        (GET, ev.Outcome.OK, b"old", "✓ x=old"),
+        (GET, ev.Outcome.OK, b"", "✓ not found"),
+    ],
+)
+def test_a_request_waits_and_then_shows_its_result(kind, outcome, value, text):
+    view = cluster()
+    assert "idle" in picture(view)
+    number = ask(view, kind=kind)
+    assert "waiting…" in picture(view)
+    answer(view, number, outcome, value)
+    assert text in picture(view)
+    assert "waiting…" not in picture(view)
+
+
+def test_a_write_stays_with_the_deposed_leader_that_took_it():
+    view = cluster()
+    split(view, (1, 2), (3, 4, 5))
+    ask(view, b"2")
+    view.servers[4].role, view.servers[4].term = Role.LEADER, 2
+    answer(view, ask(view, b"3"))
+    above, below = picture(view).split("partition")
+    assert all(text in above for text in ("client A", "x=2", "waiting…"))
+    assert all(text in below for text in ("client B", "x=3", "✓ OK"))
+    assert wires(view) == [Wire(1, False, False), Wire(4, True, False)]
+    assert wires(view, virtual=1.0) == [Wire(1, False, False), None]
+
+
+def test_an_answer_from_before_the_partition_is_not_credited_to_the_minority():
+    view = cluster()
+    answer(view, ask(view))
+    split(view, (1, 2), (3, 4, 5))
+    assert "OK" not in picture(view)
+
+
+def test_a_request_to_a_dead_server_is_lost():
+    view = cluster()
+    kill(view.servers[2])
+    ask(view, server=2)
+    assert wires(view) == [Wire(2, False, True)]
+
+
+def test_under_load_the_last_requests_are_listed_and_the_rest_counted():
+    view = cluster()
+    view.load = "load 100/s"
+    for value in range(8):
+        ask(view, b"%d" % value)
+    text = picture(view, 106, 21)
+    assert all(part in text for part in ("clients", "x=5", "x=6", "x=7", "+5 waiting"))

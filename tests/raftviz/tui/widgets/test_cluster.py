@@ -1,0 +1,238 @@
+"""The cluster panel: its glide, its marks, and what must be readable in any state."""
+
+import re
+
+import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+from textual.geometry import Region
+
+from raft.core.events import Role
+from raftviz.model import events as ev
+from raftviz.tui.draw.canvas import width_of
+from raftviz.tui.draw.theme import DARK, THEMES, Palette
+from raftviz.tui.scene.cards.digits import block_digits
+from raftviz.tui.scene.cards.glide import SECONDS
+from raftviz.tui.scene.legend import symbols
+from raftviz.tui.scene.seats import seating
+from raftviz.tui.state.subject import Subject
+from tests.raftviz.tui.colour import contrast
+from tests.raftviz.tui.scene.clusters import (
+    CUT,
+    campaign,
+    cluster,
+    drawn,
+    emit,
+    kill,
+    members,
+    panel_of,
+    picture,
+    split,
+    text_in,
+)
+
+PALETTES = [Palette.of(theme) for theme in THEMES] + [Palette.of(DARK, ascii=True)]
+GRAPHICS = re.compile("[ \u2500-\u259f▲▼◄►]*")
+"""Blanks, box drawing, block elements and arrowheads: everything that is not text."""
+
+
+def test_cards_glide_to_their_side_in_real_time():
+    view = cluster()
+    panel = panel_of(view, real_now=10.0)
+    drawn(panel)
+    split(view, (1, 2), (3, 4, 5))
+    pictures, moving = [], []
+    for share in (0, 0.5, 1.01):
+        panel.state.real_now = 10 + share * SECONDS
+        pictures.append(text_in(drawn(panel)))
+        moving.append(panel.state.gliding)
+    assert moving == [True, True, False]
+    assert len(set(pictures)) == 3
+    assert pictures[-1] == picture(view)
+
+
+@pytest.mark.parametrize("state", [{"real_now": None}, {"real_now": 1.0, "animated": False}])
+def test_cards_jump_without_a_clock_or_without_animation(state):
+    view = cluster()
+    panel = panel_of(view, **state)
+    drawn(panel)
+    split(view, (1, 2), (3, 4, 5))
+    assert text_in(drawn(panel)) == picture(view)
+
+
+def test_only_a_server_that_the_user_chose_has_brackets():
+    assert "┏" not in picture(cluster())
+    assert picture(cluster(), chosen=2).count("┏") == 1
+
+
+def test_tiny_panels_and_an_empty_cluster_can_be_drawn():
+    view = cluster()
+    campaign(view.servers[2], [2])
+    split(view, (1, 2), (3, 4, 5))
+    for width, height in ((1, 1), (5, 2), (12, 3), (30, 4), (44, 7)):
+        assert len(picture(view, width, height, chosen=1).splitlines()) == height
+    view.servers, view.links = {}, {}
+    assert picture(view).isspace()
+
+
+@pytest.mark.parametrize("palette", PALETTES)
+def test_the_symbols_are_readable_and_fit_one_page_of_help(palette):
+    table = symbols(palette)
+    rows = [symbol for section in table.values() for symbol in section]
+    assert len(table) + len(rows) <= 30
+    for symbol in rows:
+        assert sum(width_of(text) for text, _ in symbol.sample) <= 11
+        assert len(symbol.meaning) <= 24
+        assert all(GRAPHICS.fullmatch(text) or contrast(ink) >= 4.5 for text, ink in symbol.sample)
+
+
+# --- Random clusters -----------------------------------------------------------------------------
+
+
+def random_configuration(rng, ids, index):
+    def some():
+        return sorted(rng.sample(ids, rng.randint(1, len(ids))))
+
+    voters = some() if rng.random() < 0.5 else ids
+    learners = [server for server in ids if server not in voters and rng.random() < 0.7]
+    return members(voters, some() if rng.random() < 0.3 else (), learners, index)
+
+
+def randomize(rng, server, ids, top_term):
+    server.term = max(top_term - rng.choice((0, 0, 1, 2)), 0)
+    server.role = rng.choice([Role.FOLLOWER] * 5 + list(Role))
+    if server.role in (Role.CANDIDATE, Role.PRE_CANDIDATE):
+        campaign(server, rng.sample(ids, rng.randint(0, len(ids) // 2)), server.role)
+    faults = {
+        "paused": True,
+        "forgotten": True,
+        "clock": 1.25,
+        "broken": ("a-rule",),
+        "disk": ev.DiskChanged(server.id, 0.05, full=True),
+        "transferee": ids[-1],
+    }
+    for name, content in faults.items():
+        if rng.random() < 0.1:
+            setattr(server, name, content)
+    if rng.random() < 0.15:
+        kill(server)
+
+
+@st.composite
+def clusters(draw):
+    """A view, and its sides with the configuration that the servers of each side share."""
+    count = draw(st.one_of(st.integers(1, 9), st.integers(3, 7), st.integers(10, 101)))
+    side_count, top_term = draw(st.integers(1, 3)), draw(st.sampled_from((1, 5, 12, 140)))
+    rng = draw(st.randoms(use_true_random=True))
+    view, ids = cluster(count), list(range(1, count + 1))
+    home = {server: rng.randrange(side_count) for server in ids}
+    view.links.update({link: CUT for link in view.links if home[link[0]] != home[link[1]]})
+    groups = sorted({tuple(one for one in ids if home[one] == home[server]) for server in ids})
+    sides = {group: random_configuration(rng, ids, group[0]) for group in groups}
+    for group, configuration in sides.items():
+        for server in group:
+            view.servers[server].configuration = configuration
+            randomize(rng, view.servers[server], ids, top_term)
+    for number in range(rng.randint(0, 4)):
+        kind, value = rng.choice(list(ev.OperationKind)), rng.choice((b"1", "值".encode() * 30))
+        emit(view, ev.OperationInvoked(number, kind, b"x", value, rng.choice([0, *ids])))
+        if rng.random() < 0.6:
+            emit(view, ev.OperationReturned(number, rng.choice(list(ev.Outcome)), True, value, ""))
+    return view, sides
+
+
+def counted(present, configuration):
+    halves = [half for half in (configuration.outgoing, configuration.voters) if half]
+    return [(len(set(present) & set(half)), len(half)) for half in halves]
+
+
+def expected_role(server):
+    """Return the word and the sign for a server's role."""
+    known = server.configuration
+    if not server.alive:
+        return "crashed", "×"
+    if server.role is not Role.FOLLOWER:
+        return {
+            Role.LEADER: ("LEADER", "★"),
+            Role.CANDIDATE: (" CANDIDATE", "◇"),
+            Role.PRE_CANDIDATE: ("PRE-", "?"),
+        }[server.role]
+    if server.id in known.voters + known.outgoing:
+        return "follower", " !"
+    return ("learner", "L") if server.id in known.learners else ("non-member", "–")
+
+
+def check_card(canvas, region, server, palette):
+    text, (word, signs) = text_in(canvas, region), expected_role(server)
+    is_candidate = server.role in (Role.CANDIDATE, Role.PRE_CANDIDATE)
+    if region.width == 21 and server.id < 100 and not palette.ascii:
+        rows = zip(block_digits(server.id), text.splitlines()[1:4], strict=True)
+        assert all(digits in line[:9] for digits, line in rows), text
+    else:
+        assert re.search(rf"(S|^.){server.id}(?!\d)", text), text
+    if region.height == 1:
+        assert text[0] in signs, text
+    else:
+        assert word in text or (region.height == 2 and is_candidate and signs in text), text
+    term = re.search(r"(?:term | t|  t)(\d+)", text)
+    assert int(term[1]) == server.term if term else region.height == 1, text
+    if is_candidate:
+        check_tally(text, region, server)
+
+
+def check_tally(text, region, server):
+    halves = counted(server.votes, server.configuration)
+    votes = [(have, voters // 2 + 1) for have, voters in halves]
+    text = "\n".join(text.splitlines()[: 3 if region.height > 2 else 2])
+    if numbers := re.findall(r"(\d+)(?:/| of | votes? of )(\d+)", text):
+        assert [tuple(map(int, pair)) for pair in numbers] == votes, text
+    elif region.height > 1:
+        dots = [(run.count("●"), len(run)) for run in re.findall("[●○]+", text)]
+        assert dots == [(have, max(have, needed)) for have, needed in votes], text
+    elif brief := re.search(r"●(\d+)", text):
+        assert [int(brief[1])] == [have for have, _ in votes], text
+
+
+def check_label(canvas, region, servers, configuration, palette):
+    able = [one.id for one in servers if one.alive and not one.paused and not one.forgotten]
+    halves, text = counted(able, configuration), text_in(canvas, region)
+    numbers = re.findall(r"(\d+)(?:/| of )(\d+)", text)
+    assert [tuple(map(int, pair)) for pair in numbers] == halves, text
+    wins = all(2 * have > voters for have, voters in halves)
+    assert bool(re.match("[▲▼ ]*(majority|✓)", text)) == wins, text
+    style = canvas.rows[region.y][1][region.x]
+    assert style.color == (palette.good if wins else palette.bad).color
+
+
+def check_picture(state, width, height, palette):
+    view, sides = state
+    subject = Subject(frozenset({2}))
+    canvas = drawn(panel_of(view, palette=palette, chosen=3, subject=subject), width, height)
+    seats = seating(tuple(sides), width, height)
+    assert set(seats.cards) == set(view.servers)
+    for server, region in seats.cards.items():
+        assert Region(0, 0, width, height).contains_region(region)
+        check_card(canvas, region, view.servers[server], palette)
+    for (group, configuration), label in zip(sides.items(), seats.labels, strict=True):
+        if label:
+            check_label(canvas, label, map(view.servers.get, group), configuration, palette)
+    cells = {cell for row in canvas.rows for cell in zip(*row, strict=True)}
+    faint = [cell for cell in cells if not GRAPHICS.fullmatch(cell[0]) and contrast(cell[1]) < 4.5]
+    assert not faint
+
+
+PICTURES = given(clusters(), st.integers(54, 158), st.integers(13, 42), st.sampled_from(PALETTES))
+PATIENT = settings(suppress_health_check=list(HealthCheck))
+
+
+@settings(PATIENT, max_examples=25)
+@PICTURES
+def test_every_server_and_count_is_readable_and_true(state, width, height, palette):
+    check_picture(state, width, height, palette)
+
+
+@pytest.mark.slow
+@settings(PATIENT, max_examples=2000)
+@PICTURES
+def test_every_server_and_count_is_readable_and_true_in_many_clusters(state, width, height, palette):
+    check_picture(state, width, height, palette)
