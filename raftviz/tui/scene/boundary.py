@@ -21,8 +21,8 @@ def draw_dashes(canvas: Canvas, y: int, palette: Palette, phase: int = 0) -> Non
 
 
 def draw_title(canvas: Canvas, y: int, palette: Palette) -> None:
-    """Name a boundary, in its middle."""
-    canvas.text((canvas.width - len(TITLE)) // 2, y, TITLE, palette.bad_bold)
+    """Name a boundary at its left end, where the labels keep wires away from it."""
+    canvas.text(len(DASH) - 2, y, TITLE, palette.bad_bold)
 
 
 def draw_label(canvas: Canvas, region: Region, side: Side, arrow: str, palette: Palette) -> None:
