@@ -51,8 +51,9 @@ def symbols(palette: Palette) -> dict[str, list[Symbol]]:
         ],
         "Links": [
             ((DASH * 2).rstrip(), palette.bad, "partition"),
-            ("╌╌ cut ╌╌", palette.bad, "delivers nothing"),
-            ("╌╌ slow ╌╌", palette.warn, "delays or loses some"),
+            ("╌ × cut ╌╌", palette.bad, "loses every message"),
+            ("╌ ■ held ╌", palette.bad, "keeps messages waiting"),
+            ("╌╌ slow ╌╌", palette.warn, "or lossy: unlike most"),
         ],
         "Logs": [
             (" t1 x=1 ", style("foreground", on=first.committed), "term 1, known committed"),
