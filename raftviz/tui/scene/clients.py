@@ -117,9 +117,7 @@ def draw_client(canvas: Canvas, client: Client, palette: Palette) -> None:
         return
     operations = client.operations
     is_stacked = len(operations) == 1 and height > 3
-    if height > 4:
-        height = 2 + max(len(operations), 2)
-    draw_box(canvas, Region(x, y, width, height), ROUNDED, palette.dim, palette.text)
+    draw_box(canvas, client.region, ROUNDED, palette.dim, palette.text)
     canvas.text(x + 2, y, f" {client.name} ", palette.dim, width - 3)
     if more:
         more = fitting((f"{more}waiting ", more), width - 3)

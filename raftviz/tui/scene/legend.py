@@ -12,7 +12,7 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.boundary import DASH
 from raftviz.tui.scene.cards.face import Face, Status
-from raftviz.tui.scene.cards.parts import Spans, bar, fractions, length, paused_style, timer_style
+from raftviz.tui.scene.cards.parts import Spans, fractions, length, paused_style, timer_sample
 
 GAP = 4
 """The columns between two items of a legend."""
@@ -34,7 +34,7 @@ def symbols(palette: Palette) -> dict[str, list[Symbol]]:
         "Servers (colour = term)": [
             (" ★ LEADER ", request, "accepts writes"),
             (" follower ", style("foreground", on=first.tint), "copies the leader's log"),
-            (bar(0.7, 10), timer_style(1, palette), "election timer"),
+            (*timer_sample(1, palette, 10), "election timer"),
             ("┃ ◇ ●●○  ┃", style(second.full, bold=True), "candidate, 2 of 3 votes"),
             ("│learner │", style(first.full), "does not vote"),
             ("× crashed", palette.bad, "keeps only its disk"),
@@ -71,7 +71,7 @@ def draw_legend(canvas: Canvas, region: Region, faces: Sequence[Face], palette: 
     """Explain the timer, and the tally during an election or else the heartbeat."""
     term = max((face.term for face in faces), default=0)
     strong = palette.term(term, bold=True)
-    timer = [(bar(0.8, 5), timer_style(term, palette)), (" election timer", palette.dim)]
+    timer = [timer_sample(term, palette, 5), (" election timer", palette.dim)]
     if any(face.tally for face in faces):
         other = [("●", strong), (" vote received  ", palette.dim)]
         other += [("○", strong), (" still needed", palette.dim)]

@@ -12,7 +12,7 @@ from raft.printable import printable
 from raftviz.commands import language
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.scene.legend import link_rows, message_rows, server_rows
+from raftviz.tui.scene.legend import symbols
 from raftviz.tui.screens.text import TextScreen
 from raftviz.tui.state.keys import Key, by_topic
 
@@ -97,9 +97,13 @@ class HelpScreen(TextScreen):
         yield from _columns(self._symbols(), width)
 
     def _symbols(self) -> list[Text]:
-        palette = self._palette
-        rows = [*server_rows(palette), *message_rows(palette), *link_rows(palette)]
-        return [Text.assemble(*row) for row in rows]
+        rows = []
+        for heading, section in symbols(self._palette).items():
+            rows.append(Text(heading, self._palette.strong))
+            for symbol in section:
+                sample = Text.assemble(*symbol.sample)
+                rows.append(Text.assemble(sample, " " * (12 - sample.cell_len), symbol.meaning))
+        return rows
 
     def _reference(self, width: int, words: list[str]) -> Iterator[Text]:
         """Yield the sections, with only the rows that contain all ``words``."""
@@ -107,9 +111,9 @@ class HelpScreen(TextScreen):
             if found := [row for row in rows if _contains(f"{title} {' '.join(row)}", words)]:
                 yield self._heading(title)
                 yield from (self._pair(left, right, column, width) for left, right in found)
-        if words and (symbols := [one for one in self._symbols() if _contains(one.plain, words)]):
+        if words and (shown := [one for one in self._symbols() if _contains(one.plain, words)]):
             yield self._heading("Symbols")
-            yield from symbols
+            yield from shown
         if about := [line for line in self._about if _contains(f"this lab {line}", words)]:
             yield self._heading("This lab")
             yield from (Text(f"  {printable(line)}") for line in about)

@@ -10,7 +10,7 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.face import Face, Look
-from raftviz.tui.scene.cards.parts import Inks, Spans
+from raftviz.tui.scene.cards.parts import Inks, Spans, Timer
 
 
 def flat_inks(face: Face, palette: Palette) -> Inks:
@@ -23,8 +23,8 @@ def flat_inks(face: Face, palette: Palette) -> Inks:
     return replace(inks, name=palette.fill_ask) if face.is_subject else inks
 
 
-def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Region:
-    """Draw the id and term above the role or tally, and return the place of the timer."""
+def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
+    """Draw the id and term above the role or tally, and return the timer."""
     inks = _cleared(card, face, palette)
     name = [(f"S{face.id}", inks.name), *_fault_mark(face, palette)]
     room = card.width - 2 - parts.length(name)
@@ -37,15 +37,14 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Region:
     else:
         line = [(face.status.label, inks.role)]
     end = card.spans(1, 1, line)
-    start = min(max(end + 1, card.width - 3), card.width - 1)
-    timer = Region(start, 1, card.width - start, 1)
+    timer = Region(max(end, card.width - 2), 1, 1, 1)
     if face.is_paused:
-        card.text(start, 1, "■".center(timer.width), parts.paused_style(palette))
-    return timer
+        card.text(timer.x, 1, "■", parts.paused_style(palette))
+    return Timer(timer, parts.GAUGE, inks.fill)
 
 
-def draw_one_row(card: Canvas, face: Face, palette: Palette) -> Region:
-    """Draw as much as fits before a timer of one cell, and return the place of the timer."""
+def draw_one_row(card: Canvas, face: Face, palette: Palette) -> Timer:
+    """Draw as much as fits before a timer of one cell, and return the timer."""
     inks = _cleared(card, face, palette)
     last = card.width - 1
     sign, fault = (face.status.sign or " ", inks.role), _fault_mark(face, palette)
@@ -63,7 +62,7 @@ def draw_one_row(card: Canvas, face: Face, palette: Palette) -> Region:
     card.spans(0, 0, parts.fitting_spans([*forms, [sign, names[1]]], room))
     if face.is_paused:
         card.text(last, 0, "■", parts.paused_style(palette))
-    return Region(last, 0, 1, 1)
+    return Timer(Region(last, 0, 1, 1), parts.GAUGE, inks.fill)
 
 
 def _cleared(card: Canvas, face: Face, palette: Palette) -> Inks:

@@ -11,7 +11,7 @@ from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards.compact import draw_one_row, draw_two_rows
 from raftviz.tui.scene.cards.face import Face
 from raftviz.tui.scene.cards.full import draw_full
-from raftviz.tui.scene.cards.parts import timer_style, timer_text
+from raftviz.tui.scene.cards.parts import Timer
 
 
 @value
@@ -22,7 +22,7 @@ class _Picture:
     size: Size
     palette: Palette
     card: Canvas
-    timer: Region
+    timer: Timer
 
 
 class Deck:
@@ -38,8 +38,10 @@ class Deck:
         picture = self._picture(face, region.size, palette)
         _paste(canvas, picture.card, region)
         if face.has_timer:
-            x, y, width, _ = picture.timer.translate(region.offset)
-            canvas.text(x, y, timer_text(time_left, width), timer_style(face.term, palette))
+            timer = picture.timer
+            x, y = timer.region.offset + region.offset
+            style = palette.style(palette.colours(face.term).bar, on=timer.on)
+            canvas.text(x, y, timer.text(time_left), style)
 
     def _picture(self, face: Face, size: Size, palette: Palette) -> _Picture:
         known = self._pictures.get(face.id)

@@ -8,16 +8,17 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.digits import block_digits
-from raftviz.tui.scene.cards.face import Face, Look, Status
-from raftviz.tui.scene.cards.parts import Inks, fitting
+from raftviz.tui.scene.cards.face import Face, Look
+from raftviz.tui.scene.cards.parts import Inks, Timer, fitting
 
 DIGITS_WIDTH = 21
 """The width of a card with block digits."""
 LARGEST_IN_DIGITS = 99
+SHORTEST_TIMER = 4
 
 
-def draw_full(card: Canvas, face: Face, palette: Palette) -> Region:
-    """Draw a card that fills the canvas, and return the place of its timer."""
+def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
+    """Draw a card that fills the canvas, and return its timer."""
     inks = parts.inks_of(face, palette)
     parts.draw_body(card, Region(0, 0, card.width, card.height), face, inks, palette)
     has_room = card.width >= DIGITS_WIDTH and card.height >= 5
@@ -25,16 +26,16 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Region:
         left = _draw_with_digits(card, face, inks)
     else:
         left = _draw_plain(card, face, inks)
-    if face.status.look is Look.FRAMED:
-        words = [face.status.word]
-        if face.status is Status.PRE_CANDIDATE:
-            words.insert(0, "PRE-CANDIDATE")
-        tab = fitting([f" {word} " for word in words], card.width - 2)
-        card.text((card.width - len(tab)) // 2, 0, tab, palette.fill_term(face.term))
-    timer = _draw_note(card, face, palette, left)
+    note = _draw_edges(card, face, palette, left)
+    if card.height >= 5:
+        timer = Timer(Region(left, 3, card.width - 2 - left, 1), parts.LOW_BAR, inks.fill)
+    else:  # the timer is the bottom edge
+        right = note.x if note.y else card.width - 1
+        timer = Timer(Region(1, 3, right - 1, 1), parts.HIGH_BAR, "background")
     if face.is_paused:
-        text = "PAUSED".center(timer.width)
-        card.text(timer.x, timer.y, text, parts.paused_style(palette))
+        x, y, width, _ = timer.region
+        text = fitting(("■ PAUSED", "PAUSED"), width).center(width)
+        card.text(x, y, text, parts.paused_style(palette))
     return timer
 
 
@@ -74,18 +75,20 @@ def _draw_plain(card: Canvas, face: Face, inks: Inks) -> int:
     return left
 
 
-def _draw_note(card: Canvas, face: Face, palette: Palette, left: int) -> Region:
-    """Draw the first note on the bottom edge, and return the place that is left for the timer."""
-    bottom, right = card.height - 1, card.width - 2
-    if card.height >= 5:
-        note = parts.note_spans(face, palette, card.width - 2)
-        card.spans((card.width - parts.length(note)) // 2, bottom, note)
-        return Region(left, 3, right - left, 1)
-    # The note shares the bottom edge with the timer.
-    reserved = len("PAUSED") if face.is_paused else 3 if face.has_timer else 0
-    note = parts.note_spans(face, palette, card.width - 2 - reserved)
-    if not note:
-        return Region(left, bottom, right - left, 1)
-    width = card.width - 2 - parts.length(note)
-    card.spans(1 + width, bottom, note)
-    return Region(1, bottom, width, 1)
+def _draw_edges(card: Canvas, face: Face, palette: Palette, left: int) -> Region:
+    """Draw a candidate's tab, and the first note on a free edge. Return the note's place.
+
+    Both keep to the right of block digits, which they would seem to be part of.
+    """
+    right, row, room = card.width - 1, 0, card.width - 2
+    if face.status.look is Look.FRAMED:
+        tab = f" {face.status.word} "
+        x = right - len(tab) if left > 2 else (card.width - len(tab)) // 2
+        card.text(x, 0, tab, palette.fill_term(face.term))
+        row = card.height - 1
+        if card.height < 5:
+            room -= len("PAUSED") if face.is_paused else SHORTEST_TIMER
+    note = parts.note_spans(face, palette, room)
+    place = Region(right - parts.length(note), row, parts.length(note), 1)
+    card.spans(place.x, row, note)
+    return place

@@ -16,7 +16,9 @@ from raftviz.tui.scene.sides import Count
 Spans = Sequence[tuple[str, Style]]
 
 _EIGHTHS = " ▏▎▍▌▋▊▉"
-_LEVELS = " ▁▂▃▄▅▆▇█"
+
+# The looks of one cell of a timer, from elapsed to remaining.
+LOW_BAR, HIGH_BAR, GAUGE = "▁▂▃▄", "▔▀", "▁▂▃▄▅▆▇█"
 
 # The top, middle and bottom rows of a box, each as its left, inner and right character.
 ROUNDED = ("╭─╮", "│ │", "╰─╯")
@@ -128,7 +130,7 @@ def tally_spans(face: Face, inks: Inks, width: int) -> Spans:
 
 
 def note_spans(face: Face, palette: Palette, width: int) -> Spans:
-    """Return the first note as a badge, with the number of further faults."""
+    """Return the first note. A fault is a red badge, with the number of further faults."""
     if not face.notes:
         return ()
     note = face.notes[0]
@@ -136,13 +138,13 @@ def note_spans(face: Face, palette: Palette, width: int) -> Spans:
     forms = [f"{pad}{form}{more}{pad}" for form in note.forms for pad in (" ", "")]
     if note.is_fault:
         return [(fitting([*forms, f"!{more}", "!"], width), palette.fill_bad)]
-    style = palette.style("foreground", on=palette.colours(face.term).committed)
-    return [(fitting(forms, width), style)]
+    inks = inks_of(face, palette)
+    return [(fitting(forms, width), inks.term)]
 
 
 def paused_style(palette: Palette) -> Style:
-    """Return the style of the badge that takes the place of a paused server's timer."""
-    return palette.style("rv-ink", on="warning", bold=True)
+    """Return the style of the text that takes the place of a paused server's timer."""
+    return palette.style("warning", bold=True)
 
 
 def bar(share: float, width: int) -> str:
@@ -151,15 +153,26 @@ def bar(share: float, width: int) -> str:
     return ("█" * full + (_EIGHTHS[part] if part else "")).ljust(width)
 
 
-def timer_style(term: int, palette: Palette) -> Style:
-    """Return the style of an election timer."""
-    colours = palette.colours(term)
-    return palette.style(colours.bar, on=colours.track)
+@value
+class Timer:
+    """The place and look of a card's election timer."""
+
+    region: Region
+    levels: str
+    on: str
+    """The colour behind the timer."""
+
+    def text(self, share: float) -> str:
+        """Return the timer with ``share`` of its time left. It drains from right to left."""
+        width, steps = self.region.width, len(self.levels) - 1
+        full, part = divmod(round(share * width * steps), steps)
+        return (self.levels[-1] * full + self.levels[part]).ljust(width, self.levels[0])[:width]
 
 
-def timer_text(share: float, width: int) -> str:
-    """Return an election timer. In a single cell it drains downwards."""
-    return _LEVELS[round(share * 8)] if width == 1 else bar(share, width)
+def timer_sample(term: int, palette: Palette, width: int) -> tuple[str, Style]:
+    """Return a partly drained timer, for a legend."""
+    timer = Timer(Region(0, 0, width, 1), LOW_BAR, "background")
+    return timer.text(0.6), palette.style(palette.colours(term).bar)
 
 
 def draw_brackets(canvas: Canvas, region: Region, palette: Palette) -> None:

@@ -41,10 +41,10 @@ def test_a_candidate_has_a_frame_a_tab_and_a_tally():
     view = cluster()
     campaign(view.servers[3], [3])
     assert card(view, 3).splitlines() == [
-        "┏━━━━ CANDIDATE ━━━━┓",
+        "┏━━━━━━━━ CANDIDATE ┓",
         "┃   ▀▀█  term 1     ┃",
         "┃    ▀█  1 vote ●○○ ┃",
-        "┃ S ▄▄█  █████      ┃",
+        "┃ S ▄▄█  ▄▄▄▄▄▁▁▁▁▁ ┃",
         "┗━━━━━━━━━━━━━━━━━━━┛",
     ]
 
@@ -81,7 +81,7 @@ def test_timer_pause_fault_and_subject_show_at_every_size(size):
         ({"forgotten": True}, "lost its state"),
         ({"disk": ev.DiskChanged(2, 0.05)}, "disk +50ms"),
         ({"role": Role.LEADER, "transferee": 3}, "transfer to S3"),
-        ({"role": Role.PRE_CANDIDATE}, "PRE-CANDIDATE"),
+        ({"role": Role.PRE_CANDIDATE}, "PRE-VOTE"),
         ({"role": Role.CANDIDATE, "votes": {4: LogBehind(1, 1)}}, "× S4: newer log"),
         ({"leader": None, "voted_for": 3}, "voted for S3"),
         ({"configuration": members([1], learners=[2])}, "learner"),

@@ -234,5 +234,7 @@ def test_every_server_and_count_is_readable_and_true(state, width, height, palet
 @pytest.mark.slow
 @settings(PATIENT, max_examples=2000)
 @PICTURES
-def test_every_server_and_count_is_readable_and_true_in_many_clusters(state, width, height, palette):
+def test_every_server_and_count_is_readable_and_true_in_many_clusters(
+    state, width, height, palette
+):
     check_picture(state, width, height, palette)
