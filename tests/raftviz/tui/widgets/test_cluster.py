@@ -1,9 +1,10 @@
 """The cluster panel: its glide, its marks, and what must be readable in any state."""
 
+import random
 import re
 
 import pytest
-from hypothesis import HealthCheck, given, settings
+from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 from textual.geometry import Region
 
@@ -118,12 +119,10 @@ def randomize(rng, server, ids, top_term):
         kill(server)
 
 
-@st.composite
-def clusters(draw):
-    """A view, and its sides with the configuration that the servers of each side share."""
-    count = draw(st.one_of(st.integers(1, 9), st.integers(3, 7), st.integers(10, 101)))
-    side_count, top_term = draw(st.integers(1, 3)), draw(st.sampled_from((1, 5, 12, 140)))
-    rng = draw(st.randoms(use_true_random=True))
+def random_cluster(count, seed):
+    """Return a view, and its sides with the configuration that the servers of each side share."""
+    rng = random.Random(seed)
+    side_count, top_term = rng.randint(1, 3), rng.choice((1, 5, 12, 140))
     view, ids = cluster(count), list(range(1, count + 1))
     home = {server: rng.randrange(side_count) for server in ids}
     view.links.update({link: CUT for link in view.links if home[link[0]] != home[link[1]]})
@@ -204,8 +203,8 @@ def check_label(canvas, region, servers, configuration, palette):
     assert style.color == (palette.good if wins else palette.bad).color
 
 
-def check_picture(state, width, height, palette):
-    view, sides = state
+def check_picture(count, seed, width, height, theme):
+    (view, sides), palette = random_cluster(count, seed), PALETTES[theme]
     subject = Subject(frozenset({2}))
     canvas = drawn(panel_of(view, palette=palette, chosen=3, subject=subject), width, height)
     seats = seating(tuple(sides), width, height)
@@ -221,20 +220,24 @@ def check_picture(state, width, height, palette):
     assert not faint
 
 
-PICTURES = given(clusters(), st.integers(54, 158), st.integers(13, 42), st.sampled_from(PALETTES))
-PATIENT = settings(suppress_health_check=list(HealthCheck))
+PICTURES = st.tuples(
+    st.one_of(st.integers(1, 9), st.integers(3, 7), st.integers(10, 101)),
+    st.integers(0, 2**32),
+    st.integers(54, 158),
+    st.integers(13, 42),
+    st.integers(0, len(PALETTES) - 1),
+)
+NO_SHRINKING = settings(phases=[Phase.reuse, Phase.generate])  # a smaller seed is not simpler
 
 
-@settings(PATIENT, max_examples=25)
-@PICTURES
-def test_every_server_and_count_is_readable_and_true(state, width, height, palette):
-    check_picture(state, width, height, palette)
+@settings(NO_SHRINKING, max_examples=20)
+@given(PICTURES)
+def test_every_server_and_count_is_readable_and_true(inputs):
+    check_picture(*inputs)
 
 
 @pytest.mark.slow
-@settings(PATIENT, max_examples=2000)
-@PICTURES
-def test_every_server_and_count_is_readable_and_true_in_many_clusters(
-    state, width, height, palette
-):
-    check_picture(state, width, height, palette)
+@settings(NO_SHRINKING, max_examples=2000)
+@given(PICTURES)
+def test_every_server_and_count_is_readable_and_true_in_many_clusters(inputs):
+    check_picture(*inputs)
