@@ -152,7 +152,9 @@ class ClusterPanel(Panel):
     def clicked(self, point: Offset) -> None:
         """Report a click on a server, a message or a link, in that order of priority."""
         frame = self._frame(self._seating(self.content_size))
-        hits = (server for server, place in self._glide.places.items() if point in place)
+        hits = (
+            server for server, place in self._glide.places.items() if place.contains_point(point)
+        )
         if (server := next(hits, None)) is not None:
             self.post_message(self.ServerClicked(server))
         elif (flight := message_at(frame, point.x, point.y)) is not None:

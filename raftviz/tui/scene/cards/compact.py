@@ -9,14 +9,14 @@ from textual.geometry import Region
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards import parts
-from raftviz.tui.scene.cards.face import Face, Look
+from raftviz.tui.scene.cards.face import Face, Body
 from raftviz.tui.scene.cards.parts import Inks, Spans, Timer
 
 
 def flat_inks(face: Face, palette: Palette) -> Inks:
     """Return the styles of a card without a frame. A stronger tint stands in for a heavy frame."""
     inks = parts.inks_of(face, palette)
-    if face.status.look is Look.FRAMED:
+    if face.status.body is Body.FRAMED:
         fill = palette.colours(face.term).committed
         ink = palette.style("foreground", on=fill, bold=True)
         inks = Inks(fill, ink, ink, ink, ink, inks.edge)
@@ -32,11 +32,12 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     card.spans(1, 0, name)
     card.text(card.width - 1 - len(term), 0, term, inks.term)
     if face.tally:
-        sign = f"{face.status.sign} "
-        line: Spans = [(sign, inks.role), *parts.tally_spans(face, inks, card.width - 5)]
+        tally = parts.tally_spans(face, inks, card.width - 5)
+        signs = f" {face.status.sign} ", face.status.sign
+        line = parts.fitting_spans([[(sign, inks.role), *tally] for sign in signs], card.width - 1)
     else:
-        line = [(face.status.label, inks.role)]
-    end = card.spans(1, 1, line)
+        line = [(f" {face.status.label}", inks.role)]
+    end = card.spans(0, 1, line)
     timer = Region(max(end, card.width - 2), 1, 1, 1)
     if face.is_paused:
         card.text(timer.x, 1, "■", parts.paused_style(palette))

@@ -13,7 +13,7 @@ from raftviz.model.view import ClusterView, ServerView
 from raftviz.tui.scene.sides import Count, cluster_configuration, count
 
 
-class Look(enum.Enum):
+class Body(enum.Enum):
     """The body of a card."""
 
     SOLID = enum.auto()
@@ -25,24 +25,24 @@ class Look(enum.Enum):
     DASHED = enum.auto()
 
 
-class Status(enum.Enum):
+class Standing(enum.Enum):
     """A server's role or, if it has none, the state of its process.
 
     ``mark`` goes with ``word``. ``sign`` is one character that stands for both.
     """
 
-    LEADER = "LEADER", "★", "★", Look.SOLID
-    FOLLOWER = "follower", "", "", Look.TINTED
-    CANDIDATE = "CANDIDATE", "◇", "◇", Look.FRAMED
-    PRE_CANDIDATE = "PRE-VOTE", "◇", "?", Look.FRAMED
-    LEARNER = "learner", "", "L", Look.OUTLINED
-    NON_MEMBER = "non-member", "", "–", Look.OUTLINED
-    STARTING = "starting", "", "…", Look.DASHED
-    STOPPED = "stopped", "■", "■", Look.DASHED
-    CRASHED = "crashed", "×", "×", Look.DASHED
+    LEADER = "LEADER", "★", "★", Body.SOLID
+    FOLLOWER = "follower", "", "", Body.TINTED
+    CANDIDATE = "CANDIDATE", "◇", "◇", Body.FRAMED
+    PRE_CANDIDATE = "PRE-VOTE", "◇", "?", Body.FRAMED
+    LEARNER = "learner", "", "L", Body.OUTLINED
+    NON_MEMBER = "non-member", "", "–", Body.OUTLINED
+    STARTING = "starting", "", "…", Body.DASHED
+    STOPPED = "stopped", "■", "■", Body.DASHED
+    CRASHED = "crashed", "×", "×", Body.DASHED
 
-    def __init__(self, word: str, mark: str, sign: str, look: Look) -> None:
-        self.word, self.mark, self.sign, self.look = word, mark, sign, look
+    def __init__(self, word: str, mark: str, sign: str, body: Body) -> None:
+        self.word, self.mark, self.sign, self.body = word, mark, sign, body
         self.label = f"{mark} {word}".strip()
 
 
@@ -60,7 +60,7 @@ class Face:
 
     id: ServerId
     term: Term
-    status: Status
+    status: Standing
     is_paused: bool
     has_timer: bool
     tally: tuple[Count, ...]
@@ -82,7 +82,7 @@ def face_of(server: ServerView, view: ClusterView, *, is_subject: bool = False) 
         term=server.term,
         status=status,
         is_paused=server.paused,
-        has_timer=has_timer and status is not Status.LEADER,
+        has_timer=has_timer and status is not Standing.LEADER,
         tally=tally_of(server, view),
         notes=(*_faults(server), *_activities(server, view)),
         is_subject=is_subject,
@@ -90,24 +90,24 @@ def face_of(server: ServerView, view: ClusterView, *, is_subject: bool = False) 
 
 
 _ACTIVE = {
-    Role.LEADER: Status.LEADER,
-    Role.CANDIDATE: Status.CANDIDATE,
-    Role.PRE_CANDIDATE: Status.PRE_CANDIDATE,
+    Role.LEADER: Standing.LEADER,
+    Role.CANDIDATE: Standing.CANDIDATE,
+    Role.PRE_CANDIDATE: Standing.PRE_CANDIDATE,
 }
 
 
-def status_of(server: ServerView) -> Status:
+def status_of(server: ServerView) -> Standing:
     """Return the server's status. Membership is judged by the server's own configuration."""
     if not server.alive:
         if server.exit is None:
-            return Status.STARTING
-        return Status.STOPPED if server.exit == "exit status 0" else Status.CRASHED
+            return Standing.STARTING
+        return Standing.STOPPED if server.exit == "exit status 0" else Standing.CRASHED
     if server.role is not Role.FOLLOWER:
         return _ACTIVE[server.role]
     known = server.configuration
     if not known.voters or server.id in known.voters or server.id in known.outgoing:
-        return Status.FOLLOWER
-    return Status.LEARNER if server.id in known.learners else Status.NON_MEMBER
+        return Standing.FOLLOWER
+    return Standing.LEARNER if server.id in known.learners else Standing.NON_MEMBER
 
 
 def tally_of(server: ServerView, view: ClusterView) -> tuple[Count, ...]:

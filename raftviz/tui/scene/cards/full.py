@@ -8,7 +8,7 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.digits import block_digits
-from raftviz.tui.scene.cards.face import Face, Look
+from raftviz.tui.scene.cards.face import Face, Body
 from raftviz.tui.scene.cards.parts import Inks, Timer, fitting
 
 DIGITS_WIDTH = 21
@@ -51,7 +51,7 @@ def _draw_with_digits(card: Canvas, face: Face, inks: Inks) -> int:
     term = fitting((f"term {face.term}", f"t{face.term}"), width)
     if face.tally:
         card.text(left, 1, term, inks.term)
-        card.spans(left, 2, parts.tally_spans(face, inks, width))
+        _draw_tally(card, face, inks, left, width)
     else:
         card.text(left, 1, face.status.label, inks.role)
         card.text(left, 2, term, inks.term)
@@ -68,11 +68,16 @@ def _draw_plain(card: Canvas, face: Face, inks: Inks) -> int:
     card.text(left, 1, name, inks.name)
     card.text(max(left + width - len(term), left + len(name) + 1), 1, term, inks.term)
     if face.tally:
-        tally = parts.tally_spans(face, inks, card.width - 2)
-        card.spans(min(left, card.width - 1 - parts.length(tally)), 2, tally)
+        _draw_tally(card, face, inks, left, card.width - 2)
     else:
         card.text(left, 2, face.status.label, inks.role)
     return left
+
+
+def _draw_tally(card: Canvas, face: Face, inks: Inks, left: int, width: int) -> None:
+    """Draw the tally from column ``left``, or further left if it would cover the frame."""
+    tally = parts.tally_spans(face, inks, width)
+    card.spans(min(left, card.width - 1 - parts.length(tally)), 2, tally)
 
 
 def _draw_edges(card: Canvas, face: Face, palette: Palette, left: int) -> Region:
@@ -81,7 +86,7 @@ def _draw_edges(card: Canvas, face: Face, palette: Palette, left: int) -> Region
     Both keep to the right of block digits, which they would seem to be part of.
     """
     right, row, room = card.width - 1, 0, card.width - 2
-    if face.status.look is Look.FRAMED:
+    if face.status.body is Body.FRAMED:
         tab = f" {face.status.word} "
         x = right - len(tab) if left > 2 else (card.width - len(tab)) // 2
         card.text(x, 0, tab, palette.fill_term(face.term))

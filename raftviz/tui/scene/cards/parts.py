@@ -10,7 +10,7 @@ from textual.geometry import Region
 from raft.core.value import value
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.scene.cards.face import Face, Look, Status
+from raftviz.tui.scene.cards.face import Face, Body, Standing
 from raftviz.tui.scene.sides import Count
 
 Spans = Sequence[tuple[str, Style]]
@@ -25,11 +25,11 @@ ROUNDED = ("╭─╮", "│ │", "╰─╯")
 _FILLED = ("▗▄▖", "▐ ▌", "▝▀▘")
 _HALO = ("▛▀▜", "▌ ▐", "▙▄▟")
 _EDGES = {
-    Look.SOLID: _FILLED,
-    Look.TINTED: _FILLED,
-    Look.FRAMED: ("┏━┓", "┃ ┃", "┗━┛"),
-    Look.OUTLINED: ROUNDED,
-    Look.DASHED: ("╭╌╮", "╎ ╎", "╰╌╯"),
+    Body.SOLID: _FILLED,
+    Body.TINTED: _FILLED,
+    Body.FRAMED: ("┏━┓", "┃ ┃", "┗━┛"),
+    Body.OUTLINED: ROUNDED,
+    Body.DASHED: ("╭╌╮", "╎ ╎", "╰╌╯"),
 }
 
 
@@ -48,22 +48,22 @@ class Inks:
 
 def inks_of(face: Face, palette: Palette) -> Inks:
     """Return the styles for a card's text."""
-    colours, look, style = palette.colours(face.term), face.status.look, palette.style
-    if look is Look.SOLID:
+    colours, body, style = palette.colours(face.term), face.status.body, palette.style
+    if body is Body.SOLID:
         ink = style("rv-ink", on=colours.full, bold=True)
         return Inks(colours.full, ink, ink, ink, ink, style(colours.full))
-    if look is Look.DASHED:
-        role = palette.bad if face.status is Status.CRASHED else palette.dim
+    if body is Body.DASHED:
+        role = palette.bad if face.status is Standing.CRASHED else palette.dim
         return Inks("background", palette.dim, role, palette.dim, palette.faint, palette.faint)
-    fill = colours.tint if look is Look.TINTED else "background"
-    is_loud = look is Look.FRAMED
+    fill = colours.tint if body is Body.TINTED else "background"
+    is_loud = body is Body.FRAMED
     return Inks(
         fill=fill,
         name=style("foreground", on=fill, bold=True),
         role=style(colours.full, bold=True) if is_loud else style("foreground", on=fill),
         term=style(colours.full, on=fill, bold=is_loud),
         accent=style(colours.full, on=fill),
-        edge=style(colours.tint if look is Look.TINTED else colours.full),
+        edge=style(colours.tint if body is Body.TINTED else colours.full),
     )
 
 
@@ -83,7 +83,7 @@ def draw_body(canvas: Canvas, region: Region, face: Face, inks: Inks, palette: P
     if face.is_subject:
         draw_box(canvas, region, _HALO, palette.style("foreground", on=inks.fill), inks.name)
     else:
-        draw_box(canvas, region, _EDGES[face.status.look], inks.edge, inks.name)
+        draw_box(canvas, region, _EDGES[face.status.body], inks.edge, inks.name)
 
 
 def fitting(forms: Iterable[str], width: int) -> str:
@@ -111,7 +111,10 @@ def fractions(tally: Sequence[Count]) -> str:
 
 
 def tally_spans(face: Face, inks: Inks, width: int) -> Spans:
-    """Return a candidate's tally. It has one dot for each vote needed, filled once received."""
+    """Return a candidate's tally. It has one dot for each vote needed, filled once received.
+
+    The shortest form is never clipped, so it may exceed ``width``.
+    """
     dots = [("●" * half.have).ljust(half.needed, "○") for half in face.tally]
     brief = fractions(face.tally)
     forms: list[Spans]
@@ -126,7 +129,7 @@ def tally_spans(face: Face, inks: Inks, width: int) -> Spans:
             [("old ", inks.name), old, (" new ", inks.name), new],
             [old, (" + ", inks.name), new],
         ]
-    return fitting_spans([*forms, [(clip(brief, width), inks.name)]], width)
+    return fitting_spans([*forms, [(brief, inks.name)]], width)
 
 
 def note_spans(face: Face, palette: Palette, width: int) -> Spans:
