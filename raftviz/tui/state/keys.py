@@ -1,4 +1,4 @@
-"""The table of keys, from which the bindings, the footer and the help screen are built.
+"""The table of keys, from which the bindings, the footer, the help and the palette are built.
 
 A key that acts on the cluster runs a command that could also be typed after ``:``. The status line
 shows that command, so pressing keys teaches the command language.
@@ -13,8 +13,6 @@ from raft.core.value import value
 from raftviz.commands.syntax.reader import format_rate
 from raftviz.tui.state.screen import ScreenState
 
-HELP_ONLY = 13
-"""The rank of keys that appear in the help screen but never in the footer."""
 RATES = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0)
 
 
@@ -23,8 +21,7 @@ class Key:
     """A shortcut. ``keys`` are Textual's names for it, and ``shown`` is the name for users.
 
     ``command`` returns the command to run, which may depend on the screen's state. A key without
-    one acts on the screen itself and is dispatched by ``name``. When the footer is too narrow, it
-    omits the keys with the highest ``rank`` first.
+    one acts on the screen itself and is dispatched by ``name``.
     """
 
     name: str
@@ -32,7 +29,6 @@ class Key:
     shown: str
     label: str
     help: str
-    rank: int
     command: Callable[[ScreenState], str | None] | None = None
 
 
@@ -75,20 +71,6 @@ def by_topic(keys: Iterable[Key]) -> dict[str, list[Key]]:
     }
 
 
-def in_the_past(*, can_fork: bool) -> tuple[Key, ...]:
-    """Return the footer's keys while the past is shown, where the cluster cannot be changed."""
-    labels = {"before": "earlier", "step": "later", "leave": "leave"}
-    if can_fork:
-        labels["fork"] = "fork here"
-    by_name = {key.name: key for key in KEYS}
-    return (
-        *(replace(by_name[name], label=label, rank=0) for name, label in labels.items()),
-        replace(by_name["mark_before"], label="previous mark", rank=4),
-        replace(by_name["event"], label="next mark", rank=4),
-        *(by_name[name] for name in ("why", "diagram", "find", "tab", "help", "quit")),
-    )
-
-
 def _selected(verb: str) -> Callable[[ScreenState], str | None]:
     return lambda state: f"{verb} {state.selected}" if state.selected else None
 
@@ -116,47 +98,43 @@ def _slower(state: ScreenState) -> str:
 
 
 KEYS: tuple[Key, ...] = (
-    Key("select", (), "1-9", "select", "select a server; or click on it", 3),
-    Key("leader", ("0",), "0", "leader", "select the leader, and follow it across elections", 12),
-    Key("kill", ("k",), "k", "kill", "kill the selected server", 0, _selected("kill")),
-    Key("restart", ("r",), "r", "restart", "restart the selected server", 0, _selected("restart")),
-    Key("pause", ("p",), "p", "pause", "pause or resume the selected server", 2, _pause),
+    Key("select", (), "1-9", "select", "select a server; or click on it"),
+    Key("leader", ("0",), "0", "leader", "select the leader, and follow it across elections"),
+    Key("kill", ("k",), "k", "kill", "kill the selected server", _selected("kill")),
+    Key("restart", ("r",), "r", "restart", "restart the selected server", _selected("restart")),
+    Key("pause", ("p",), "p", "pause", "pause or resume the selected server", _pause),
     Key(
         "cut",
         ("x",),
         "x",
         "cut",
         "cut the link from the selected server to the one you select next",
-        1,
     ),
-    Key("cut_one_way", ("X",), "X", "one way", "like x, but cut only the outgoing direction", 11),
+    Key("cut_one_way", ("X",), "X", "one way", "like x, but cut only the outgoing direction"),
     Key(
         "isolate",
         ("i",),
         "i",
         "isolate",
         "cut all links of the selected server",
-        5,
         _selected("isolate"),
     ),
-    Key("heal", ("h",), "h", "heal", "heal every link", 1, lambda _: "heal all"),
+    Key("heal", ("h",), "h", "heal", "heal every link", lambda _: "heal all"),
     Key(
         "timeout",
         ("t",),
         "t",
         "time out",
         "make the selected server start an election",
-        5,
         _selected("timeout"),
     ),
-    Key("freeze", ("space",), "Space", "freeze", "freeze time, or resume it", 0, _freeze),
+    Key("freeze", ("space",), "Space", "freeze", "freeze time, or resume it", _freeze),
     Key(
         "step",
         ("full_stop",),
         ".",
         "step",
         "while frozen: advance to the next message or timer",
-        1,
         lambda _: "step",
     ),
     Key(
@@ -165,7 +143,6 @@ KEYS: tuple[Key, ...] = (
         ">",
         "event",
         "while frozen: advance to the next event, such as a vote; in the past: to the next mark",
-        9,
         lambda _: "step event",
     ),
     Key(
@@ -174,62 +151,57 @@ KEYS: tuple[Key, ...] = (
         "m",
         "messages",
         "while frozen: deliver, drop, copy or hold messages",
-        5,
     ),
-    Key("before", ("comma",), ",", "past", "go back to the previous notable event", 3),
+    Key("before", ("comma",), ",", "past", "go back to the previous notable event"),
     Key(
         "mark_before",
         ("less_than_sign",),
         "<",
         "previous mark",
         "go back to the previous mark, an election or a fault; > goes to the next",
-        HELP_ONLY,
     ),
-    Key("fork", ("f",), "f", "fork here", "in the past: fork the run from here", HELP_ONLY),
+    Key("fork", ("f",), "f", "fork here", "in the past: fork the run from here"),
     Key(
         "without",
         ("F",),
         "F",
         "without it",
         "in the past: replay the run without the last command before here",
-        HELP_ONLY,
     ),
-    Key("slower", ("minus",), "-", "slower", "slow time down", 2, _slower),
-    Key("faster", ("plus", "equals_sign"), "+", "faster", "speed time up", 2, _faster),
-    Key("put", ("w",), "w", "write", "write a key: type its name and its value", 1),
-    Key("get", ("g",), "g", "read", "read a key: type its name", 7),
-    Key("command", ("colon",), ":", "command", "type any command", 0),
-    Key("palette", ("ctrl+p",), "Ctrl-P", "palette", "search all keys and commands", 8),
-    Key("find", ("slash",), "/", "find", "filter the events by the words you type", 6),
-    Key("lessons", ("L",), "L", "lessons", "open or close a lesson", 9),
-    Key("tab", ("tab",), "Tab", "panel", "switch panels when they do not all fit", 6),
-    Key("layout", ("V",), "V", "layout", "switch to the next layout", 6),
-    Key("enlarge", ("z",), "z", "enlarge", "enlarge a panel, or restore the layout", 7),
-    Key("older", ("left",), "Left", "older", "scroll to older log entries", HELP_ONLY),
-    Key("newer", ("right",), "Right", "newer", "scroll to newer log entries", HELP_ONLY),
-    Key("up", ("up",), "Up", "up", "scroll up in the lesson or the events", HELP_ONLY),
-    Key("down", ("down",), "Down", "down", "scroll down", HELP_ONLY),
-    Key("earlier", ("left_square_bracket",), "[", "earlier", "scroll to earlier events", HELP_ONLY),
-    Key("later", ("right_square_bracket",), "]", "later", "scroll to later events", HELP_ONLY),
-    Key("why", ("y",), "y", "why", "explain a server's decision: the rule and its inputs", 3),
+    Key("slower", ("minus",), "-", "slower", "slow time down", _slower),
+    Key("faster", ("plus", "equals_sign"), "+", "faster", "speed time up", _faster),
+    Key("put", ("w",), "w", "write", "write a key: type its name and its value"),
+    Key("get", ("g",), "g", "read", "read a key: type its name"),
+    Key("command", ("colon",), ":", "command", "type any command"),
+    Key("palette", ("ctrl+p",), "Ctrl-P", "palette", "search all keys and commands"),
+    Key("find", ("slash",), "/", "find", "filter the events by the words you type"),
+    Key("lessons", ("L",), "L", "lessons", "open or close a lesson"),
+    Key("tab", ("tab",), "Tab", "panel", "switch panels when they do not all fit"),
+    Key("layout", ("V",), "V", "layout", "switch to the next layout"),
+    Key("enlarge", ("z",), "z", "enlarge", "enlarge a panel, or restore the layout"),
+    Key("older", ("left",), "Left", "older", "scroll to older log entries"),
+    Key("newer", ("right",), "Right", "newer", "scroll to newer log entries"),
+    Key("up", ("up",), "Up", "up", "scroll up in the lesson or the events"),
+    Key("down", ("down",), "Down", "down", "scroll down"),
+    Key("earlier", ("left_square_bracket",), "[", "earlier", "scroll to earlier events"),
+    Key("later", ("right_square_bracket",), "]", "later", "scroll to later events"),
+    Key("why", ("y",), "y", "why", "explain a server's decision: the rule and its inputs"),
     Key(
         "diagram",
         ("o",),
         "o",
         "when",
         "show the messages over time; select one to see its causes and effects",
-        3,
     ),
-    Key("noise", ("v",), "v", "every message", "show or hide routine messages", 8),
-    Key("light", ("l",), "l", "light", "switch between the light and the dark theme", 10),
-    Key("theme", ("T",), "T", "theme", "switch to the next theme", 12),
+    Key("noise", ("v",), "v", "every message", "show or hide routine messages"),
+    Key("light", ("l",), "l", "light", "switch between the light and the dark theme"),
+    Key("theme", ("T",), "T", "theme", "switch to the next theme"),
     Key(
         "picture",
         ("P",),
         "P",
         "screenshot",
         "save a screenshot as SVG, and as PNG if raftviz[png] is installed",
-        HELP_ONLY,
     ),
     Key(
         "leave",
@@ -237,28 +209,26 @@ KEYS: tuple[Key, ...] = (
         "Esc",
         "leave",
         "close the command line, a panel or the invitation; cancel a cut or a fork; leave the past",
-        HELP_ONLY,
     ),
-    Key("read", ("enter",), "Enter", "read", "show the full text of the status line", HELP_ONLY),
+    Key("read", ("enter",), "Enter", "read", "show the full text of the status line"),
     Key(
         "copy",
         ("ctrl+c", "super+c"),
         "Ctrl-C",
         "copy",
         "copy the text selected with the mouse; without a selection, quit",
-        HELP_ONLY,
     ),
-    Key("suspend", ("ctrl+z",), "Ctrl-Z", "suspend", "suspend to the shell; fg resumes", HELP_ONLY),
-    Key("help", ("question_mark",), "?", "help", "this help", 0),
-    Key("quit", ("q",), "q", "quit", "quit; stops the servers if this explorer started them", 0),
+    Key("suspend", ("ctrl+z",), "Ctrl-Z", "suspend", "suspend to the shell; fg resumes"),
+    Key("help", ("question_mark",), "?", "help", "this help"),
+    Key("quit", ("q",), "q", "quit", "quit; stops the servers if this explorer started them"),
 )
 
 LESSON_KEYS: tuple[Key, ...] = (
-    Key("back", ("N", "pageup"), "N", "back", "previous step; also Page Up", HELP_ONLY),
-    Key("next", ("n", "pagedown"), "n", "next", "next page or step; also Page Down", HELP_ONLY),
-    Key("hint", ("m",), "m", "hint", "show a hint; press again for the next", HELP_ONLY),
-    Key("steps", ("j",), "j", "jump", "jump to any step", 6),
-    Key("again", ("s",), "s", "again", "restart this step", 0),
-    Key("answer", (), "a-e", "answer", "answer a question; or click on the answer", HELP_ONLY),
+    Key("back", ("N", "pageup"), "N", "back", "previous step; also Page Up"),
+    Key("next", ("n", "pagedown"), "n", "next", "next page or step; also Page Down"),
+    Key("hint", ("m",), "m", "hint", "show a hint; press again for the next"),
+    Key("steps", ("j",), "j", "jump", "jump to any step"),
+    Key("again", ("s",), "s", "again", "restart this step"),
+    Key("answer", (), "a-e", "answer", "answer a question; or click on the answer"),
 )
-"""The keys of a lesson. The footer omits those that the lesson panel shows itself."""
+"""The keys that apply only while a lesson or a walkthrough is open."""
