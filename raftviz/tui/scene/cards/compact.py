@@ -9,7 +9,7 @@ from textual.geometry import Region
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards import parts
-from raftviz.tui.scene.cards.face import Face, Body
+from raftviz.tui.scene.cards.face import Body, Face
 from raftviz.tui.scene.cards.parts import Inks, Spans, Timer
 
 

@@ -8,7 +8,7 @@ from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.digits import block_digits
-from raftviz.tui.scene.cards.face import Face, Body
+from raftviz.tui.scene.cards.face import Body, Face
 from raftviz.tui.scene.cards.parts import Inks, Timer, fitting
 
 DIGITS_WIDTH = 21

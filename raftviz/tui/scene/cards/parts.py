@@ -10,7 +10,7 @@ from textual.geometry import Region
 from raft.core.value import value
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.scene.cards.face import Face, Body, Standing
+from raftviz.tui.scene.cards.face import Body, Face, Standing
 from raftviz.tui.scene.sides import Count
 
 Spans = Sequence[tuple[str, Style]]
