@@ -25,7 +25,7 @@ class Taught:
     in_class: bool = False
 
 
-ELECTED = "timeout 1; wait settled; put x 1; wait settled"
+ELECTED = "timeout 1; wait settled; put x 1; wait settled; wait 300ms"
 BEAT = "wait messages.size() == 0; wait messages.size() > 0; wait 5ms"
 """Ends half-way through a round of heartbeats."""
 
@@ -33,13 +33,13 @@ SCENES = {
     "first-screen": Run(f"timeout 1; wait settled; {BEAT}", inviting=True),
     "steady": Run(f"{ELECTED}; {BEAT}"),
     "write": Run(f"{ELECTED}; put y 2 &; wait 3ms"),
-    "election": Run(f"{ELECTED}; kill 1; wait 20ms; delay 3 5 25ms; timeout 3; wait 14ms"),
-    "election-start": Run(f"{ELECTED}; kill 1; wait 20ms; timeout 3; wait 2ms"),
+    "election": Run(f"{ELECTED}; kill 1; wait 110ms; delay 3 5 25ms; timeout 3; wait 14ms"),
+    "election-start": Run(f"{ELECTED}; kill 1; wait 110ms; timeout 3; wait 2ms"),
     "split-vote": Run(
-        f"{ELECTED}; kill 1; wait 20ms; delay 2 4 14ms; delay 5 3 14ms; timeout 2 5; wait 4ms"
+        f"{ELECTED}; kill 1; wait 110ms; delay 2 4 14ms; delay 5 3 14ms; timeout 2 5; wait 4ms"
     ),
     "split-result": Run(
-        f"{ELECTED}; kill 1; wait 20ms; delay 2 4 14ms; delay 5 3 14ms; timeout 2 5; wait 40ms"
+        f"{ELECTED}; kill 1; wait 110ms; delay 2 4 14ms; delay 5 3 14ms; timeout 2 5; wait 40ms"
     ),
     "two-leaders": Run(
         f"{ELECTED}; partition 1 2 | 3 4 5; put x 2 @1 &; timeout 4; wait 100ms; put x 3 @4;"
@@ -73,10 +73,10 @@ SCENES = {
         f"{ELECTED}; load 100/s; wait 2s; kill leader; wait 1s; restart all; wait 1s; kill leader;"
         "wait 2047ms",
     ),
-    "twenty-five": Run(f"{ELECTED}; kill 1; timeout 9; wait 14ms", {"servers": 25}),
+    "twenty-five": Run(f"{ELECTED}; kill 1; wait 110ms; timeout 9; wait 14ms", {"servers": 25}),
     "hundred-and-one": Run("timeout 1; wait 45ms; kill 7 40; wait 30ms", {"servers": 101}),
-    "why": Run(f"{ELECTED}; kill 1; timeout 3; wait 14ms; freeze", keys="2 y"),
-    "diagram": Run(f"{ELECTED}; kill 1; timeout 3; wait 45ms; freeze", keys="o"),
+    "why": Run(f"{ELECTED}; kill 1; wait 110ms; timeout 3; wait 14ms; freeze", keys="2 y"),
+    "diagram": Run(f"{ELECTED}; kill 1; wait 110ms; timeout 3; wait 45ms; freeze", keys="o"),
     "help": Run(ELECTED, keys="question_mark"),
     "figure-7": Taught("figure-7", "j j j j j j j", is_lesson=False),
     "figure-8": Taught("figure-8", "j j j j", is_lesson=False),

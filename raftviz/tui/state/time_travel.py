@@ -173,6 +173,7 @@ class TimeTravel:
                 rebuilt.causes,
                 rebuilt.decisions,
             )
+            live.load, live.roles = rebuilt.load, rebuilt.roles
 
     def leave(self) -> None:
         """Show the present."""
