@@ -186,14 +186,12 @@ _ROLE_REASONS = {
 
 def _role_changed(what: core.RoleChanged, at: _Context) -> Statement | None:
     server, reason = at.server, _ROLE_REASONS.get(what.reason, "")
-    if server.term != what.term or not server.is_running:
+    if not server.is_running:
         return None
     if what.reason is RoleReason.ELECTION_TIMEOUT and at.role_before is not Role.FOLLOWER:
         reason = "its timer ran out before it got a majority"
-    if (what.role, server.role) == (Role.CANDIDATE, Role.LEADER):
-        return at.says("started an election", reason, Weight.EVENT)  # too quick to read otherwise
-    if server.role is not what.role:
-        return None
+    if (server.role, server.term) != (what.role, what.term):
+        return _past_role(what, at, reason)
     if what.role is Role.LEADER:
         votes = f"it got {share_text(server.granted, server, at.view)} votes"
         is_majority = is_quorum(server.granted, server, at.view)
@@ -206,6 +204,17 @@ def _role_changed(what: core.RoleChanged, at: _Context) -> Statement | None:
     action = "starts an election" if what.role is Role.CANDIDATE else "asks for pre-votes"
     statement = at.says(action, reason, Weight.NEWS, is_brief=what.role is Role.PRE_CANDIDATE)
     return _of_election(statement, server, at.view)
+
+
+def _past_role(what: core.RoleChanged, at: _Context, reason: str) -> Statement | None:
+    """Put a short-lived role into the past tense, so that its caption can be read to the end."""
+    if what.role is Role.CANDIDATE:
+        headline = f"{at.me} started an election"
+    elif (at.role_before, what.role) == (Role.LEADER, Role.FOLLOWER):
+        headline = f"{at.me} stepped down"
+    else:
+        return None
+    return Statement(headline, reason, Weight.DETAIL, what.term)
 
 
 def _of_election(statement: Statement, candidate: ServerView, view: ClusterView) -> Statement:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raft.core.events import Role
-from raftviz.model.explain.ballots import candidates_of, election_term, voters_of
+from raftviz.model.explain.ballots import candidates_of, election_term, is_connected, voters_of
 from raftviz.model.explain.statement import (
     Statement,
     is_quorum,
@@ -79,8 +79,11 @@ def _of_leader(leader: ServerView, view: ClusterView) -> Statement:
     if leader.configuration.outgoing:
         reason = "it needs majorities of the old and the new voters"
         return Statement(f"{me} is in joint consensus", reason, term=term)
-    if not reached.issuperset(voters_of(leader, view)):
+    if missing := set(voters_of(leader, view)) - reached:
         reason = "a majority is enough to commit entries"
+        if cut_off := [one for one in missing if not is_connected(view, leader.id, one)]:
+            verb = "is" if len(cut_off) == 1 else "are"
+            reason = f"{names_of(cut_off)} {verb} cut off; a majority suffices"
         return Statement(f"{me} leads with {share} voters", reason, term=term)
     if len(view.servers) == 1:
         return Statement(f"{me} leads alone", "it is a majority by itself", term=term)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import replace
 
 from rich.style import Style
 
@@ -74,7 +75,9 @@ class Header(Panel):
             "broken": self._broken(),
             "chaos": self._badges("chaos" if view.chaos else "", on="warning"),
             "load": self._load(),
-            "options": self._texts(", ".join(enabled_options(view.settings))),
+            "options": self._texts(
+                ", ".join(enabled_options(replace(view.settings, in_process=False)))
+            ),
             "guests": self._guests(),
             "recorded": self._recorded(),
             "lag": self._badges(f"behind by {state.lag:.0f} s" if is_late else "", on="error"),

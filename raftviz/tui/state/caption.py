@@ -24,10 +24,12 @@ READING = 3.0
 """The real seconds for which a caption about an event stays, unless a more important one waits."""
 GLANCE = 1.0
 """The real seconds for which any caption stays while it is true and time runs."""
+STALE = 2.5
+"""The real seconds after which an event no longer becomes the caption while time runs."""
 BLINK = 0.3
 """The real seconds that a brief statement must have lasted, or be expected to last, to be shown."""
 SLOW = 0.2
-"""The rate up to which a newer event replaces a more important one after a glance."""
+"""The rate up to which events can be followed one by one, each after a glance at the last."""
 RECENT = 0.3
 """The simulated seconds for which an event can be the caption while time stands still."""
 INSTANT = 0.001
@@ -98,11 +100,11 @@ class Caption:
         shown = (now - self._since) / view.clock.speed
         shown = math.inf if shown < 0 else shown  # a fork sets the clock back
         current = self._restated(view)
-        if current is not None and shown < (READING if current is _TOO_FAST else GLANCE):
+        if current is not None and shown < GLANCE:
             self._show(current, self._item)
             return
         self._hurried = self._hurried + 1 if shown < GLANCE else 0
-        if self._hurried >= MAX_HURRIED or (self._hurried and view.chaos):
+        if view.clock.speed > SLOW and self._hurried >= (1 if view.chaos else MAX_HURRIED):
             statement, item = _overview(view), None
         else:
             statement, item = self._next(view, now, current if shown < READING else None)
@@ -118,7 +120,7 @@ class Caption:
             for item in self._items.values()
             if view.time - item.news.event.virtual_time <= RECENT
             and (statement := statement_of(item.news, view)) is not None
-            and (statement.weight >= situation.weight or _is_at(item, view.time))
+            and (_is_at(item, view.time) or not _is_overshadowed(statement, item, situation))
         ]
         if not true:
             self._show(situation, None)
@@ -147,9 +149,9 @@ class Caption:
         for key, item in list(self._items.items()):
             event = item.news.event
             age = (now - event.monotonic_time) / speed
-            if age > READING + GLANCE and view.time - event.virtual_time > RECENT:
+            if age > STALE and view.time - event.virtual_time > RECENT:
                 del self._items[key]
-            elif self._is_unreported(event, view) and age <= READING + GLANCE:
+            elif self._is_unreported(event, view) and age <= STALE:
                 statement = statement_of(item.news, view)
                 if statement is None or statement.weight < max(situation.weight, Weight.EVENT):
                     continue
@@ -158,7 +160,7 @@ class Caption:
         best = max(waiting, key=_importance, default=None)
         if unread is not None and self._item is not None:
             is_outranked = best is not None and (speed <= SLOW or best[0].weight >= unread.weight)
-            if not is_outranked and situation.weight <= unread.weight:
+            if not is_outranked and not _is_overshadowed(unread, self._item, situation):
                 return unread, self._item
         return best or (situation, None)
 
@@ -178,6 +180,11 @@ class Caption:
 def _overview(view: ClusterView) -> Statement:
     """Return a statement that stays true however fast the cluster changes."""
     return _CHAOS if view.chaos else _TOO_FAST
+
+
+def _is_overshadowed(statement: Statement, item: _Item, situation: Statement) -> bool:
+    """Return whether the situation says more than an earlier event. It never hides a verdict."""
+    return situation.weight >= statement.weight and not isinstance(item.news.event.what, Verdict)
 
 
 def _is_at(item: _Item, time: float) -> bool:

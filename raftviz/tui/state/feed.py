@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections import deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
@@ -55,6 +56,8 @@ A broadcast is a set of equal messages from one server to different receivers.
 """
 LOOK_BACK = 12
 """The number of recent lines searched for a broadcast into which a message can be merged."""
+_FOLLOWING = re.compile(r"(?P<servers>S\d+(?: S\d+)*) (?P<verb>append|commit|vote)s? (?P<rest>.*)")
+"""The pattern of a line about a step that several servers take at once."""
 
 
 class Tone(enum.Enum):
@@ -205,7 +208,7 @@ class History:
             _add(self.everything, numbered)
             if line.running_total and notable and notable[-1].running_total == line.running_total:
                 notable.pop()
-            if line.weight:
+            if line.weight and not _join_followers(notable, numbered):
                 _add(notable, numbered)
         self._batch.clear()
 
@@ -254,6 +257,22 @@ def _add(lines: deque[FeedLine], line: FeedLine) -> None:
                 lines[-back] = longer
                 return
     lines.append(line)
+
+
+def _join_followers(lines: deque[FeedLine], line: FeedLine) -> bool:
+    """Merge "S3 appends …" into a recent, otherwise equal line; return whether there was one."""
+    if (new := _FOLLOWING.fullmatch(line.text)) is None:
+        return False
+    for back in range(1, min(LOOK_BACK, len(lines)) + 1):
+        earlier = lines[-back]
+        if line.at - earlier.at > TOGETHER:
+            break
+        old = _FOLLOWING.fullmatch(earlier.text)
+        if old is not None and old.group("verb", "rest") == new.group("verb", "rest"):
+            text = f"{old['servers']} {new['servers']} {new['verb']} {new['rest']}"
+            lines[-back] = replace(earlier, text=text)
+            return True
+    return False
 
 
 def tone_of(what: Payload) -> Tone:

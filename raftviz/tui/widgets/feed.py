@@ -113,7 +113,7 @@ class Feed(Panel):
         is_strong = line.tone in (Tone.LEADS, Tone.GIVEN)
         canvas.text(x, y, part.text, palette.dim, width=max(canvas.width - x, 0))
         end = min(x + width_of(part.text[: part.lead]), canvas.width)
-        if end > x:
+        if end > x and line.round is None:  # messages stay in the background
             canvas.paint(y, x, end, palette.strong if is_strong else palette.text)
 
 

@@ -11,8 +11,8 @@ from raft.core.events import Role
 from raft.core.messages import Granted
 from raft.core.words import short_vote_refusal
 from raftviz.model.explain.ballots import (
-    BallotState,
     BallotStage,
+    BallotState,
     ballots_of,
     candidates_of,
     election_term,
@@ -126,7 +126,7 @@ class VotesPanel(Panel):
         if ballot.outcome is None:
             (mark, text, short), style = WAITING[ballot.stage], palette.dim
         elif ballot.stage is BallotStage.OWN:
-            mark, text, short = "●", "its own vote", "own vote"
+            mark, text, short = "●", "own vote", "own vote"
         elif ballot.is_counted:
             mark, text, short = "●", "granted", "granted"
         elif isinstance(ballot.outcome, Granted):

@@ -73,7 +73,7 @@ async def test_load_and_chaos_are_in_the_first_line() -> None:
         lab.feed(LoadMeasured(1.0, 198, 0, 2, 5, 0.01, 0.02, 0.041), at=AT)
         await show(pilot)
         first = text_of(pilot).splitlines()[0]
-        assert "load 198/s  p50 10 ms" in first
+        assert "load 198 ops/s, p99 41 ms, 2 unknown" in first
         assert " chaos " in first
 
 

@@ -116,7 +116,22 @@ def rules(view, names):
 
 @claim(r"^(S\d+) (starts|started) an election")
 def election(view, server, tense):
-    return server.role is (Role.CANDIDATE if tense == "starts" else Role.LEADER)
+    return server.role is Role.CANDIDATE if tense == "starts" else server.term > 0
+
+
+@claim(r"^(S\d+) stepped down")
+def stepped_down(view, server):
+    return server.alive and server.term > 0
+
+
+@claim(rf"^(S\d+) leads with .*: {NAMES} (?:is|are) cut off")
+def cut_off(view, server, names):
+    def is_cut(other):
+        links = view.links[server.id, other], view.links[other, server.id]
+        return any(link.blocked for link in links)
+
+    others = (other for other in server.configuration.voters if other != server.id)
+    return _are(names, [view.servers[other] for other in others if is_cut(other)])
 
 
 @claim(rf"^{NAMES} asks? for (pre-)?votes")

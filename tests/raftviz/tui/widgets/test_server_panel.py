@@ -16,10 +16,10 @@ async def test_a_vote_that_came_too_late_is_shown_as_one() -> None:
     vote = RequestVoteReply(ServerId(5), ServerId(2), Term(3), Granted())
     ignored = MessageIgnored(ServerId(5), "RequestVoteReply", "the election is over")
     async with explorer(lab) as pilot:
-        assert "S4 ·   S5 ·" in text_of(pilot)
+        assert "S4 ○  S5 ○" in text_of(pilot)
         lab.feed(MessageSent(99, vote, 12.4), MessageDelivered(99), (2, ignored))
         await show(pilot)
-        assert "S3 +   S4 ·   S5 + late" in text_of(pilot)
+        assert "S3 ●  S4 ○  S5 ● late" in text_of(pilot)
 
 
 async def test_what_does_not_fit_is_announced_and_can_be_scrolled_to() -> None:
