@@ -77,17 +77,17 @@ def _draw_remark(
 def _draw_legend(canvas: Canvas, state: ScreenState, table: LogTable, free: Sequence[int]) -> None:
     """Draw as much of the legend as fits on a free line that does not touch a row."""
     palette, term = state.palette, state.view.term
-    is_tall = table.rows.pitch == TALL
-    lines = free[1:4]
     bracket = palette.term(term, bold=True)
-    left, right = "││" if is_tall else "[]"
     fill = palette.style("foreground", on=palette.colours(term).committed)
-    pending = [(" ", palette.text), (left, bracket), ("not yet", palette.text), (right, bracket)]
+    pending = [(" [", bracket), ("not yet", palette.text), ("]", bracket)]
+    if table.rows.pitch == TALL:
+        pending = [("  outlined: not yet", palette.dim)]
     known = [(" known committed ", fill), *pending]
     terms = [(f"  t{max(term, 1)}", palette.strong), (f" = term {max(term, 1)}", palette.dim)]
+    lines = sorted(free[1:4], key=lambda y: not _is_blank(canvas, y - 1, 0, canvas.width))
     for spans in (known + terms, known, [(" committed ", fill), *pending]):
         width = sum(len(text) for text, _ in spans)
-        x = canvas.width - width if table.head.kind != "name" else 1
+        x = canvas.width - width - 1 if table.head.kind != "name" else 1
         for y in lines if 0 < x <= canvas.width - width else ():
             if _is_blank(canvas, y, max(x - 2, 0), canvas.width):
                 canvas.spans(x, y, spans)

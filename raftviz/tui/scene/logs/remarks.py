@@ -46,6 +46,7 @@ def remark_on(moment: Moment, side: Sequence[ServerView], subject: Subject) -> R
     """Return the remark on the subject's entry, or else on the side's most telling entry.
 
     That is the newest entry that a majority stores but that is not committed, or else the newest.
+    A committed entry that every voter stores gets no remark.
     """
     best_first = sorted(side, key=lambda one: (one.last_term, one.last_index), reverse=True)
     for index in sorted({index for _, index in subject.entries}):
@@ -60,7 +61,9 @@ def remark_on(moment: Moment, side: Sequence[ServerView], subject: Subject) -> R
     for index in sorted(pending, reverse=True):
         if (remark := _remark(moment, author, index)).status == "on a majority":
             return remark
-    return _remark(moment, author, author.last_index)
+    remark = _remark(moment, author, author.last_index)
+    is_everywhere = all(half.have == half.voters for half in remark.counts)
+    return None if is_everywhere and remark.status == "committed" else remark
 
 
 def _remark(moment: Moment, author: ServerView, index: int) -> Remark:

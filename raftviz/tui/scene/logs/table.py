@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Literal, NamedTuple
 
 from raftviz.tui.scene.logs.columns import BRIEF, NORMAL, Choice, Column, Density, Logs
+from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.rows import TALL, Group, Rows, arrange_rows
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.state.screen import ScreenState
@@ -24,6 +25,7 @@ _NUMBERS = (
 """The titles of the columns of numbers, in the order in which they are tried."""
 _ENOUGH, _ENOUGH_IN_MAIN = 56, 36
 """The cells that a long log must keep for entries if there are to be columns of numbers."""
+_NAME_WIDTH = 8
 _TALL_WIDTH = 34
 """The narrowest panel beside the cluster that has tall cells."""
 
@@ -46,17 +48,15 @@ class LogTable(NamedTuple):
     columns: Sequence[Column]
     density: Density
     numbers: Sequence[tuple[str, int]]
-    """The title and the width of each column of numbers. They end at the panel's right edge."""
+    """The title and the width of each column of numbers. They begin at ``right``."""
     right: int
     """The first cell after the room for entries."""
 
 
 def name_of(group: Group) -> str:
-    """Return the name of a row: ``S2``, ``S2–9``, or ``S2+4`` for S2 and four other servers."""
-    first, last = group[0].id, group[-1].id
-    if len(group) == 1:
-        return f"S{first}"
-    return f"S{first}–{last}" if last - first == len(group) - 1 else f"S{first}+{len(group) - 1}"
+    """Return a row's name: ``S2``, ``S2–7,9`` or, if that is long, ``S2+4`` for five servers."""
+    name = "S" + ranges((server.id for server in group), 2).replace(" ", ",")
+    return name if len(name) <= _NAME_WIDTH else f"S{group[0].id}+{len(group) - 1}"
 
 
 def arrange(
@@ -93,7 +93,8 @@ def arrange(
 
 
 def _span(numbers: Sequence[tuple[str, int]]) -> int:
-    return sum(width + NUMBER_GAP for _, width in numbers)
+    """Return the width of the columns of numbers, with a margin after the last."""
+    return sum(width + NUMBER_GAP for _, width in numbers) + bool(numbers)
 
 
 def _heads(rows: Rows, is_main: bool) -> Iterator[Head]:
