@@ -18,6 +18,7 @@ from raftviz.tui.scene.logs.remarks import is_filled
 from raftviz.tui.scene.logs.rows import DENSE, TALL, LogRow
 from raftviz.tui.scene.logs.table import NUMBER_GAP, LogTable
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.subject import NO_SUBJECT
 
 NO_NUMBER = "–"
 _NEXT_MARK_WIDTH = 50
@@ -51,6 +52,9 @@ class _Painter:
         self._palette = state.palette
         self._labels = labels_in(table)
         self._pointed = {index for _, index in state.subject.entries}
+        is_tall = table.rows.pitch == TALL
+        self._marked = state.subject or (state.caption.subject if is_tall else NO_SUBJECT)
+        """The highlighted cells. A caption changes often, so it only thickens tall outlines."""
 
     def draw(self) -> None:
         rows = self._table.rows.shown
@@ -107,7 +111,7 @@ class _Painter:
                 "" if column.is_shrunk else self._labels[entry],
                 is_filled=is_filled(state.shown, server, column.log_index, entry.term),
                 is_faded=not server.alive,
-                is_subject=state.subject.has_entry(server.id, column.log_index),
+                is_subject=self._marked.has_entry(server.id, column.log_index),
             )
             draw_cell(self._canvas, self._palette, self._slot(row, column), cell)
         for index, x in elisions(self._table.columns):
