@@ -40,6 +40,8 @@ def symbols(palette: Palette) -> dict[str, list[Symbol]]:
             ("× crashed", palette.bad, "keeps only its disk"),
             (" ■ PAUSED ", paused_style(palette), "alive, but not running"),
             (" ! ", palette.fill_bad, "bad disk, clock or rule"),
+            ("○S4 –S5", palette.text, "learner, non-member"),
+            ("◇S2 ?S3", palette.text, "candidate, pre-candidate"),
             ("┏        ┓", palette.strong, "selected server"),
             ("▛▀▀▀▀▀▀▀▀▜", palette.strong, "subject of this step"),
         ],
@@ -53,7 +55,7 @@ def symbols(palette: Palette) -> dict[str, list[Symbol]]:
             ((DASH * 2).rstrip(), palette.bad, "partition"),
             ("╌ × cut ╌╌", palette.bad, "loses every message"),
             ("╌ ■ held ╌", palette.bad, "keeps messages waiting"),
-            ("╌╌ slow ╌╌", palette.warn, "or lossy: unlike most"),
+            ("╌╌ slow ╌╌", palette.warn, "slow or lossy link"),
         ],
         "Logs": [
             (" t1 x=1 ", style("foreground", on=first.committed), "term 1, known committed"),

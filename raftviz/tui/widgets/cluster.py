@@ -12,7 +12,7 @@ from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.boundary import arrow_to, draw_dashes, draw_label, draw_title
 from raftviz.tui.scene.cards.deck import Deck
-from raftviz.tui.scene.cards.face import Face, face_of, time_left
+from raftviz.tui.scene.cards.face import Face, faces_of, time_left
 from raftviz.tui.scene.cards.glide import Glide
 from raftviz.tui.scene.cards.parts import draw_brackets
 from raftviz.tui.scene.clients import Client, clients_of, draw_client, wire_of
@@ -72,10 +72,7 @@ class ClusterPanel(Panel):
         frame = self._frame(seats)
         self._glide.advance(seats, state.real_now if state.animated else None)
         state.gliding = self._glide.is_moving
-        faces = [
-            face_of(server, view, is_subject=server.id in state.subject.servers)
-            for server in view.servers.values()
-        ]
+        faces = faces_of(view, state.subject.servers)
         clients = [] if state.gliding else clients_of(view, seats)
         canvas.rows = self._cached_backdrop(seats, sides, faces, clients).copy().rows
         if state.gliding:

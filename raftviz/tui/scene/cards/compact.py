@@ -55,9 +55,9 @@ def draw_one_row(card: Canvas, face: Face, palette: Palette) -> Timer:
     term = f" t{face.term}", inks.term
     details: list[Spans] = [[term], []]
     if face.tally:
-        tally, votes = f" {parts.fractions(face.tally)}", f"●{face.tally[0].have}"
-        details = [[term, (tally, inks.role)], [(tally, inks.role)]]
-        details += [[(votes, inks.role)], []] if len(face.tally) == 1 else [[]]
+        tally = f" {parts.fractions(face.tally)}", inks.role
+        votes = "●" + "+".join(str(half.have) for half in face.tally), inks.role
+        details = [[term, tally], [term, votes], [tally], [votes], []]
     forms = [[sign, name, *fault, *detail] for detail in details for name in names]
     room = last if face.has_timer or face.is_paused else card.width
     card.spans(0, 0, parts.fitting_spans([*forms, [sign, names[1]]], room))

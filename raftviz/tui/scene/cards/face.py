@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Collection
 
-from raft.core.events import Role, TimerKind
+from raft.core.events import ConfigurationChanged, Role, TimerKind
 from raft.core.messages import Granted, ServerId, Term
 from raft.core.value import value
 from raft.core.words import short_vote_refusal
@@ -35,7 +36,7 @@ class Standing(enum.Enum):
     FOLLOWER = "follower", "", "", Body.TINTED
     CANDIDATE = "CANDIDATE", "◇", "◇", Body.FRAMED
     PRE_CANDIDATE = "PRE-VOTE", "◇", "?", Body.FRAMED
-    LEARNER = "learner", "", "L", Body.OUTLINED
+    LEARNER = "learner", "", "○", Body.OUTLINED
     NON_MEMBER = "non-member", "", "–", Body.OUTLINED
     STARTING = "starting", "", "…", Body.DASHED
     STOPPED = "stopped", "■", "■", Body.DASHED
@@ -73,8 +74,20 @@ class Face:
         return sum(note.is_fault for note in self.notes)
 
 
+def faces_of(view: ClusterView, subjects: Collection[ServerId]) -> list[Face]:
+    """Return what each server's card says."""
+    latest = view.configuration
+    return [_face(one, view, latest, one.id in subjects) for one in view.servers.values()]
+
+
 def face_of(server: ServerView, view: ClusterView, *, is_subject: bool = False) -> Face:
-    """Return what the server's card says."""
+    """Return what one server's card says."""
+    return _face(server, view, view.configuration, is_subject)
+
+
+def _face(
+    server: ServerView, view: ClusterView, latest: ConfigurationChanged, is_subject: bool
+) -> Face:
     status = status_of(server)
     has_timer = server.is_running and server.is_armed and server.timer_kind is TimerKind.ELECTION
     return Face(
@@ -84,7 +97,7 @@ def face_of(server: ServerView, view: ClusterView, *, is_subject: bool = False) 
         is_paused=server.paused,
         has_timer=has_timer and status is not Standing.LEADER,
         tally=tally_of(server, view),
-        notes=(*_faults(server), *_activities(server, view)),
+        notes=(*_faults(server), *_activities(server, view, latest)),
         is_subject=is_subject,
     )
 
@@ -138,7 +151,7 @@ def _faults(server: ServerView) -> list[Note]:
     return [Note(forms, is_fault=True) for forms in found]
 
 
-def _activities(server: ServerView, view: ClusterView) -> list[Note]:
+def _activities(server: ServerView, view: ClusterView, latest: ConfigurationChanged) -> list[Note]:
     """Return notes on what a live server is in the middle of, the most important first."""
     if not server.alive:
         return []
@@ -147,7 +160,7 @@ def _activities(server: ServerView, view: ClusterView) -> list[Note]:
         found.append((f"transfer to S{target}", f"► S{target}"))
     if (share := view.snapshot_received(server.id)) is not None:
         found.append((f"snapshot {share:.0%}", f"snap {share:.0%}", "snap"))
-    if _is_removed(server, view):
+    if _is_removed(server, latest):
         found.append(("removed",))
     if server.role is Role.CANDIDATE:
         for voter, outcome in reversed(server.votes.items()):
@@ -158,15 +171,15 @@ def _activities(server: ServerView, view: ClusterView) -> list[Note]:
     return [Note(forms) for forms in found]
 
 
-def _is_removed(server: ServerView, view: ClusterView) -> bool:
+def _is_removed(server: ServerView, latest: ConfigurationChanged) -> bool:
     """Return whether a server still acts as a member, although a leader has removed it."""
     own = server.configuration
     if server.role is Role.LEADER:
         latest = own
-    elif server.id in own.voters or server.id in own.outgoing or server.id in own.learners:
-        latest = view.configuration
-    else:
+    elif latest.index <= own.index or not _is_member(server.id, own):
         return False
-    members = (latest.voters, latest.outgoing, latest.learners)
-    is_known = bool(latest.voters) and latest.index >= own.index
-    return is_known and not any(server.id in some for some in members)
+    return bool(latest.voters) and not _is_member(server.id, latest)
+
+
+def _is_member(server: ServerId, known: ConfigurationChanged) -> bool:
+    return server in known.voters or server in known.outgoing or server in known.learners

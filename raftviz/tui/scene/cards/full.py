@@ -32,6 +32,8 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
     else:  # the timer is the bottom edge
         right = note.x if note.y else card.width - 1
         timer = Timer(Region(1, 3, right - 1, 1), parts.HIGH_BAR, "background")
+        if face.has_timer and face.status.body is Body.TINTED and not face.is_subject:
+            card.text(0, 3, " " * card.width, palette.text)  # corners would stick out
     if face.is_paused:
         x, y, width, _ = timer.region
         text = fitting(("■ PAUSED", "PAUSED"), width).center(width)

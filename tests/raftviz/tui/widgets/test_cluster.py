@@ -66,6 +66,13 @@ def test_only_a_server_that_the_user_chose_has_brackets():
     assert picture(cluster(), chosen=2).count("┏") == 1
 
 
+def test_a_summary_gives_the_terms_and_tallies_that_the_smallest_cards_cannot_hold():
+    view = cluster(101)
+    view.servers[100].term = 2
+    campaign(view.servers[100], range(88, 101))
+    assert "★ S1 term 1    ◇ S100 term 2: 13/51 votes" in picture(view, 54, 20)
+
+
 def test_tiny_panels_and_an_empty_cluster_can_be_drawn():
     view = cluster()
     campaign(view.servers[2], [2])
@@ -158,7 +165,7 @@ def expected_role(server):
         }[server.role]
     if server.id in known.voters + known.outgoing:
         return "follower", " !"
-    return ("learner", "L") if server.id in known.learners else ("non-member", "–")
+    return ("learner", "○") if server.id in known.learners else ("non-member", "–")
 
 
 def check_card(canvas, region, server, palette):
@@ -188,8 +195,8 @@ def check_tally(text, region, server):
     elif region.height > 1:
         dots = [(run.count("●"), len(run)) for run in re.findall("[●○]+", text)]
         assert dots == [(have, max(have, needed)) for have, needed in votes], text
-    elif brief := re.search(r"●(\d+)", text):
-        assert [int(brief[1])] == [have for have, _ in votes], text
+    elif brief := re.search(r"●([\d+]+)", text):
+        assert list(map(int, brief[1].split("+"))) == [have for have, _ in votes], text
 
 
 def check_label(canvas, region, servers, configuration, palette):
