@@ -5,18 +5,15 @@ from __future__ import annotations
 from raft.core.messages import ServerId
 from raft.core.value import value
 from raftviz.model.view import ClusterView
-from raftviz.tui.draw.geometry import RingLayout
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.scene.seats import Seating, seating
+from raftviz.tui.scene.seats import Seating
 from raftviz.tui.state.messages import SLOW, MessageLooks
 from raftviz.tui.state.subject import NO_SUBJECT, Subject
-
-NO_SEATS, NO_RING = seating((), 0, 0), RingLayout((), 0)
 
 
 @value
 class Frame:
-    """The inputs for drawing the cluster once: its state and the positions of its servers.
+    """The inputs for drawing the cluster once: its state and the seats of its servers.
 
     ``now`` is the lab's monotonic time, and ``virtual`` is the cluster's simulated time.
     """
@@ -24,16 +21,13 @@ class Frame:
     view: ClusterView
     traffic: MessageLooks
     palette: Palette
+    seating: Seating
     now: float
     virtual: float
     selected: ServerId | None
     animated: bool
-    """False if the user has turned animation off. Messages are then drawn mid-path."""
-    seating: Seating = NO_SEATS
+    """False if the user has turned animation off. Messages are then drawn half-way."""
     subject: Subject = NO_SUBJECT
-    ring: RingLayout = NO_RING
-    order: tuple[ServerId, ...] = ()
-    """The servers in ring order."""
 
     @property
     def rate(self) -> float:
@@ -44,7 +38,3 @@ class Frame:
     def followable(self) -> bool:
         """Whether time runs slowly enough to read what a message says."""
         return self.rate <= SLOW
-
-    def slot(self, server: ServerId) -> int:
-        """Return the server's index on the ring."""
-        return self.order.index(server)

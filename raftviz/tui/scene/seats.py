@@ -198,9 +198,7 @@ def _plans(groups: Groups, width: int) -> Iterator[Sequence[_Band]]:
             for lone in smaller:
                 yield from product(*(_rings(g, card if g[1:] else lone, width) for g in groups))
     for card in CARDS:
-        columns = _columns(card, width)
-        heights = (1 + math.ceil(len(group) / columns) * card.height for group in groups)
-        yield [_Band(group, card, (), rows) for group, rows in zip(groups, heights, strict=True)]
+        yield [_Band(g, card, (), 1 + _grid_height(card, len(g), width)) for g in groups]
 
 
 def _rings(group: Group, card: Size, width: int) -> list[_Band]:
@@ -282,8 +280,8 @@ def _one_grid(groups: Groups, size: Size) -> Seating:
     servers = [server for group in groups for server in group]
 
     def fits(card: Size, strip: int) -> bool:
-        rows = (size.height - strip - (card.height == 1)) // card.height
-        return _columns(card, size.width) * rows >= len(servers)
+        rows = _grid_height(card, len(servers), size.width) + (card.height == 1) + strip
+        return card.width <= size.width and rows <= size.height
 
     choices = ((card, strip) for card in CARDS for strip in (4, 2, 1) if fits(card, strip))
     card, strip = next(choices, (CARDS[-1], 1))
@@ -301,6 +299,12 @@ def _one_grid(groups: Groups, size: Size) -> Seating:
 
 def _columns(card: Size, width: int) -> int:
     return (width + 1) // (card.width + 1)
+
+
+def _grid_height(card: Size, count: int, width: int) -> int:
+    """Return the rows that a grid needs. Cards of two rows would merge without a gap."""
+    rows = math.ceil(count / max(_columns(card, width), 1))
+    return rows * card.height + (rows - 1) * (card.height == 2)
 
 
 def _grid_seats(card: Size, count: int, area: Region) -> list[Region]:

@@ -59,17 +59,15 @@ LOST = "lost"
 """The key under which ``MessageLooks.rates`` counts dropped messages."""
 
 
-class LookKind(enum.Enum):
-    """The visual category of a message. The value is its one-cell glyph."""
+class LookKind(enum.IntEnum):
+    """The visual category of a message, in rising order of its claim to a wire's only chip."""
 
-    ASK = "?"
-    GRANT = "+"
-    REFUSE = "−"
-    BEAT = "●"
-    BEAT_ANSWER = "○"
-    ENTRIES = "▪"
-    STORED = "✓"
-    MISMATCH = "✗"
+    ROUTINE_REPLY = enum.auto()
+    """A reply that reports nothing new."""
+    HEARTBEAT = enum.auto()
+    REPLY = enum.auto()
+    REFUSAL = enum.auto()
+    REQUEST = enum.auto()
 
 
 @value
@@ -94,30 +92,12 @@ class Look:
         return self.detailed + self.brief
 
     @property
-    def face(self) -> str:
-        return self.labels[0]
-
-    @property
-    def label(self) -> str:
-        return ""
-
-    @property
     def is_request(self) -> bool:
-        return self.kind in (LookKind.ASK, LookKind.BEAT, LookKind.ENTRIES)
+        return self.kind in (LookKind.REQUEST, LookKind.HEARTBEAT)
 
     @property
     def is_routine(self) -> bool:
-        """Whether the message is a heartbeat, or a reply that reports nothing new."""
-        return self.kind in (LookKind.BEAT, LookKind.BEAT_ANSWER)
-
-    @property
-    def is_refusal(self) -> bool:
-        return self.kind in (LookKind.REFUSE, LookKind.MISMATCH)
-
-    @property
-    def weight(self) -> int:
-        """The message's claim to a wire's only chip. Routine messages and replies come last."""
-        return 2 * (not self.is_routine) + self.is_request
+        return self.kind <= LookKind.HEARTBEAT
 
 
 _OK = ("✓ ok", "✓")
@@ -129,40 +109,40 @@ def look_of(message: Message, view: ClusterView) -> Look:
     term = message.term
     match message:
         case RequestVote():
-            return Look(LookKind.ASK, term, ("RequestVote", "Vote?", "RV"))
+            return Look(LookKind.REQUEST, term, ("RequestVote", "Vote?", "RV"))
         case RequestPreVote():
-            return Look(LookKind.ASK, term, ("PreVote", "PV"))
+            return Look(LookKind.REQUEST, term, ("PreVote", "PV"))
         case RequestVoteReply():
             return _vote("vote", term, message.outcome)
         case RequestPreVoteReply():
             return _vote("pre-vote", term, message.outcome)
         case AppendEntries(entries=()):
-            return Look(LookKind.BEAT, term, ("heartbeat", "beat", "●"))
+            return Look(LookKind.HEARTBEAT, term, ("heartbeat", "beat", "●"))
         case AppendEntries():
             return _entries(message)
         case AppendEntriesReply():
             return _append_reply(message, view)
         case InstallSnapshot(last_index=index):
             brief = ("InstallSnapshot", "Snapshot", "IS")
-            return Look(LookKind.ENTRIES, term, brief, (f"InstallSnapshot 1–{index}",))
+            return Look(LookKind.REQUEST, term, brief, (f"InstallSnapshot 1–{index}",))
         case InstallSnapshotReply(installed=True, last_index=index):
-            return Look(LookKind.STORED, term, ("✓ installed", *_OK), (f"✓ installed {index}",))
+            return Look(LookKind.REPLY, term, ("✓ installed", *_OK), (f"✓ installed {index}",))
         case InstallSnapshotReply():
-            return Look(LookKind.BEAT_ANSWER, term, ("✓ chunk", "✓"))
+            return Look(LookKind.ROUTINE_REPLY, term, ("✓ chunk", "✓"))
         case TimeoutNow():
-            return Look(LookKind.ASK, term, ("TimeoutNow", "Timeout", "TN"))
+            return Look(LookKind.REQUEST, term, ("TimeoutNow", "Timeout", "TN"))
         case ReadIndex():
-            return Look(LookKind.ASK, term, ("ReadIndex", "Read", "RI"))
+            return Look(LookKind.REQUEST, term, ("ReadIndex", "Read", "RI"))
         case ReadIndexReply(index=index):
-            return Look(LookKind.GRANT, term, ("✓ readIndex", *_OK), (f"✓ readIndex {index}",))
+            return Look(LookKind.REPLY, term, ("✓ readIndex", *_OK), (f"✓ readIndex {index}",))
 
 
 def _vote(noun: str, term: int, outcome: VoteOutcome) -> Look:
     if isinstance(outcome, Granted):
-        return Look(LookKind.GRANT, term, (f"✓ {noun}", "✓"))
+        return Look(LookKind.REPLY, term, (f"✓ {noun}", "✓"))
     reason = short_vote_refusal(outcome)
     detailed = f"× no {noun}: {reason}"
-    return Look(LookKind.REFUSE, term, (f"× no {noun}", "× no", "×"), (detailed,))
+    return Look(LookKind.REFUSAL, term, (f"× no {noun}", "× no", "×"), (detailed,))
 
 
 def _entries(message: AppendEntries) -> Look:
@@ -172,7 +152,7 @@ def _entries(message: AppendEntries) -> Look:
     else:
         command = printable(command_text(message.entries[0]), COMMAND_LIMIT)
         detailed = f"AppendEntries {first} {command}", f"AppendEntries {first}"
-    return Look(LookKind.ENTRIES, message.term, ("AppendEntries", "Append", "AE"), detailed)
+    return Look(LookKind.REQUEST, message.term, ("AppendEntries", "Append", "AE"), detailed)
 
 
 def _append_reply(message: AppendEntriesReply, view: ClusterView) -> Look:
@@ -181,13 +161,13 @@ def _append_reply(message: AppendEntriesReply, view: ClusterView) -> Look:
             leader = view.servers.get(message.dst)
             known = leader.progress.get(message.src) if leader else None
             if known is not None and known.match_index >= match_index:
-                return Look(LookKind.BEAT_ANSWER, message.term, _OK)
-            return Look(LookKind.STORED, message.term, _OK, (f"✓ success {match_index}",))
+                return Look(LookKind.ROUTINE_REPLY, message.term, _OK)
+            return Look(LookKind.REPLY, message.term, _OK, (f"✓ success {match_index}",))
         case Mismatch(prev_log_index=index):
             reason = f"mismatch at {index}"
         case _:
             reason = "stale term"
-    return Look(LookKind.MISMATCH, message.term, _REJECTED, (f"× rejected: {reason}",))
+    return Look(LookKind.REFUSAL, message.term, _REJECTED, (f"× rejected: {reason}",))
 
 
 @value
@@ -237,10 +217,11 @@ class MessageLooks:
                 self._end(message_id, view, now, None, event.virtual_time)
             case MessageDropped(message_id, reason):
                 self._end(message_id, view, now, reason, event.virtual_time)
-            case ClockChanged(rate=rate):
+            case ClockChanged(rate=rate) if rate != view.clock.rate:
+                if view.clock.rate > SLOW:  # they ended too long ago for the new speed
+                    self.ended.clear()
                 self._speed = ClockView(rate=rate).speed
-                self._counted.clear()
-                self._counted_since = None
+                self.rates, self._counted, self._counted_since = {}, Counter(), None
 
     def _end(
         self, number: int, view: ClusterView, now: float, reason: DropReason | None, virtual: float

@@ -23,7 +23,7 @@ from raftviz.tui.scene.wires.faults import LinkFault
 from raftviz.tui.scene.wires.router import Cell
 from raftviz.tui.scene.wires.routes import Pair, Route, wiring
 from raftviz.tui.scene.wires.traffic import Chip, traffic_of
-from raftviz.tui.state.messages import Look
+from raftviz.tui.state.messages import Look, LookKind
 
 THIN = "─│╭╮╰╯"
 HEAVY = "━┃┏┓┗┛"
@@ -78,11 +78,13 @@ def draw_client_wire(
     is_reply: bool,
     is_lost: bool,
 ) -> None:
-    """Draw the wire between a client and a server on its side, if the seating has wires."""
+    """Draw the wire between a client and a server on its side, below any other wires."""
     route = wiring(frame.seating).client_route(client_region, server, is_reply=is_reply)
     if route is not None:
         palette = frame.palette
-        _draw(canvas, route, len(route.cells), palette.dim)
+        for (x, y), char in zip(route.cells, route.line, strict=True):
+            if canvas.read(y, x, x + 1) == " ":
+                canvas.text(x, y, char, palette.dim)
         end = ("×", palette.bad_bold) if is_lost else (route.head, palette.dim)
         canvas.text(*route.cells[-1], *end)
 
@@ -139,7 +141,9 @@ def _chip_style(chip: Chip, palette: Palette, is_muted: bool, is_subject: bool) 
         return palette.style("rv-ink", on=colours.full, bold=True)
     if is_muted or (look.is_routine and not is_subject):
         return palette.style("foreground", on="rv-box")
-    return palette.style("rv-ink", on="error" if look.is_refusal else "foreground", bold=True)
+    return palette.style(
+        "rv-ink", on="error" if look.kind is LookKind.REFUSAL else "foreground", bold=True
+    )
 
 
 def _draw(canvas: Canvas, route: Route, length: int, style: Style, stroke: str = THIN) -> None:

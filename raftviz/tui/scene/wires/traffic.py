@@ -9,6 +9,7 @@
   the chip of the foremost: "AppendEntries +4".
 - When messages are too fast to follow, nothing moves. Each wire in use stays lit, with one chip for
   its most important recent message, and the counts give the messages per second.
+- A message for whose chip there is no room is counted: "+2 RequestVote".
 - With animation off, chips stand half-way along their wires.
 - A lost message lights its wire up to a red ×: at the boundary, the cut or the dead server.
 """
@@ -29,6 +30,8 @@ from raftviz.tui.scene.wires.routes import Route, wiring
 from raftviz.tui.state.messages import Ended, Look, progress
 
 MOST_CHIPS = 2
+MOST_IN_ALL = 20
+"""The most chips in one picture. More could not be read, and are counted."""
 READABLE = 0.25
 """The real seconds that a message must travel to get a moving chip at any speed."""
 
@@ -100,8 +103,11 @@ class _Planner:
         self._add_faults()
         self._add_losses()
         moving, fleeting = self._in_flight()
-        for route, sightings in self._bundles(moving):
-            self._add_moving(route, sightings)
+        for number, (route, sightings) in enumerate(self._bundles(moving)):
+            if number < MOST_IN_ALL:
+                self._add_moving(route, sightings)
+            else:
+                self.traffic.counted += sightings
         self.traffic.counted += fleeting
         if frame.seating.has_wires:
             self._add_resting(moving, fleeting)
@@ -214,9 +220,9 @@ class _Planner:
         for one in (*delivered, *fleeting):
             pair = _pair(one.flight)
             known = latest.get(pair)
-            if known is None or frame.followable or one.look.weight >= known.look.weight:
+            if known is None or frame.followable or one.look.kind >= known.look.kind:
                 latest[pair] = one
-        for pair in sorted(latest.keys() - busy):
+        for pair in sorted(latest.keys() - busy)[: max(MOST_IN_ALL - len(self.traffic.chips), 0)]:
             flight, look = latest[pair]
             route = self._wiring.route(flight.src, flight.dst)
             if route is None or self._wiring.is_across(flight.src, flight.dst):

@@ -108,6 +108,13 @@ def test_what_the_eye_could_not_follow_is_seen_for_longer() -> None:
     assert afterglow(entry, 0.0) == afterglow(entry, 1.0), "after a step one wants to see it"
 
 
+def test_what_ended_at_full_speed_is_gone_when_time_slows() -> None:
+    ended = MessageSent(50, ask(3, 2, 4), scenes.AT), MessageDelivered(50)
+    fast, frozen = (ClockChanged(scenes.AT, 0.0, rate) for rate in (float("inf"), 0.0))
+    assert not watched(fast, *ended, frozen).traffic.ended
+    assert watched(frozen, *ended, frozen).traffic.ended, "a step shows its message"
+
+
 def test_a_lost_message_dies_where_it_was() -> None:
     state = watched(MessageSent(50, beat(2, 3, 3), scenes.AT + 0.010))
     state.fold(
