@@ -226,7 +226,7 @@ class _Arranger:
         if body.width >= WIDE and body.height >= 30 and self._layout != "projector":
             self._beside_lesson(self._strips(body))
             return
-        picture = max(body.height // 2, FEWEST_ROWS)
+        picture = max(body.height // 2, FEWEST_ROWS + 2 * self._situation.is_walkthrough)
         if body.height >= 20:
             picture = max(picture, CLUSTER_ROWS + 1)
         rows = min(max(self._wanted(LESSON, body.width), 2), body.height - picture)
@@ -273,7 +273,7 @@ class _Arranger:
             rows = WHY_ROWS + 4 if right.height >= WHY_ROWS + 4 + FEWEST_ROWS else right.height
             right = self._top(WHY, right, rows, BOX)
         else:
-            rows = min(SERVER_ROWS + situation.servers, right.height // 2)
+            rows = min(SERVER_ROWS, right.height // 2)
             right = self._top(SERVER, right, rows, BOX)
             if 0 < (votes := self._wanted(VOTES, right.width)) <= right.height - FEWEST_ROWS:
                 right = self._bottom(VOTES, right, votes)

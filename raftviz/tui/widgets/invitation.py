@@ -40,8 +40,8 @@ class InvitationPanel(Panel):
         self._buttons: dict[str, Region] = {}
 
     def rows_wanted(self, width: int) -> int:
-        """Return the rows of the title, the sentence and the offers, with blank rows if roomy."""
-        return 1 + len(self._lines(width)) + len(OFFERS) + (3 if width >= ROOMY else 0)
+        """Return the rows of the title, the sentence and the offers, and blank rows between."""
+        return 1 + len(self._lines(width)) + len(OFFERS) + (4 if width >= ROOMY else 1)
 
     def _lines(self, width: int) -> list[str]:
         return wrap(sentence(len(self.state.view.servers)), max(width - 2 * _margin(width), 1))
@@ -54,21 +54,23 @@ class InvitationPanel(Panel):
         for y in range(canvas.height):
             canvas.text(0, y, " " * canvas.width, text)
         right = canvas.width - left
-        canvas.text(left, 0, TITLE, strong)
-        canvas.text(right - len(HIDE), 0, HIDE, dim)
-        self._buttons = {"leave": Region(right - len(HIDE), 0, len(HIDE), 1)}
         lines, spare = self._lines(canvas.width), canvas.height - 1 - len(OFFERS)
         if len(lines) > spare:
             lines = [" ".join(lines)] if spare > 0 else []
-        for y, line in enumerate(lines, 1):
+        spare -= len(lines)
+        top = int(spare >= 4)
+        canvas.text(left, top, TITLE, strong)
+        canvas.text(right - len(HIDE), top, HIDE, dim)
+        self._buttons = {"leave": Region(right - len(HIDE), top, len(HIDE), 1)}
+        for y, line in enumerate(lines, top + 1):
             canvas.text(left, y, line, text, right - left)
-        y, gap = len(lines), int(spare - len(lines) >= len(OFFERS))
+        y = top + 1 + len(lines) + (spare >= 2)
         for name, key, label, remark in OFFERS:
-            y += 1 + gap
             x = canvas.spans(left, y, [(f" {key} ", key_style), (f" {label}", strong)])
             if x + len(remark) <= right:
                 canvas.text(x, y, remark, dim)
             self._buttons[name] = Region(0, y, canvas.width, 1)
+            y += 1 + (spare >= 1)
 
     def clicked(self, at: Offset) -> None:
         """Press the key of the offer that was clicked."""
