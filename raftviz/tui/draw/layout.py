@@ -50,7 +50,7 @@ LEGEND_ROWS = 2
 """The rows that the logs can do without when they are short of room."""
 BIG_CLUSTER_ROWS = 23
 """The rows, with a border, in which the cluster has its biggest cards."""
-SERVER_ROWS, GRAPHS_ROWS = 10, 15
+SERVER_ROWS, FEED_ROWS, GRAPHS_ROWS = 17, 9, 15
 TIMELINE_SERVERS = 9
 """The most servers for which the timeline has a row each."""
 
@@ -273,7 +273,7 @@ class _Arranger:
             rows = WHY_ROWS + 4 if right.height >= WHY_ROWS + 4 + FEWEST_ROWS else right.height
             right = self._top(WHY, right, rows, BOX)
         else:
-            rows = min(SERVER_ROWS, right.height // 2)
+            rows = min(SERVER_ROWS, max(right.height // 2, right.height - FEED_ROWS))
             right = self._top(SERVER, right, rows, BOX)
             if 0 < (votes := self._wanted(VOTES, right.width)) <= right.height - FEWEST_ROWS:
                 right = self._bottom(VOTES, right, votes)
