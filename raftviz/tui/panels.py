@@ -364,7 +364,7 @@ class Panels:
             regions["notes"], frames["notes"] = regions.pop(LESSON), layout.RULE
         is_shared = found is not None and found.shares_boundary
         self.logs.boundary_rows = (
-            getattr(self.cluster, "boundary_rows", tuple) if is_shared else tuple
+            self.cluster.boundary_rows if is_shared else tuple
         )
         self.too_small.display = found is None
         _place(self.too_small, Region(0, 0, *size))

@@ -40,9 +40,11 @@ async def copied(pilot: Pilot[None]) -> str:
 @pytest.mark.parametrize(
     ("first", "last", "text"),
     [
-        ("currentTerm", "votedFor", "currentTerm 3   votedFor"),
+        ("currentTerm", "commitIndex", "currentTerm  3          commitIndex"),
         ("127.0.0.1:4002", "", "127.0.0.1:4002"),
-        ("Election Safety", "Leader Append-Only", "Election Safety  ✓ Leader Append-Only"),
+        ("leader S2", "up", "leader S2   5 of 5 up"),
+        ("S2 sends heartbeats", "", "S2 sends heartbeats"),
+        ("[t3 colour", "]", "[t3 colour=blue]"),
     ],
 )
 async def test_what_is_marked_is_copied(first: str, last: str, text: str) -> None:
@@ -73,7 +75,7 @@ async def test_selected_text_is_not_redrawn_until_deselected() -> None:
         lab.feed(*(ServerPaused(ServerId(1 + n % 5)) for n in range(60)))
         await show(pilot)
         assert await copied(pilot) == "remember me"
-        assert "PAUSED" in text_of(pilot), "the other panels keep updating"
+        assert "5 paused" in text_of(pilot), "the other panels keep updating"
         await pilot.press("escape")
         await show(pilot)
         assert "remember me" not in text_of(pilot)
@@ -84,13 +86,13 @@ async def test_scrolling_lets_go_of_marked_text() -> None:
     lab = lab_of(replication())
     lab.feed(*(ServerPaused(ServerId(1 + n % 5)) for n in range(60)))
     async with explorer(lab) as pilot:
-        await drag(pilot, "what happened", "paused")
+        await drag(pilot, "its connections")
         feed = pilot.app.query_one("#feed").region
         pilot.app.post_message(
             MouseScrollUp(None, feed.x + 5, feed.y + 5, 0, 0, 0, False, False, False)
         )
         await show(pilot)
-        assert "↓ 3 newer" in text_of(pilot)
+        assert "▼ 3 newer" in text_of(pilot)
 
 
 async def test_without_marked_text_the_same_key_leaves() -> None:
@@ -102,8 +104,9 @@ async def test_without_marked_text_the_same_key_leaves() -> None:
 
 async def test_the_end_of_marking_is_not_a_click() -> None:
     async with explorer(lab_of(replication())) as pilot:
-        await drag(pilot, " S3    1 –     1 x=1", " S5    1 –     1 x=1")
-        assert "▶ ★ S2 ◀" in text_of(pilot), "it selected S5"
+        await drag(pilot, "S3    t2 no-op", "S5    t2 no-op")
+        assert pilot.app.screen.selections
+        assert pilot.app.state.chosen is None
 
 
 async def test_in_the_command_line_the_key_copies_what_is_marked_there() -> None:

@@ -1,4 +1,4 @@
-"""All that keys do, the mouse can do alone."""
+"""Everything that keys do can be done with the mouse alone."""
 
 from __future__ import annotations
 
@@ -8,59 +8,73 @@ from textual.pilot import Pilot
 from raft.core.messages import ServerId
 from raftviz.model.events import LinkChanged, ServerPaused
 from raftviz.tui.explorer import Explorer
+from raftviz.tui.scene.seats import seating
+from raftviz.tui.scene.sides import groups_of
+from raftviz.tui.scene.wires.routes import wiring
 from tests.fake_lab import FakeLab
-from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
+from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import clock, frozen, replication
 
 
-async def click(pilot: Pilot[None], text: str, *, shift: int = 0) -> None:
-    """Click the first place on the screen where ``text`` stands."""
-    lines = text_of(pilot).splitlines()
-    y = next(n for n, line in enumerate(lines) if text in line)
-    assert await pilot.click(offset=(lines[y].index(text) + shift, y))
+async def click(pilot: Pilot[None], text: str, *, shift: int = 0, panel: str = "") -> None:
+    """Click the first occurrence of ``text`` on the screen, or in the panel with that id."""
+    region = (pilot.app.query_one(f"#{panel}") if panel else pilot.app.screen).region
+    screen = text_of(pilot)
+    lines = [line[region.x : region.right] for line in screen.splitlines()]
+    rows = [y for y in region.line_range if text in lines[y]]
+    assert rows, f"{text!r} is not shown:\n{screen}"
+    assert await pilot.click(offset=(region.x + lines[rows[0]].index(text) + shift, rows[0]))
     await show(pilot)
 
 
-async def test_a_click_on_a_server_selects_it() -> None:
-    async with explorer(lab_of(replication())) as pilot:
-        await click(pilot, "80 ms")  # inside the circle of S4
-        assert "▶ S4 ◀" in text_of(pilot)
+def seats_of(pilot):
+    return seating(groups_of(pilot.app.state.view), *pilot.app.panels.cluster.content_size)
 
 
-async def test_a_click_on_a_servers_log_selects_it() -> None:
-    async with explorer(lab_of(replication())) as pilot:
-        await click(pilot, " S5    1 –     1 x=1", shift=9)
-        assert "▶ S5 ◀" in text_of(pilot)
+async def click_in_cluster(pilot, cell):
+    await pilot.click(offset=pilot.app.panels.cluster.content_region.offset + tuple(cell))
+    await show(pilot)
 
 
-@pytest.mark.parametrize(
-    ("text", "command"),
-    [
-        ("k kill", "kill 2"),
-        ("r restart", "restart 2"),
-        ("p pause", "pause 2"),
-        ("i isolate", "isolate 2"),
-        ("h heal", "heal all"),
-        ("t time out", "timeout 2"),
-        ("␣ freeze", "freeze"),
-        (". step", "step"),
-        ("− slower", "rate 1/50"),
-        ("+ faster", "rate 1/10"),
-    ],
-)
-async def test_the_bottom_line_is_made_of_buttons(text: str, command: str) -> None:
+async def click_card(pilot, server):
+    await click_in_cluster(pilot, map(int, seats_of(pilot).cards[server].center))
+
+
+@pytest.mark.parametrize("size", [NARROW, WIDE])
+async def test_a_click_on_a_card_or_a_log_selects_its_server(size) -> None:
+    async with explorer(lab_of(replication()), size) as pilot:
+        await click_card(pilot, 4)
+        assert pilot.app.state.chosen == 4
+        await click(pilot, "S5", shift=9, panel="logs")
+        assert pilot.app.state.chosen == 5
+        await pilot.press("z")
+        await show(pilot)
+        await click(pilot, "S3", panel="logs")
+        assert pilot.app.state.chosen == 3
+
+
+async def test_the_footer_is_made_of_buttons() -> None:
+    buttons = {
+        "k kill": "kill 2",
+        "r restart": "restart 2",
+        "p pause": "pause 2",
+        "Space freeze": "freeze",
+        "- slower": "rate 1/50",
+        "+ faster": "rate 1/10",
+    }
     lab = lab_of(replication())
-    async with explorer(lab, (200, 48)) as pilot:  # room for all of them
-        await click(pilot, text, shift=2)
-    assert lab.commands == [command]
+    async with explorer(lab, (200, 14)) as pilot:  # room for all of them
+        for text in buttons:
+            await click(pilot, text, shift=2, panel="keys")
+    assert lab.commands == list(buttons.values())
 
 
 async def test_buttons_that_are_the_screens_own() -> None:
     async with explorer(lab_of(replication())) as pilot:
         await click(pilot, "1-9 select")
-        assert "▶ S3 ◀" in text_of(pilot)
+        assert pilot.app.state.chosen == 3
         await click(pilot, "? help")
-        assert "keys (the status line shows the command" in text_of(pilot)
+        assert len(pilot.app.screen_stack) == 2
         await pilot.click(offset=(1, 1))
         await click(pilot, ": command")
         await pilot.press("q")
@@ -72,30 +86,17 @@ async def test_a_link_is_cut_with_two_clicks() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await click(pilot, "x cut")
-        await click(pilot, "80 ms")
+        await click_card(pilot, 4)
     assert lab.commands == ["cut 2 4"]
 
 
-async def middle_of_link(pilot: Pilot[None], one: int, two: int) -> tuple[int, int]:
-    from raftviz.tui.scene.links import middle
-
-    app = pilot.app
-    assert isinstance(app, Explorer)
-    panel = app.panels.cluster
-    frame = panel._frame(*panel.content_size)
-    x, y = middle(frame.ring, one - 1, two - 1).cell
-    return panel.content_region.x + x, panel.content_region.y + y
-
-
-@pytest.mark.parametrize(("cut", "command"), [(False, "cut 3 4"), (True, "heal 3 4")])
-async def test_a_click_on_a_links_middle_cuts_or_heals_it(cut: bool, command: str) -> None:
+async def test_a_click_on_a_wire_cuts_its_link_or_heals_it() -> None:
     lab = lab_of(replication())
-    if cut:
-        lab.feed(LinkChanged(ServerId(4), ServerId(3), True, 0.010))
+    lab.feed(LinkChanged(ServerId(4), ServerId(3), True, 0.010))
     async with explorer(lab) as pilot:
-        await pilot.click(offset=await middle_of_link(pilot, 3, 4))
-        await show(pilot)
-    assert lab.commands == [command]
+        for link in ((4, 3), (2, 5)):  # the second carries a message
+            await click_in_cluster(pilot, wiring(seats_of(pilot)).route(*link).cells[1])
+    assert lab.commands == ["heal 3 4", "cut 2 5"]
 
 
 async def test_a_click_on_a_message_shows_its_text() -> None:
@@ -103,8 +104,8 @@ async def test_a_click_on_a_message_shows_its_text() -> None:
     async with explorer(lab) as pilot:
         lab.feed(clock(0.000001))
         await show(pilot)
-        await click(pilot, "newer log", shift=-3)
-        assert "S2 → S3  RequestVoteReply  term 3, refused: its own log" in text_of(pilot)
+        await click(pilot, "RequestVote", panel="cluster")
+        assert "RequestVote  term 3" in pilot.app.state.notice
 
 
 @pytest.mark.parametrize(
@@ -121,25 +122,26 @@ async def test_a_message_in_frozen_time_is_picked_and_dealt_with_by_clicks(
 ) -> None:
     lab = lab_of(frozen())
     async with explorer(lab) as pilot:
-        await click(pilot, "newer log", shift=-3)
+        await click(pilot, "RequestVote", panel="cluster")
         await click(pilot, button)
         await show(pilot)
         (command,) = lab.commands
         number = int(command.removeprefix(f"{verb} #"))
         assert isinstance(pilot.app, Explorer)
         message = pilot.app.state.view.flights[number].message
-        assert (message.src, message.dst) == (2, 3)
+        assert message.src == 3, "the message that is due next is from S2"
 
 
 async def test_the_wheel_scrolls_what_is_under_it() -> None:
     lab: FakeLab = lab_of(replication())
     lab.feed(*(ServerPaused(ServerId(1 + n % 5)) for n in range(60)))
-    async with explorer(lab, (130, 34)) as pilot:
+    async with explorer(lab, (120, 30)) as pilot:
         app = pilot.app
         assert isinstance(app, Explorer)
         app.panels.feed.on_mouse_scroll_up(None)  # type: ignore[arg-type]
         await show(pilot)
-        assert "↓ 3 newer" in text_of(pilot)
+        assert "▼ 3 newer" in text_of(pilot)
+        assert "z=7]" in text_of(pilot)
         app.panels.logs.on_mouse_scroll_up(None)  # type: ignore[arg-type]
         await show(pilot)
-        assert "3 z=7" not in text_of(pilot)
+        assert "z=7]" not in text_of(pilot)

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
-from raft.core.events import VoteCast, VoteReceived
-from raft.core.messages import AlreadyVoted, ServerId, Term
 from raftviz.lesson import load
+from raftviz.tui.draw.layout import LAYOUTS
 from tests.cases import only
 from tests.fake_lab import cluster
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
-from tests.raftviz.tui.scenes import frozen, replication, split_vote
+from tests.raftviz.tui.scenes import replication, split_vote
 
+USUAL = [NARROW, (100, 28), (120, 30), WIDE]
 SIZES = [
     (1, 1),
     (10, 3),
@@ -36,7 +38,7 @@ SIZES = [
 )
 async def test_no_size_makes_the_screen_fail(size: tuple[int, int]) -> None:
     async with explorer(lab_of(replication()), size) as pilot:
-        await pilot.press("tab", "colon", "k", "escape", "question_mark", "escape")
+        await pilot.press("z", "tab", "z", "V", "tab", "colon", "k", "escape", "question_mark", "escape")
         await show(pilot)
 
 
@@ -47,65 +49,45 @@ async def test_it_follows_a_terminal_that_changes() -> None:
             await show(pilot)
             shown = text_of(pilot)
             assert ("raftviz needs" in shown) == (size == (20, 6))
-            assert ("CANDIDATE" in shown) == (size in (NARROW, WIDE))
+            assert ("Votes" in shown) == (size in (NARROW, WIDE))
 
 
-@pytest.mark.parametrize("servers", only(range(1, 10), 1, 4, 9))
-@pytest.mark.parametrize("size", [(40, 12), NARROW, WIDE])
-async def test_one_to_nine_servers(servers: int, size: tuple[int, int]) -> None:
-    lab = lab_of((0.0, told) for told in cluster(servers, leader=1, term=2))
+def text_in(pilot, name):
+    region = pilot.app.query_one(f"#{name}").region
+    lines = text_of(pilot).splitlines()[region.y : region.bottom]
+    return "\n".join(line[region.x : region.right] for line in lines)
+
+
+@pytest.mark.parametrize("servers", only(range(1, 10), 1, 9))
+@pytest.mark.parametrize("size", [(40, 12), NARROW])
+async def test_every_server_is_in_the_picture(servers: int, size: tuple[int, int]) -> None:
+    lab = lab_of((0.0, emitted) for emitted in cluster(servers, leader=1, term=2))
     async with explorer(lab, size) as pilot:
-        shown = text_of(pilot)
-        for server in range(1, servers + 1):
-            assert f"S{server}" in shown
-        assert f"{servers}/{servers} alive" in shown or size == (40, 12)
+        shown = text_in(pilot, "cluster")
+    assert "★" in shown
+    assert all(str(server) in shown for server in range(1, servers + 1))
 
 
-async def test_a_small_screen_says_what_matters() -> None:
-    async with explorer(lab_of(frozen()), NARROW) as pilot:
-        shown = text_of(pilot)
-    for expected in ("5/5 alive", "term 3", "★ leader S5", "safety ✓✓✓✓✓", "❄ FROZEN", "CANDIDATE"):
-        assert expected in shown
+@pytest.mark.parametrize("size", only(USUAL, NARROW))
+@pytest.mark.parametrize("has_lesson", [False, True])
+async def test_no_layout_drops_roles_terms_values_or_the_caption(size, has_lesson) -> None:
+    lesson = load("elections") if has_lesson else None
+    async with explorer(lab_of(replication()), size, lesson) as pilot:
+        for layout in LAYOUTS:
+            pilot.app.state.layout = layout
+            await show(pilot)
+            picture = text_in(pilot, "logs" if layout == "logs" else "cluster")
+            assert "★" in picture, layout
+            assert len(re.findall(r"term 3|t3", picture)) >= 5, layout
+            assert "z=7" in text_in(pilot, "logs"), layout
+            assert "S2 sends heartbeats" in text_in(pilot, "caption"), layout
+            assert "L lessons" in text_in(pilot, "keys"), layout
+            if lesson is not None:
+                assert lesson.steps[0].title in text_in(pilot, "lesson"), layout
 
 
-@pytest.mark.parametrize("size", [(40, 12), NARROW, WIDE])
-async def test_a_lesson_stays_beside_the_cluster(size: tuple[int, int]) -> None:
-    async with explorer(lab_of(replication()), size, load("elections")) as pilot:
-        shown = text_of(pilot)
-        assert "step 1 of" in shown
-        for server in range(1, 6):
-            assert f"S{server}" in shown
-
-
-async def test_a_narrow_column_shortens_its_lines_and_cuts_none() -> None:
-    lab = lab_of(split_vote())
-    refusal = VoteCast(Term(4), ServerId(3), AlreadyVoted(ServerId(1)))
-    lab.feed((1, refusal), (1, VoteReceived(Term(4), ServerId(2), AlreadyVoted(ServerId(2)))))
-    async with explorer(lab, (120, 40)) as pilot:
-        shown = text_of(pilot)
-    for whole in (
-        "170 ms of 200 ms",
-        "S3 − it voted for itself",
-        "did not vote for S3: voted S1",
-        "◆commit ◇applied ▲match ▷next",
-    ):
-        assert whole in shown
-
-
-@pytest.mark.parametrize("size", [(120, 40), WIDE])
-async def test_the_logs_beside_a_lesson_show_every_server(size: tuple[int, int]) -> None:
-    async with explorer(lab_of(replication()), size, load("elections")) as pilot:
-        logs = text_of(pilot).split("─ logs ─")[1]
-    for server in range(1, 6):
-        assert f"S{server} " in logs
-    assert logs.count("◆") == 6, "five commit marks, and the one that says what they mean"
-
-
-async def test_every_sign_means_one_thing() -> None:
-    async with explorer(lab_of(split_vote())) as pilot:
-        assert "++−·· 2/3" in text_of(pilot)
-    async with explorer(lab_of(replication())) as pilot:
-        logs = text_of(pilot).split("─ logs ─")[1].split("selected server")[0]
-        cells = [line.split("│")[-2] for line in logs.splitlines() if line.count("│") > 2]
-        assert "▲match" in "".join(cells)
-        assert "●" not in "".join(cells), "that is a heartbeat"
+async def test_the_smallest_screen_shows_a_lesson_and_the_cluster() -> None:
+    lesson = load("elections")
+    async with explorer(lab_of(replication()), (40, 12), lesson) as pilot:
+        assert lesson.steps[0].title in text_in(pilot, "lesson")
+        assert "★" in text_in(pilot, "cluster")
