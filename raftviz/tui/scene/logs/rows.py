@@ -118,6 +118,8 @@ def _own_boundaries(sides: Sequence[Sequence[Group]], height: int, pitch: int) -
 
 
 def _section(side: Sequence[Group], top: int, bottom: int, pitch: int) -> Section:
+    if pitch == DENSE and _lines(len(side), SPACED) <= bottom - top:
+        pitch = SPACED  # another side lacks the room for gaps, but this one has it
     lines = _lines(len(side), pitch)
     spare = bottom - top - lines
     if pitch == SPACED and spare >= (2 if top > 1 else 1):

@@ -113,6 +113,12 @@ def test_partition_groups_rows_at_the_given_boundary():
     assert "on 2 of 5: not committed" in below
 
 
+def test_each_side_has_gaps_if_it_has_the_room():
+    state = state_of([writes(1)] * 5, sides=[(1, 2), (3, 4, 5)])
+    table, _ = drawn(state, 25, 9, boundaries=[3])
+    assert [row.y for row in table.rows.shown] == [1, 2, 4, 6, 8]
+
+
 def test_remark_of_figure_8():
     first, second = [noop(1)], [noop(1), noop(2)]
     logs = [[*second, noop(4)], second, second, first, [*first, noop(3)]]
