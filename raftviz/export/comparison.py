@@ -6,7 +6,8 @@ import json
 import math
 from collections.abc import Iterable, Iterator
 from dataclasses import fields
-from itertools import chain, islice
+from itertools import chain, islice, zip_longest
+from textwrap import wrap
 from typing import Any
 
 from raft.core.events import MessageIgnored, RuleApplied
@@ -20,6 +21,9 @@ from raftviz.model.trace import change_of
 
 TOLERANCE = 5e-9
 """Two times that differ by less than this many seconds are considered equal."""
+WIDTH = 66
+"""The width of the table, which fits into a dialog on a terminal of 80 columns."""
+DIFFERS = "*"
 
 _ASIDE = (ev.LabStarted | ev.ClockChanged | ev.Warned | ev.LoadMeasured | ev.Verdict) | (
     ev.CommandBegun | ev.CommandGiven | ev.StepTaught | ev.RuleBroken | RuleApplied
@@ -170,11 +174,20 @@ def _shown(value: object) -> str:
 
 
 def _table(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
+    """Yield the two summaries side by side. A value that is too wide wraps in its column."""
     here, there = one.summary.rows(), other.summary.rows()
-    wide = max(map(len, [one.name, *here.values()]))
-    yield f"{'':<27}{one.name:<{wide}}  {other.name}"
+    rows = [("", one.name, other.name)]
     for name, value in here.items():
-        yield f"{name:<27}{value:<{wide}}  {there[name]}"
+        rows.append((f"{' ' if value == there[name] else DIFFERS} {name}", value, there[name]))
+    labels, left, right = (max(map(len, column)) for column in zip(*rows, strict=True))
+    room = WIDTH - labels - 4
+    left = min(left, max(room // 2, room - right))
+    for label, *values in rows:
+        columns = [label], wrap(values[0], left), wrap(values[1], room - left)
+        for cells in zip_longest(*columns, fillvalue=""):
+            yield f"{cells[0]:<{labels}}  {cells[1]:<{left}}  {cells[2]}".rstrip()
+    if here != there:
+        yield f"{DIFFERS} marks the rows that differ"
 
 
 def _same_change(one: ev.Event, other: ev.Event) -> bool:

@@ -1,9 +1,9 @@
 """Draws a sequence diagram: a lane for each server and an arrow for each message.
 
-Time runs downwards and is not to scale: each instant with an event gets a row, and the rows between
-hold the arrows. A request runs horizontally and then slopes down beside its receiver's lane. A
-reply slopes down beside its sender's lane first. A broadcast and its replies thus form a comb
-instead of crossing each other.
+Time runs downwards and is not to scale. Each instant with an event gets a band of rows: messages
+arrive in its first row and leave in its last. A request runs horizontally and then drops beside its
+receiver's lane. A reply drops beside its sender's lane first. A broadcast and its replies thus form
+two combs instead of crossing each other.
 """
 
 from __future__ import annotations
@@ -11,19 +11,21 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Container, Iterable, Mapping
 from dataclasses import dataclass, field
+from itertools import pairwise
 
 from rich.style import Style
 
 from raft.core import events as core
-from raft.core.messages import AppendEntries, EntryKind, Message, ServerId
+from raft.core.messages import EntryKind, ServerId
 from raft.wire.frames import ServerState
 from raftviz.model import events as ev
 from raftviz.model.explain.causes import CausalEvent, Transmission
 from raftviz.model.key_value import command_text
-from raftviz.model.text.events import MessageKind, clock_text, duration_text, kind_of
-from raftviz.model.view import ServerView
-from raftviz.tui.draw.canvas import Canvas, clip, dots_at, width_of
+from raftviz.model.text.events import clock_text, duration_text
+from raftviz.model.view import ClusterView, ServerView
+from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.state.messages import Look, look_of
 
 TIMES = 11
 """The width, in cells, of the sequence diagram's column of timestamps."""
@@ -32,38 +34,19 @@ NAME = 4
 
 If the lanes are closer together than this, only some are labelled.
 """
-FALL = 10
-"""The maximum width, in columns, of the sloping part of a message's arrow."""
+LAST_LANE = 12
+"""The cells that the last lane needs for the labels of its server's events."""
 LONG_WAIT = 0.02
 """The gap between rows, in simulated seconds, above which the diagram prints the gap's length."""
 
-LABELS = {
-    MessageKind.REQUEST_VOTE: "vote?",
-    MessageKind.VOTE_GRANTED: "yes",
-    MessageKind.VOTE_REFUSED: "no",
-    MessageKind.HEARTBEAT: "♥",
-    MessageKind.APPEND_OK: "ok",
-    MessageKind.APPEND_REFUSED: "gap",
-    MessageKind.REQUEST_PRE_VOTE: "would you?",
-    MessageKind.PRE_VOTE_GRANTED: "yes",
-    MessageKind.PRE_VOTE_REFUSED: "no",
-    MessageKind.TIMEOUT_NOW: "take over",
-    MessageKind.SNAPSHOT: "snapshot",
-    MessageKind.SNAPSHOT_OK: "ok",
-    MessageKind.READ_INDEX: "read?",
-    MessageKind.READ_INDEX_OK: "yes",
-}
-_REPLIES = (
-    MessageKind.VOTE_GRANTED,
-    MessageKind.VOTE_REFUSED,
-    MessageKind.APPEND_OK,
-    MessageKind.APPEND_REFUSED,
-    MessageKind.PRE_VOTE_GRANTED,
-    MessageKind.PRE_VOTE_REFUSED,
-    MessageKind.SNAPSHOT_OK,
-    MessageKind.READ_INDEX_OK,
-)
 Cell = tuple[int, int]
+
+_UP, _DOWN, _LEFT, _RIGHT = 1, 2, 4, 8
+_DIRECTIONS = {(0, -1): _UP, (0, 1): _DOWN, (-1, 0): _LEFT, (1, 0): _RIGHT}
+_LIGHT, _HEAVY = " │││─╯╮┤─╰╭├─┴┬┼", " ┃┃┃━┛┓┫━┗┏┣━┻┳╋"
+"""The box-drawing characters, indexed by the directions in which they connect."""
+_NO_PROGRESS = ClusterView()
+"""A view in which every reply is news, so that a past message's label never changes."""
 
 
 @dataclass(slots=True)
@@ -87,11 +70,16 @@ class Lanes:
     bright: Container[int] | None = None
     events: dict[Cell, int] = field(default_factory=dict)
     """Maps a (column, row) cell to the sequence number of the event drawn there, for clicks."""
+    _joints: dict[Cell, int] = field(default_factory=dict)
+    """The directions in which the wires connect each cell."""
+    _taken: set[Cell] = field(default_factory=set)
+    """The cells of the tips and chips, which no further chip may cover."""
 
     @property
     def width(self) -> int:
         """Columns from one lane to the next."""
-        return max((self.canvas.width - TIMES) // max(len(self.servers), 1), 2)
+        room, count = self.canvas.width - TIMES - 1, max(len(self.servers), 1)
+        return max(room // count, (room - LAST_LANE) // max(count - 1, 1), 2)
 
     def column(self, server: ServerId) -> int:
         """Return the column of a server's lane."""
@@ -132,7 +120,7 @@ class Lanes:
         for server in self.servers[:: -(-NAME // self.width)]:
             self.canvas.text(self.column(server), 0, f"S{server}", self.palette.strong)
         if chosen in self.servers:
-            self.canvas.text(self.column(chosen), 0, f"S{chosen}", self.palette.fill_key)
+            self.canvas.text(self.column(chosen), 0, f"S{chosen}", self.palette.fill_ask)
 
     def _draw_time(self, y: int, index: int) -> None:
         """Draw a timestamp and, after a long gap, the gap's length above it."""
@@ -145,71 +133,102 @@ class Lanes:
         """Label the servers' events beside their lanes. A label that does not fit moves down."""
         ends: dict[Cell, int] = {}
         for step in steps:
-            y, text = self.row(step.at), mark_of(step)
+            y, text = self.row(step.at) + self.pitch - 2, mark_of(step)
             if not text or step.server not in self.servers or not 1 <= y < self.bottom:
                 continue
             lane = self.column(step.server)
             if (lane, y) in ends and ends[lane, y] + width_of(text) >= lane + self.width:
                 y += 1
             x = ends.get((lane, y), lane)
-            text = _fitting(text, lane + self.width - 1 - x)
+            text = _fitting(text, min(lane + self.width - 1, self.canvas.width) - x)
             self._put(x, y, text, self._style(step.event, self.palette.strong), step.event)
             ends[lane, y] = x + width_of(text) + 1
 
     # --- Messages ----------------------------------------------------------------------------
 
-    def draw_message(self, one: Transmission) -> None:
-        """Draw a message's arrow and label."""
-        message, kind = one.message, kind_of(one.message)
+    def draw_messages(self, transmissions: Iterable[Transmission]) -> None:
+        """Draw each message's wire, tip and chip. The selected message is drawn on top."""
+        routed = [(one, path) for one in transmissions if (path := self._path(one))]
+        routed.sort(key=lambda it: (it[0].sent == self.selected, it[0].sent in (self.bright or ())))
+        for one, path in routed:
+            self._draw_wire(one, path)
+        for one, path in routed:
+            self._draw_tip(one, path)
+        for one, path in reversed(routed):
+            if self.bright is None or one.sent in self.bright:
+                self._draw_chip(one, path)
+
+    def _path(self, one: Transmission) -> tuple[Cell, ...]:
+        """Return the corners of a message's wire, or nothing if it is out of sight.
+
+        The wire of a message that is lost or still in flight ends before its last corner.
+        """
+        message = one.message
         if message.src not in self.servers or message.dst not in self.servers:
-            return
-        until = one.at if one.ended else self.now
-        start = self.column(message.src), self.row(one.left)
-        end = self.column(message.dst), self.row(until)
-        if end[1] < 1 or start[1] >= self.bottom:
-            return
-        share = 1.0
-        if not one.ended or one.lost is not None:
-            share = min((until - one.left) / max(one.due - one.left, 1e-9), 1.0)
-        if one.lost is not None and start[1] == end[1]:
-            share, end = 0.5, (end[0], end[1] + 1)
-        style = self._style(one.sent, self.palette.term(message.term))
-        knee, tip = _route(start, end, share, is_reply=kind in _REPLIES)
-        for a, b in ((start, knee), (knee, tip)):
-            self._line(a, b, style, one.sent)
-        ahead = 1 if end[0] > start[0] else -1
-        if one.ended and one.lost is None:
-            self._put(tip[0] - ahead, tip[1], "▶" if ahead > 0 else "◀", style, one.sent)
-        text = clip(_label_of(message, kind), max(self.width - 4, 1))
-        if self.bright is not None and one.sent not in self.bright:
-            text = ""
-        a, b = (start, knee) if kind in _REPLIES else (knee, tip)
+            return ()
+        top = self.row(one.left) + self.pitch - 1
+        end = max(self.row(one.at if one.ended else self.now), top)
+        if end < 1 or top >= self.bottom:
+            return ()
+        source, target = self.column(message.src), self.column(message.dst)
+        ahead = 1 if target > source else -1
+        aside = ahead * min(2, self.width - 1)
+        drop = target - aside if _look(one).is_request else source + aside
+        path = (source, top), (drop, top), (drop, end)
+        return (*path, (target - ahead, end)) if one.ended and one.lost is None else path
+
+    def _ink(self, one: Transmission) -> Style:
+        """Return the style of a wire: the term's colour for a request, neutral for a reply."""
+        is_request = _look(one).is_request
+        own = self.palette.term(one.message.term) if is_request else self.palette.dim
+        return self._style(one.sent, own)
+
+    def _draw_wire(self, one: Transmission, path: tuple[Cell, ...]) -> None:
+        cells: set[Cell] = set()
+        for (x, y), (to_x, to_y) in pairwise(path):
+            dx, dy = (to_x > x) - (to_x < x), int(to_y > y)
+            first, last = (max(y, 0), min(to_y, self.bottom)) if dy else (y, y)
+            for step in range(last - first if dy else abs(to_x - x)):
+                here = x + dx * step, first + dy * step
+                there = here[0] + dx, here[1] + dy
+                self._joints[here] = self._joints.get(here, 0) | _DIRECTIONS[dx, dy]
+                self._joints[there] = self._joints.get(there, 0) | _DIRECTIONS[-dx, -dy]
+                cells |= {here, there}
+        signs, style = _HEAVY if one.sent == self.selected else _LIGHT, self._ink(one)
+        for cell in cells - {path[0]}:
+            self._put(*cell, signs[self._joints[cell]], style, one.sent)
+
+    def _draw_tip(self, one: Transmission, path: tuple[Cell, ...]) -> None:
+        sign, style = "▼", self._ink(one)
         if one.lost is not None:
-            text, a, style = f"✗ {text}".strip(), tip, self._style(one.sent, self.palette.bad)
-            b = tip
-        if one.sent == self.selected:
-            style = self.palette.fill_key
-        x = (a[0] + b[0] + 1 - width_of(text)) // 2
-        x = min(x, end[0] - width_of(text)) if ahead > 0 else max(x, end[0] + 1)
-        self._put(x, (a[1] + b[1]) // 2, text, style, one.sent)
+            sign, style = "×", self._style(one.sent, self.palette.bad_bold)
+        elif one.ended:
+            sign = "►" if self.column(one.message.dst) > path[0][0] else "◄"
+        self._taken.add(path[-1])
+        self._put(*path[-1], sign, style, one.sent)
+
+    def _draw_chip(self, one: Transmission, path: tuple[Cell, ...]) -> None:
+        """Label a wire next to the column in which it drops, with the longest label that fits."""
+        look, (x, y) = _look(one), path[1 if _look(one).is_request else 2]
+        is_leftwards = self.column(one.message.dst) < path[0][0]
+        on_right = is_leftwards == look.is_request
+        style = self.palette.fill_term(look.term) if look.is_request else self.palette.fill_ask
+        forms = [(f" {label} ", 0) for label in look.detailed]
+        for label in look.brief:
+            forms += [(f" {label} ", 0), (label, 0), (label, 1), (label, 2)]
+        for text, overlap in forms:  # a chip may overlap the corner of its wire
+            size = width_of(text)
+            left = x + 1 - overlap if on_right else x - size + overlap
+            cells = {(column, y) for column in range(left, left + size)}
+            if size <= self.width - 3 + overlap and cells.isdisjoint(self._taken):
+                self._taken |= cells
+                self._put(left, y, text, style, one.sent)
+                return
 
     def _style(self, event: int, style: Style) -> Style:
         if event == self.selected:
-            return self.palette.key
+            return self.palette.strong
         return style if self.bright is None or event in self.bright else self.palette.faint
-
-    def _line(self, start: Cell, end: Cell, style: Style, event: int) -> None:
-        """Draw the visible part of a dotted line between two cells."""
-        (x, y), (to_x, to_y) = start, end
-        count = max(abs(to_x - x) * 2, abs(to_y - y) * 4, 1)
-        dots = []
-        for step in range(count + 1):
-            dot_x = 2 * x + 1 + round(2 * (to_x - x) * step / count)
-            dot_y = 4 * y + 2 + round(4 * (to_y - y) * step / count)
-            if 4 <= dot_y < 4 * self.bottom:
-                dots.append((dot_x, dot_y))
-                self.events[dot_x >> 1, dot_y >> 2] = event
-        self.canvas.dots(dots_at(dots), style)
 
     def _put(self, x: int, y: int, text: str, style: Style, event: int) -> None:
         if 1 <= y < self.bottom:
@@ -217,14 +236,8 @@ class Lanes:
             self.events |= {(column, y): event for column in range(x, end)}
 
 
-def _route(start: Cell, end: Cell, share: float, *, is_reply: bool) -> tuple[Cell, Cell]:
-    """Return the bend and the tip of an arrow that has covered ``share`` of its path."""
-    (x, y), (to_x, to_y) = start, end
-    fall = min(max(to_x - x, -FALL), FALL)
-    if is_reply:
-        knee = x + round(fall * share), to_y
-        return knee, (end if share == 1 else knee)
-    return (to_x - fall, y), (to_x - fall + round(fall * share), to_y)
+def _look(one: Transmission) -> Look:
+    return look_of(one.message, _NO_PROGRESS)
 
 
 class _LaneState:
@@ -258,9 +271,9 @@ def mark_of(step: CausalEvent) -> str:
     """Return a short label for a server's event, or an empty string if it is not shown."""
     match step.what:
         case core.RoleChanged(role=core.Role.LEADER):
-            return "★ leads"
+            return "★ leader"
         case core.RoleChanged(role=core.Role.CANDIDATE):
-            return "◇ election"
+            return "◇ candidate"
         case core.RoleChanged(role=core.Role.PRE_CANDIDATE):
             return "◇ pre-vote"
         case core.EntriesAppended(_, entries) if entries[-1].kind is not EntryKind.NOOP:
@@ -268,11 +281,11 @@ def mark_of(step: CausalEvent) -> str:
         case core.CommitAdvanced(index):
             return f"✓ commits {index}"
         case ev.ServerExited():
-            return "✗ dead"
+            return "× crashed"
         case ev.ServerPaused():
-            return "‖ paused"
+            return "■ paused"
         case ev.ServerResumed():
-            return "│ resumes"
+            return "► resumed"
     return ""
 
 
@@ -281,9 +294,3 @@ def _fitting(text: str, width: int) -> str:
     sign, *_, last = text.split(" ")
     forms = text, f"{sign} {last}", sign
     return next((form for form in forms if width_of(form) <= width), "")
-
-
-def _label_of(message: Message, kind: MessageKind) -> str:
-    if isinstance(message, AppendEntries) and message.entries:
-        return command_text(message.entries[0])
-    return LABELS[kind]

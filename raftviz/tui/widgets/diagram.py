@@ -30,9 +30,9 @@ from raftviz.tui.widgets.panel import Panel
 CLOSE, FAR = 2, 3
 """The rows between two consecutive timestamps in the sequence diagram.
 
-``CLOSE`` applies to a panel of fewer than ``HIGH`` rows, and ``FAR`` to a taller one.
+``CLOSE`` applies to a diagram of fewer than ``HIGH`` rows, and ``FAR`` to a taller one.
 """
-HIGH = 24
+HIGH = 16
 NEAR = 100
 """The most messages before the selected event, and the most after it, that the diagram lays out."""
 MAX_DETAILS, RESERVED_EFFECTS = 14, 3
@@ -51,7 +51,7 @@ class Diagram(Panel):
     It scrolls with the newest messages until the user selects an event.
     """
 
-    BORDER_TITLE = "over time · ↑ ↓ message · ← cause · → effect · Esc"
+    BORDER_TITLE = "Messages over time · ▲ ▼ select · ◄ cause · ► effect · Esc"
     MOVES = True
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
@@ -156,10 +156,7 @@ class Diagram(Panel):
             lanes.draw_servers(self.state.view.servers, causes.steps, self.state.chosen)
         else:
             canvas.text(1, 1, self._empty_text(), self.state.palette.dim)
-        for transmission in sorted(
-            self._transmissions(), key=lambda one: one.sent in (lanes.bright or ())
-        ):
-            lanes.draw_message(transmission)
+        lanes.draw_messages(self._transmissions())
         lanes.draw_steps(steps)
         for y, (text, style) in enumerate(details, lanes.bottom):
             canvas.text(0, y, text, style, width=canvas.width)
@@ -179,8 +176,8 @@ class Diagram(Panel):
         times = {step.at for step in steps} | {one.left for one in transmissions}
         times |= {one.at if one.ended else state.virtual for one in transmissions}
         moments = sorted(times)
-        pitch = FAR if canvas.height >= HIGH else CLOSE
-        seen = max((bottom - 2) // pitch + 1, 1)
+        pitch = FAR if bottom >= HIGH else CLOSE
+        seen = max((bottom - 1) // pitch, 1)
         first = len(moments) - seen
         if target is not None:
             first = min(first, bisect_left(moments, target.at) - (seen - 1) // 2)
@@ -207,11 +204,11 @@ class Diagram(Panel):
         room = most - 2 - len(details)
         effects = after[: max(room - max(len(before), 1), min(room // 2, RESERVED_EFFECTS))]
         for cause in before[: room - len(effects)]:
-            yield f" ← {clock_text(cause.at)}  {cause.text}", palette.text
+            yield f" ◄ {clock_text(cause.at)}  {cause.text}", palette.text
         if not before:
-            yield " ← a timer or the user: no earlier event caused it", palette.dim
+            yield " ◄ a timer or the user: no earlier event caused it", palette.dim
         for one in effects:
-            yield f" → {clock_text(one.at)}  {one.text}", palette.text
+            yield f" ► {clock_text(one.at)}  {one.text}", palette.text
 
 
 def _fields(record: Any) -> str:

@@ -19,6 +19,7 @@ from raftviz.tui.widgets.rule_source import RuleText, mutants, text_of_rule
 
 LONG = 300
 """The most characters that are shown of any text that a server reports."""
+MIN_WIDTH = 20
 
 Row = tuple[tuple[str, Style], ...]
 """Styled pieces of text. An empty row separates paragraphs."""
@@ -31,7 +32,7 @@ class WhyPanel(Panel):
     scrolls back.
     """
 
-    BORDER_TITLE = "why · ↑ ↓ other decisions"
+    BORDER_TITLE = "Why? · ▲ ▼ other decisions"
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
@@ -60,17 +61,19 @@ class WhyPanel(Panel):
         """Draw one decision. If it does not fit, the blank rows are dropped first."""
         shown = self._decisions()
         if not shown:
-            for y, text in enumerate(wrap(self._empty_text(), canvas.width - 2)):
+            for y, text in enumerate(wrap(self._empty_text(), max(canvas.width - 2, 1))):
                 canvas.text(1, y, text, self.state.palette.dim)
             return
         place = self._index_of(shown)
-        rows = [*self._rows(shown[place], canvas.width - 2)]
+        rows = [*self._rows(shown[place], max(canvas.width - 2, MIN_WIDTH))]
         if len(rows) > canvas.height:
             rows = [row for row in rows if row]
         for y, row in enumerate(rows[: canvas.height]):
             canvas.spans(1, y, row)
-        if newer := len(shown) - 1 - place:
-            draw_note(canvas, canvas.height - 1, f"↓ {newer} newer", self.state.palette.fill_key)
+        if len(rows) > canvas.height:
+            draw_note(canvas, canvas.height - 1, "… z enlarges", self.state.palette.fill_key)
+        elif newer := len(shown) - 1 - place:
+            draw_note(canvas, canvas.height - 1, f"▼ {newer} newer", self.state.palette.fill_key)
 
     def _empty_text(self) -> str:
         chosen = self.state.chosen
@@ -87,8 +90,9 @@ class WhyPanel(Panel):
 
     def _rows(self, decision: Decision, width: int) -> Iterator[Row]:
         palette, reason = self.state.palette, decision.reason
-        head = f"{clock_text(decision.at)}  {decision.text}"
-        yield from _wrapped(head, width, palette.strong, hanging=" " * 11)
+        head = f"{decision.text} ({clock_text(decision.at)})"
+        for row in _wrapped(head, width - 2, palette.strong):
+            yield ("▌ ", palette.key), *row
         yield ()
         rule = text_of_rule(reason.rule)
         broken = text_of_rule(reason.rule, reason.broken) if reason.broken else None
@@ -104,7 +108,7 @@ class WhyPanel(Panel):
             yield from self._applied(name, rule, reason, reason.result, palette.key, width)
             return
         mutant = mutants().get(reason.broken, (printable(reason.broken, LONG), None))[0]
-        title = f"✗ broken on purpose: {mutant}"
+        title = f"× broken on purpose: {mutant}"
         yield from self._applied(title, broken, reason, reason.result, palette.bad_bold, width)
         yield ()
         yield from self._applied(f"✓ {name}", rule, reason, reason.right, palette.good, width)
@@ -125,12 +129,15 @@ class WhyPanel(Panel):
         yield (title, style), (f"  {place}" if has_room else "", palette.dim)
         for line in text.lines if text else ():
             indent = " " * (2 + len(line) - len(line.lstrip()))
-            yield from _wrapped(line.lstrip(), width, palette.text, indent, indent + "    ")
+            for row in wrap(
+                line.lstrip(), width, initial_indent=indent, subsequent_indent=indent + "    "
+            ):
+                yield ((row.ljust(width), palette.style("foreground", on="rv-box")),)
         ran = text.with_values(reason.values) if text else None
         indent = "  " if ran is None else "  " + " " * len("return ")
         if ran is None:
             ran = ", ".join(f"{value.name} = {value.value}" for value in reason.values)
-        ran = printable(f"{ran}  →  {result}".lstrip(), LONG)
+        ran = printable(f"{ran}  ►  {result}".lstrip(), LONG)
         yield from _wrapped(ran, width, style, indent, indent)
 
 

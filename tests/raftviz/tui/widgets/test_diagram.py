@@ -71,20 +71,23 @@ async def test_a_message_goes_back_to_the_request_or_the_death_that_led_to_it(
     async with explorer(story(), size) as pilot:
         await pilot.press("o")
         await show(pilot)
-        assert "◇ election" in text_of(pilot)
-        assert "★ leads" in text_of(pilot)
+        assert "◇ candidate" in text_of(pilot)
+        assert "★ leader" in text_of(pilot)
+        for expected in ("RequestVote", "✓ vote", "AppendEntries", "×"):
+            assert expected in text_of(pilot)
+        assert not any("\u2800" <= sign <= "\u28ff" for sign in text_of(pilot))
         await pilot.press("up")
         shown = text_of(pilot)
         assert "S2 → S3  AppendEntriesReply  term 4, matches up to 1" in shown
-        assert "← 00:01.400  a client asks the leader: put k=5" in shown
-        assert "→ 00:01.420  S3 commits up to 1" in shown
+        assert "◄ 00:01.400  a client asks the leader: put k=5" in shown
+        assert "► 00:01.420  S3 commits up to 1" in shown
         await pilot.press("left")
         assert "prevLogTerm 0 · entries k=5" in text_of(pilot)
         await pilot.press("up")
         shown = text_of(pilot)
-        assert "← 00:01.310  S2 votes for S3 in term 4" in shown
-        assert "← 00:01.100  S1 is dead: killed (SIGKILL)" in shown
-        assert "→ 00:01.320  S3 wins term 4" in shown
+        assert "◄ 00:01.310  S2 votes for S3 in term 4" in shown
+        assert "◄ 00:01.100  S1 is dead: killed (SIGKILL)" in shown
+        assert "► 00:01.320  S3 wins term 4" in shown
         await pilot.press("escape")
         assert "over time · " not in text_of(pilot)
 
@@ -97,10 +100,10 @@ async def test_a_line_of_what_happened_leads_to_its_cause_and_words_filter_the_m
         y = max(y for y, row in enumerate(rows) if "S3 wins term 4" in row)
         await pilot.click(offset=(rows[y].index("S3 wins term 4", 80), y))
         await show(pilot)
-        assert "← 00:01.320  S3 has the vote of S2" in text_of(pilot)
+        assert "◄ 00:01.320  S3 has the vote of S2" in text_of(pilot)
         await pilot.press("slash", *"requestvote", "enter", "up")
         await show(pilot)
-        assert "vote?" in text_of(pilot)
+        assert "RequestVote" in text_of(pilot)
         assert "k=5" not in text_of(pilot).split("logs")[0]
 
 

@@ -32,8 +32,8 @@ async def test_a_refused_vote_and_one_by_a_broken_rule(size: tuple[int, int]) ->
         shown = text_of(pilot)
         assert "S1 votes for S3 in term 3" in shown
         assert "(§5.4.1)" in shown
-        wrong, right = shown.index("✗ broken on purpose: log-not-compared"), shown.index("✓ is_log")
-        assert wrong < shown.index("→  True") < right < shown.index("(1, 7) >= (2, 4)  →  False")
+        wrong, right = shown.index("× broken on purpose: log-not-compared"), shown.index("✓ is_log")
+        assert wrong < shown.index("►  True") < right < shown.index("(1, 7) >= (2, 4)  ►  False")
         await pilot.press("up")
         assert "S2 denies its vote to S3 in term 3" in text_of(pilot)
         assert "return (last_term, last_index) >= (own_last_term, own_last_index)" in text_of(pilot)
@@ -53,8 +53,8 @@ async def test_who_wins_by_a_broken_rule_is_not_explained_by_one_that_trusted_it
         await pilot.press("y")
         await show(pilot)
         assert "S3 wins term 3" in text_of(pilot)
-        assert "3 // 2  →  1" in text_of(pilot)
-        assert "majority(3)  →  2" in text_of(pilot)
+        assert "3 // 2  ►  1" in text_of(pilot)
+        assert "majority(3)  ►  2" in text_of(pilot)
 
 
 async def test_an_unknown_rule_is_shown_as_reported() -> None:
