@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 
 from textual.geometry import Offset
@@ -62,11 +63,7 @@ def _tabs(titles: Sequence[str], current: int, width: int) -> list[Tab]:
     tabs: list[Tab] = []
     nearest = sorted(range(len(titles)), key=lambda index: (abs(index - current), -index))[:width]
     for named in range(len(nearest), 0, -1):
-        tabs = [
-            (index, f" {clip(titles[index], MAX_TITLE) if index in nearest[:named] else ''} ")
-            for index in sorted(nearest)
-        ]
-        tabs = [(index, label if label.strip() else f" {index + 1} ") for index, label in tabs]
+        tabs = [(at, _label(at, titles[at], at in nearest[:named])) for at in sorted(nearest)]
         if _width(tabs) <= width:
             return tabs
     while len(tabs) > 3 and _width(tabs) > width:
@@ -78,3 +75,11 @@ def _tabs(titles: Sequence[str], current: int, width: int) -> list[Tab]:
 
 def _width(tabs: Sequence[Tab], joint: int = 1) -> int:
     return sum(width_of(label) + joint for _, label in tabs) - joint
+
+
+def _label(index: int, title: str, is_full: bool) -> str:
+    """Return a scene's title or its short form: a prefix such as "(a)", or else its number."""
+    if title and is_full:
+        return f" {clip(title, MAX_TITLE)} "
+    prefix = re.match(r"\(\w\)", title)
+    return f" {prefix[0] if prefix else index + 1} "

@@ -73,7 +73,7 @@ class Lanes:
     _joints: dict[Cell, int] = field(default_factory=dict)
     """The directions in which the wires connect each cell."""
     _taken: set[Cell] = field(default_factory=set)
-    """The cells of the tips and chips, which no further chip may cover."""
+    """The cells of the labels, tips and chips, which nothing may cover."""
 
     @property
     def width(self) -> int:
@@ -142,6 +142,7 @@ class Lanes:
             x = ends.get((lane, y), lane)
             text = _fitting(text, min(lane + self.width - 1, self.canvas.width) - x)
             self._put(x, y, text, self._style(step.event, self.palette.strong), step.event)
+            self._taken |= {(column, y) for column in range(x, x + width_of(text))}
             ends[lane, y] = x + width_of(text) + 1
 
     # --- Messages ----------------------------------------------------------------------------
@@ -152,7 +153,7 @@ class Lanes:
         routed.sort(key=lambda it: (it[0].sent == self.selected, it[0].sent in (self.bright or ())))
         for one, path in routed:
             self._draw_wire(one, path)
-        for one, path in routed:
+        for one, path in reversed(routed):
             self._draw_tip(one, path)
         for one, path in reversed(routed):
             if self.bright is None or one.sent in self.bright:
@@ -184,19 +185,20 @@ class Lanes:
         return self._style(one.sent, own)
 
     def _draw_wire(self, one: Transmission, path: tuple[Cell, ...]) -> None:
-        cells: set[Cell] = set()
+        own: dict[Cell, int] = {}
         for (x, y), (to_x, to_y) in pairwise(path):
             dx, dy = (to_x > x) - (to_x < x), int(to_y > y)
             first, last = (max(y, 0), min(to_y, self.bottom)) if dy else (y, y)
             for step in range(last - first if dy else abs(to_x - x)):
                 here = x + dx * step, first + dy * step
                 there = here[0] + dx, here[1] + dy
-                self._joints[here] = self._joints.get(here, 0) | _DIRECTIONS[dx, dy]
-                self._joints[there] = self._joints.get(there, 0) | _DIRECTIONS[-dx, -dy]
-                cells |= {here, there}
-        signs, style = _HEAVY if one.sent == self.selected else _LIGHT, self._ink(one)
-        for cell in cells - {path[0]}:
-            self._put(*cell, signs[self._joints[cell]], style, one.sent)
+                own[here] = own.get(here, 0) | _DIRECTIONS[dx, dy]
+                own[there] = own.get(there, 0) | _DIRECTIONS[-dx, -dy]
+        style = self._ink(one)
+        for cell in own.keys() - self._taken - {path[0]}:
+            self._joints[cell] = joined = self._joints.get(cell, 0) | own[cell]
+            sign = _HEAVY[own[cell]] if one.sent == self.selected else _LIGHT[joined]
+            self._put(*cell, sign, style, one.sent)
 
     def _draw_tip(self, one: Transmission, path: tuple[Cell, ...]) -> None:
         sign, style = "▼", self._ink(one)
@@ -204,8 +206,9 @@ class Lanes:
             sign, style = "×", self._style(one.sent, self.palette.bad_bold)
         elif one.ended:
             sign = "►" if self.column(one.message.dst) > path[0][0] else "◄"
-        self._taken.add(path[-1])
-        self._put(*path[-1], sign, style, one.sent)
+        if path[-1] not in self._taken:
+            self._taken.add(path[-1])
+            self._put(*path[-1], sign, style, one.sent)
 
     def _draw_chip(self, one: Transmission, path: tuple[Cell, ...]) -> None:
         """Label a wire next to the column in which it drops, with the longest label that fits."""

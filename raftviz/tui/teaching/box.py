@@ -169,7 +169,8 @@ def draw_page(
     for y in range(box.height):
         canvas.paint(y, 0, box.width, palette.style("foreground", on=GROUND))
     _draw_title(canvas, palette, sheet, page.left_width)
-    columns = [(MARGIN, box.first_row, page.left_width, page.left)]
+    gap = box.first_row == 1 and len(page.left) < box.rows
+    columns = [(MARGIN, box.first_row + gap, page.left_width, page.left)]
     if page.right:
         x = MARGIN + page.left_width + GUTTER
         columns.append((x, box.title_row, box.width - x, page.right))
@@ -187,7 +188,7 @@ def draw_page(
 def _draw_buttons(
     canvas: Canvas, palette: Palette, buttons: Sequence[Button], row: Region
 ) -> list[Target]:
-    """Draw the buttons that fit into ``row``, from the left. The next button is filled."""
+    """Draw the buttons that fit into ``row``, from the left. A primary button is filled."""
     targets, x = [], row.x
     for button in buttons:
         key, label = f" {button.key} ", f"{button.label} "
@@ -197,7 +198,7 @@ def _draw_buttons(
             palette.style("foreground", on=GROUND, bold=True),
             palette.style("rv-dim", on=GROUND),
         )
-        if button.name == "next":
+        if button.is_primary:
             styles = palette.fill_accent, palette.fill_accent
         end = canvas.spans(x, row.y, zip((key, label), styles, strict=True))
         targets.append((Region(x, row.y, end - x, 1), button.name))

@@ -17,7 +17,7 @@ from raftviz.share.poll import Poll
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.box import Box, BoxPage, Pages, Target, draw_page, paginate, rows_needed
-from raftviz.tui.teaching.sheet import Button, Kind, LessonSheet, short_title
+from raftviz.tui.teaching.sheet import SKIP, Button, Kind, LessonSheet, short_title
 from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, for_reader
 from raftviz.tui.teaching.steps import StepsScreen
 from raftviz.tui.widgets.panel import Panel
@@ -358,7 +358,7 @@ class LessonPanel(Panel):
         return BACK, Button("next", "n", label), *helping, STEPS
 
     def _next_label(self, run: LessonRun) -> str:
-        return self._onward_label(run) if run.explains else "skip"
+        return self._onward_label(run) if run.explains else SKIP
 
     def _onward_label(self, run: LessonRun) -> str:
         return "next step" if run.index + 1 < len(self._lesson.steps) else "finish"

@@ -10,6 +10,9 @@ import re
 
 from raft.core.value import value
 
+SKIP = "skip"
+"""The label of the next button while it passes over something that is unfinished."""
+
 
 class Kind(enum.StrEnum):
     """The role of a block, which decides how the block looks."""
@@ -55,6 +58,11 @@ class Button:
     name: str
     key: str
     label: str
+
+    @property
+    def is_primary(self) -> bool:
+        """Whether the reader is expected to press this button now."""
+        return self.name == "next" and self.label != SKIP
 
 
 @value

@@ -19,7 +19,7 @@ from raftviz.tui.bars.scenes import ScenesBar
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.subject import NO_SUBJECT, Subject
-from raftviz.tui.teaching.sheet import Block, Button, Kind, LessonSheet, short_title
+from raftviz.tui.teaching.sheet import SKIP, Block, Button, Kind, LessonSheet, short_title
 from raftviz.tui.teaching.typeset import Row, Run, draw_runs, wrapped
 from raftviz.tui.widgets.panel import Panel
 
@@ -221,7 +221,7 @@ class WalkthroughPanel(Panel):
         if run.over:
             return back, Button("again", "s", "restart")
         label = "return" if self._has_left_script(self.state.live.view) else "next"
-        return back, Button("next", "n", "skip" if run.is_playing else label)
+        return back, Button("next", "n", SKIP if run.is_playing else label)
 
     @property
     def sheet(self) -> LessonSheet:

@@ -142,7 +142,7 @@ class Diagram(Panel):
         target = causes.find(self._selected)
         before = [*causes.ancestors(target.event)] if target else []
         after = [*causes.effects(target.event)] if target else []
-        most = min(canvas.height // 2, MAX_DETAILS)
+        most = min((canvas.height + 1) // 2, MAX_DETAILS)
         details = (
             [*self._details(target, before, after, canvas.width, most)][:most] if target else []
         )
@@ -156,8 +156,8 @@ class Diagram(Panel):
             lanes.draw_servers(self.state.view.servers, causes.steps, self.state.chosen)
         else:
             canvas.text(1, 1, self._empty_text(), self.state.palette.dim)
-        lanes.draw_messages(self._transmissions())
         lanes.draw_steps(steps)
+        lanes.draw_messages(self._transmissions())
         for y, (text, style) in enumerate(details, lanes.bottom):
             canvas.text(0, y, text, style, width=canvas.width)
 

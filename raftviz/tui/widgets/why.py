@@ -127,6 +127,8 @@ class WhyPanel(Panel):
         place = text.place if text else "its source is not installed"
         has_room = len(title) + 2 + len(place) <= width
         yield (title, style), (f"  {place}" if has_room else "", palette.dim)
+        if not has_room:
+            yield from _wrapped(place, width, palette.dim)
         for line in text.lines if text else ():
             indent = " " * (2 + len(line) - len(line.lstrip()))
             for row in wrap(
@@ -134,7 +136,7 @@ class WhyPanel(Panel):
             ):
                 yield ((row.ljust(width), palette.style("foreground", on="rv-box")),)
         ran = text.with_values(reason.values) if text else None
-        indent = "  " if ran is None else "  " + " " * len("return ")
+        indent = "  "
         if ran is None:
             ran = ", ".join(f"{value.name} = {value.value}" for value in reason.values)
         ran = printable(f"{ran}  ►  {result}".lstrip(), LONG)

@@ -36,7 +36,7 @@ async def test_a_refused_vote_and_one_by_a_broken_rule(size: tuple[int, int]) ->
         assert wrong < shown.index("►  True") < right < shown.index("(1, 7) >= (2, 4)  ►  False")
         await pilot.press("up")
         assert "S2 denies its vote to S3 in term 3" in text_of(pilot)
-        assert "return (last_term, last_index) >= (own_last_term, own_last_index)" in text_of(pilot)
+        assert "return (last_term, last_index) >=" in text_of(pilot)
         assert "broken on purpose" not in text_of(pilot)
         await pilot.press("3")
         await show(pilot)
