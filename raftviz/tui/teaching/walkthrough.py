@@ -59,6 +59,7 @@ class WalkthroughPanel(Panel):
         self._run: WalkthroughRun | None = None
         self._described: object = None
         """The roles and terms when the last playback ended; None until the view has caught up."""
+        self._ended_frozen = False
         self._scrolled = 0
         self._rows: dict[int, int] = {}
         titles = [scene.title for scene in walkthrough.scenes]
@@ -119,7 +120,7 @@ class WalkthroughPanel(Panel):
         run, view = self._run, self.state.live.view
         is_idle = run is not None and not run.is_playing and self._described is None
         if run and is_idle and run.answer and view.sequence >= run.answer.sequence:
-            self._described = _roles(view)
+            self._described, self._ended_frozen = _roles(view), view.clock.rate == 0
         self.state.subject = self._caption.subject
 
     # --- Navigation --------------------------------------------------------------------------
@@ -178,8 +179,12 @@ class WalkthroughPanel(Panel):
     # --- The caption -------------------------------------------------------------------------
 
     def _has_left_script(self, view: ClusterView) -> bool:
-        """Return whether the cluster differs from the one that the scene's caption describes."""
-        return self._walkthrough.is_staged and self._described not in (None, _roles(view))
+        """Return whether the cluster differs from the one that the scene's caption describes.
+
+        A scene that ends with time running is expected to change.
+        """
+        is_fixed = self._walkthrough.is_staged and self._ended_frozen
+        return is_fixed and self._described not in (None, _roles(view))
 
     @property
     def _caption(self) -> _Caption:
@@ -200,7 +205,7 @@ class WalkthroughPanel(Panel):
         if self._described is None or run.position not in self._ends:
             return _Caption(f"{scene.title} …", self._last_move(run))
         if self._has_left_script(self.state.view):
-            return _Caption(f"This is no longer the scene {scene.title}.")
+            return _Caption("The cluster has left the script: n returns to the scene.")
         return _Caption(scene.caption, subject=subject)
 
     def _last_move(self, run: WalkthroughRun) -> str:

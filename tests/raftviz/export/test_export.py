@@ -195,7 +195,9 @@ def test_the_first_difference_is_named_and_both_runs_are_summed_up(recording, tm
     assert re.search(r"leaders .* +S\d \(\d\), S\d \(\d\) +S\d \(\d\), S\d", said)
     assert re.search(r"without a leader +\d+ ms +\d+ ms\n", said)
     assert re.search(r"writes acknowledged +2 +2\n", said)
-    assert re.search(r"committed writes lost +0 +0\n", said)
+    assert re.search(r"^  committed writes lost +0 +0\n", said, re.M)
+    assert "\n* without a leader" in said
+    assert max(map(len, said.partition("\n\n")[2].splitlines())) <= 66
     assert re.search(r"invariants violated +none +none\n", said)
 
 

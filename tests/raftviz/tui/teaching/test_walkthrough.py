@@ -1,7 +1,7 @@
 """A walkthrough in the explorer: its keys, its scenes bar, and the caption of the picture."""
 
 from raft.core.messages import ServerId
-from raftviz.model.events import ServerExited
+from raftviz.model.events import ClockChanged, ServerExited
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import parse_walkthrough
 from tests.fake_lab import FakeLab, cluster
@@ -81,8 +81,9 @@ async def test_the_caption_describes_the_scene_that_was_played_last():
 
 
 async def test_a_caption_is_withdrawn_when_the_cluster_leaves_the_script():
-    lab = FakeLab(*cluster(5, leader=1, term=1))
+    lab = FakeLab(*cluster(5, leader=1, term=1), ClockChanged(0.0, 0.0, 0.0))
     async with explorer(lab, NARROW, story(STAGED)) as pilot:
+        pilot.app.state.animated = False
         await press(pilot, "n")
         lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True))
         await show(pilot)
