@@ -44,7 +44,7 @@ from raftviz.model.text.events import settings_text
 from raftviz.model.view import Flight
 from raftviz.tui.file_actions import FileActions
 from raftviz.tui.panels import Panels
-from raftviz.tui.scene.links import mark_of
+from raftviz.tui.scene.wires.faults import has_fault
 from raftviz.tui.screens.help import HelpScreen, TopicScreen
 from raftviz.tui.screens.main import COPIED
 from raftviz.tui.screens.messages import MessagesScreen
@@ -338,9 +338,8 @@ class Actions:
 
     def toggle_link(self, one: ServerId, two: ServerId) -> None:
         """Heal a link that has a fault in either direction; otherwise cut it both ways."""
-        view = self._state.view
-        has_fault = mark_of(view, one, two) or mark_of(view, two, one)
-        self.run(f"{'heal' if has_fault else 'cut'} {one} {two}")
+        verb = "heal" if has_fault(self._state.view, one, two) else "cut"
+        self.run(f"{verb} {one} {two}")
 
     # --- Keys --------------------------------------------------------------------------------
 

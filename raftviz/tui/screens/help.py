@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import zip_longest
 
 from rich.text import Text
 from textual import events
@@ -12,11 +13,11 @@ from raft.printable import printable
 from raftviz.commands import language
 from raftviz.commands.groups import COMMAND_GROUPS
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.scene.legend import symbols
+from raftviz.tui.scene.legend import Symbol, symbols
 from raftviz.tui.screens.text import TextScreen
 from raftviz.tui.state.keys import Key, by_topic
 
-KEY_WIDTH, SYNTAX_WIDTH = 8, 32
+KEY_WIDTH, SAMPLE_WIDTH, SYNTAX_WIDTH = 8, 12, 32
 INDENT = 4
 GUTTER = 2
 MAX_QUERY = 30
@@ -92,18 +93,12 @@ class HelpScreen(TextScreen):
             if name in shown
         ]
         yield Text("Six keys to start with", palette.key)
-        yield from _columns(keys[:FIRST_KEY_COUNT], width)
-        yield self._heading("Symbols")
-        yield from _columns(self._symbols(), width)
-
-    def _symbols(self) -> list[Text]:
-        rows = []
-        for heading, section in symbols(self._palette).items():
-            rows.append(Text(heading, self._palette.strong))
-            for symbol in section:
-                sample = Text.assemble(*symbol.sample)
-                rows.append(Text.assemble(sample, " " * (12 - sample.cell_len), symbol.meaning))
-        return rows
+        half = FIRST_KEY_COUNT // 2
+        yield from _columns(keys[:half], keys[half:FIRST_KEY_COUNT], width)
+        sides: tuple[list[Text], list[Text]] = [], []
+        for heading, section in symbols(palette).items():
+            min(sides, key=len).extend([Text(), Text(heading, palette.key), *map(_symbol, section)])
+        yield from _columns(*sides, width)
 
     def _reference(self, width: int, words: list[str]) -> Iterator[Text]:
         """Yield the sections, with only the rows that contain all ``words``."""
@@ -111,9 +106,11 @@ class HelpScreen(TextScreen):
             if found := [row for row in rows if _contains(f"{title} {' '.join(row)}", words)]:
                 yield self._heading(title)
                 yield from (self._pair(left, right, column, width) for left, right in found)
-        if words and (shown := [one for one in self._symbols() if _contains(one.plain, words)]):
-            yield self._heading("Symbols")
-            yield from shown
+        for title, section in symbols(self._palette).items() if words else ():
+            lines = map(_symbol, section)
+            if matches := [one for one in lines if _contains(f"symbols {title} {one}", words)]:
+                yield self._heading(title)
+                yield from (Text.assemble("  ", one) for one in matches)
         if about := [line for line in self._about if _contains(f"this lab {line}", words)]:
             yield self._heading("This lab")
             yield from (Text(f"  {printable(line)}") for line in about)
@@ -154,16 +151,19 @@ def _contains(text: str, words: Iterable[str]) -> bool:
     return all(word in text.lower() for word in words)
 
 
-def _columns(rows: Sequence[Text], width: int) -> Iterator[Text]:
-    """Yield the rows in two columns if these fit, and otherwise in one."""
-    half = (len(rows) + 1) // 2
-    left, right = rows[:half], rows[half:]
+def _symbol(symbol: Symbol) -> Text:
+    sample = Text.assemble(*symbol.sample)
+    return Text.assemble(sample, " " * (SAMPLE_WIDTH - sample.cell_len), symbol.meaning)
+
+
+def _columns(left: Sequence[Text], right: Sequence[Text], width: int) -> Iterator[Text]:
+    """Yield two columns side by side if they fit, and otherwise one below the other."""
     left_width, right_width = (
         max((row.cell_len for row in side), default=0) for side in (left, right)
     )
     if left_width + GUTTER + right_width > width:
-        yield from rows
+        yield from (*left, *right)
         return
     start = min(max(width // 2 + 1, left_width + GUTTER), width - right_width)
-    for index, row in enumerate(left):
-        yield Text.assemble(row, " " * (start - row.cell_len), *right[index : index + 1])
+    for first, second in zip_longest(left, right, fillvalue=Text()):
+        yield Text.assemble(first, " " * (start - first.cell_len), second)
