@@ -123,7 +123,7 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[tuple[st
             yield "restart", "restart"
         if selected.paused:
             yield "pause", "resume"
-        if selected.alive and not all(one.alive for one in view.servers.values()):
+        if selected.alive and not is_guided and not all(one.alive for one in view.servers.values()):
             yield from (("select", "select"), ("restart", "restart"))
     if any(link.blocked for link in view.links.values()):
         yield from (("heal", "heal"), ("put", "write"))

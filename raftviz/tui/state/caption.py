@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from raft.core.events import CommitAdvanced, EntriesAppended, ProgressChanged
 from raft.core.messages import ServerId
-from raftviz.model.events import CommandBegun, Event, LabStarted, Verdict
+from raftviz.model.events import ClockChanged, CommandBegun, Event, LabStarted, Verdict
 from raftviz.model.explain.news import News, news_of, statement_of
 from raftviz.model.explain.situation import situation_of
 from raftviz.model.explain.statement import Statement
@@ -84,6 +84,8 @@ class Caption:
             self._start_sequence = event.sequence
         elif isinstance(event.what, CommandBegun):
             self._commands += 1
+        elif isinstance(event.what, ClockChanged):
+            self._since = -math.inf  # the time for reading was measured at another rate
         elif event.sequence != self._start_sequence and (news := news_of(event, view)) is not None:
             self._items[type(event.what), news.server] = _Item(news, self._commands)
 
@@ -94,7 +96,6 @@ class Caption:
         if view.clock.rate == 0:
             if view.sequence != self._settled:
                 self.settle(view)
-            self._since, self._hurried = now, 0
             return
         self._settled = -1
         shown = (now - self._since) / view.clock.speed

@@ -18,6 +18,10 @@ from raftviz.tui.state.feed import FeedLine, Tone
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
+MARK = 3
+"""The cells for a line's glyph and the blanks around it."""
+TIMED_WIDTH = 34
+"""The width from which there is room for the time of each line."""
 ARROWS = str.maketrans({"→": "►", "↔": "◄►", "»": ":"})
 """Replacements for the symbols of ``raftviz run`` that many terminal fonts lack."""
 DETAILS = re.compile(r"(?<=.:) | (?=with the votes of )")
@@ -80,7 +84,8 @@ class Feed(Panel):
         lines = self._lines()
         newest = len(lines) - 1
         bottom = newest if self._pinned is None else self._bottom([line.sequence for line in lines])
-        indent = len(_time_text(lines[bottom])) + 5 if lines else 0
+        has_times = canvas.width >= TIMED_WIDTH
+        indent = MARK + (len(_time_text(lines[bottom])) + 2 if lines and has_times else 0)
         rows: list[tuple[FeedLine, _Part]] = []
         for index in range(bottom, -1, -1):
             parts = _parts(lines[index].text, max(canvas.width - indent, 10))
@@ -107,7 +112,7 @@ class Feed(Panel):
     def _draw_row(self, canvas: Canvas, x: int, y: int, line: FeedLine, part: _Part) -> None:
         palette = self.state.palette
         if part.is_first and line.tone is not Tone.QUOTED:
-            time = _time_text(line)
+            time = _time_text(line) if x > MARK else ""
             canvas.text(x - 4 - len(time), y, time, palette.dim)
             canvas.text(x - 2, y, line.tone.value, _mark_style(line, palette))
         is_strong = line.tone in (Tone.LEADS, Tone.GIVEN)

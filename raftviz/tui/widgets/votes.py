@@ -103,7 +103,8 @@ class VotesPanel(Panel):
         }
         note = f"{needs.pop()} needed" if len(needs) == 1 else ""
         if shown < len(candidates):
-            note = f"{shown} of {len(candidates)} candidates"
+            note = f"{shown} of {len(candidates)}"
+            note += " candidates" * (len(f"{title} {note} candidates") <= canvas.width)
         canvas.text(0, 0, "─" * canvas.width, palette.line)
         end = canvas.text(0, 0, f"{title} ", palette.strong)
         if note and end + len(note) <= canvas.width:

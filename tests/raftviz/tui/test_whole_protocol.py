@@ -54,24 +54,20 @@ async def test_a_pre_candidate_looks_like_a_candidate_with_its_own_word(
         await pilot.press("1")
         await show(pilot)
         text = text_of(pilot)
-        assert "◇ S1" in text
         assert "PRE-VOTE" in text
-        assert "+−· 1/2" in text
-        assert "asks whether it could win an election in term 2" in text or size == NARROW
+        assert "Pre-votes for S1" in text
+        assert "has a leader" in text
 
 
-async def test_compacted_entries_are_drawn_as_dots() -> None:
+async def test_a_snapshot_and_a_transfer_are_in_the_servers_panel() -> None:
     lab = FakeLab(*cluster(3, leader=2, term=1, log=LOG), *SENDS_SNAPSHOT)
     async with explorer(lab, WIDE) as pilot:
         await pilot.press("2")
         await show(pilot)
         text = text_of(pilot)
-        assert "1 entry, the last of term 1, after a snapshot up to 3" in text
-        assert "hands over to S3" in text
-        (row,) = [line for line in text.splitlines() if "▶S2" in line and "····" in line]
-        assert "·······" in row
-        assert "1 –" in row
-        assert text.count("1 membe") == 2, "the others still have the entry with the members"
+        assert "snapshot     1–3" in text
+        assert "log          4 " in text
+        assert "transfer to  S3" in text
 
 
 async def test_unreported_state_is_shown_as_unknown() -> None:

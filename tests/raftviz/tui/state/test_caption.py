@@ -133,6 +133,11 @@ def test_breaking_a_rule_in_frozen_time_leaves_no_server_dead():
     assert caption.line.text.startswith("5 servers break a rule on purpose")
 
 
+def test_a_change_of_rate_ends_the_time_for_reading():
+    told = story("rate 1/10; timeout 1; wait 25ms; rate 1/5; wait 20ms")
+    assert told[-1].startswith("S1 wins term 1")
+
+
 def test_a_split_vote_is_named():
     script = f"{ELECTED}; kill 1; delay 2 4 40ms; delay 3 5 40ms; timeout 2; timeout 3; wait 25ms"
     caption = last_caption(f"{script}; freeze")

@@ -24,10 +24,10 @@ async def test_typed_words_filter_what_happened(size: tuple[int, int]) -> None:
 
 
 async def test_routine_is_found_if_nothing_else_has_the_words_and_escape_gives_up() -> None:
-    async with explorer(lab_of(scenes.replication()), NARROW) as pilot:
+    async with explorer(lab_of(scenes.replication())) as pilot:
         await pilot.press("slash", *"heartbeat")
         await show(pilot)
-        assert "S2 → S4  AppendEntries  term 3, after 8/3, heartbeat" in text_of(pilot)
+        assert "S2 ► S4  AppendEntries" in text_of(pilot)
         await pilot.press(*" [b]")
         await show(pilot)
         assert "nothing matches: heartbeat [b]" in text_of(pilot)

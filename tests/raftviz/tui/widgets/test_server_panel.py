@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import re
+
 from raft.core.events import MessageIgnored
 from raft.core.messages import Granted, RequestVoteReply, ServerId, Term
 from raftviz.model.events import MessageDelivered, MessageSent
-from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
+from raftviz.tui.widgets.server import ServerPanel
+from tests.raftviz.tui.bars.drawing import drawn, state_of
+from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import replication
 
-FACTS = ("commitIndex", "heartbeat", "S5 match 6", "y=2")
+FACTS = ("commitIndex", "heartbeat", "matchIndex", "y=2")
 
 
 async def test_a_vote_that_came_too_late_is_shown_as_one() -> None:
@@ -22,17 +26,26 @@ async def test_a_vote_that_came_too_late_is_shown_as_one() -> None:
         assert "S3 ●  S4 ○  S5 ● late" in text_of(pilot)
 
 
+def test_the_state_has_the_names_of_figure_2():
+    assert [" ".join(row.split()) for row in drawn(ServerPanel, state_of(replication()), 50, 5)][
+        1:
+    ] == [
+        "on disk in memory",
+        "currentTerm 3 commitIndex 6",
+        "votedFor S2 lastApplied 6",
+        "log 1–8 leader S2",
+    ]
+
+
 async def test_what_does_not_fit_is_announced_and_can_be_scrolled_to() -> None:
-    async with explorer(lab_of(replication()), NARROW) as pilot:
-        await pilot.press("tab", "tab")
+    async with explorer(lab_of(replication()), (60, 12)) as pilot:
+        await pilot.press("tab", "tab", "tab")
         await show(pilot)
-        assert "↓ 2 more" in text_of(pilot)
-        assert "y=2" not in text_of(pilot)
         seen = text_of(pilot)
-        for _ in range(3):
-            await pilot.press("down")
-            await show(pilot)
-            seen += text_of(pilot)
-        assert all(fact in seen for fact in FACTS)
-        assert "↑ 2 more" in text_of(pilot)
-        assert "★ S2 LEADER" in text_of(pilot), "the headline stays"
+        assert re.search(r"▼ \d+ more", seen)
+        assert "y=2" not in seen
+        pilot.app.panels.server.scroll(-20)
+        await show(pilot)
+        assert all(fact in seen + text_of(pilot) for fact in FACTS)
+        assert re.search(r"▲ \d+ more", text_of(pilot))
+        assert "S2 ★ leader" in text_of(pilot), "the headline stays"

@@ -1,0 +1,77 @@
+"""The header says how the cluster is, and the footer what can be done about it."""
+
+import math
+from types import SimpleNamespace
+
+import pytest
+
+from raftviz.model.events import LinkChanged, RuleBroken, ServerExited, Verdict
+from raftviz.tui.bars.footer import KeysLine
+from raftviz.tui.bars.header import Header, pace_text
+from raftviz.tui.bars.status import Status
+from tests.raftviz.tui.bars.drawing import drawn, state_of, words
+from tests.raftviz.tui.scenes import clock, frozen, partition, replication
+
+LESSON = SimpleNamespace(heading="Figure 8", footer_keys=[("next", "n", "next")])
+VIOLATION = Verdict("Election Safety", "§5.2", "two leaders")
+
+
+def test_the_header_explains_itself():
+    state = state_of(replication())
+    state.lab = "a1b2c3"
+    expected = "raftviz term 3 ★ leader S2 5 of 5 up ✓ safe 12.34 s ► 20× slower"
+    assert words(drawn(Header, state, 80)) == expected
+    assert words(drawn(Status, state, 80)) == ""
+
+
+def test_the_header_names_both_leaders_with_their_terms():
+    state = state_of(partition())
+    assert "two leaders: ★ S1 term 3 ★ S4 term 4" in words(drawn(Header, state, 100))
+    assert words(drawn(Header, state, 60)).count("★") == 2
+
+
+@pytest.mark.parametrize("width", [40, 60, 80, 120, 200])
+def test_warnings_and_the_rate_outlast_everything_else(width):
+    state = state_of(frozen(), RuleBroken(2, "vote-twice"), VIOLATION)
+    text = words(drawn(Header, state, width))
+    assert "BROKEN" in text
+    assert ("× Election Safety" if width >= 80 else "×") in text
+    assert text.endswith("frozen")
+
+
+def test_a_lesson_shows_its_title_and_hides_which_rule_is_broken():
+    state = state_of(replication(), RuleBroken(2, "vote-twice"))
+    assert "vote-twice in S2" in words(drawn(Header, state, 160))
+    text = words(drawn(Header, state, 160, guide=LESSON))
+    assert "Figure 8" in text
+    assert "vote-twice" not in text + state.caption.line.text
+
+
+def test_a_rate_is_put_into_words():
+    texts = ["10× slower", "real time", "2× faster", "full speed"]
+    assert list(map(pace_text, (0.1, 1, 2, math.inf))) == texts
+
+
+@pytest.mark.parametrize(
+    ("scene", "events", "first"),
+    [
+        (replication, (), "k kill"),
+        (replication, (ServerExited(2, 82, "killed", True),), "r restart"),
+        (replication, (LinkChanged(1, 2, True, 0.01),), "h heal"),
+        (replication, (clock(0),), "Space run . step"),
+    ],
+)
+def test_the_footer_starts_with_the_keys_for_the_situation(scene, events, first):
+    state = state_of(scene(), *events)
+    state.chosen = 2
+    assert words(drawn(KeysLine, state, 80)).startswith(first)
+
+
+@pytest.mark.parametrize("width", [40, 80, 160])
+def test_the_footer_always_leads_to_lessons_and_help(width):
+    present, past, watching = (state_of(replication()) for _ in range(3))
+    past.past, watching.watching = past.live, True
+    texts = [words(drawn(KeysLine, state, width)) for state in (present, past, watching)]
+    texts.append(words(drawn(KeysLine, present, width, guide=LESSON)))
+    assert all("L lessons ? help" in text for text in texts)
+    assert [text.split()[1] for text in texts] == ["kill", "earlier", "rewind", "next"]

@@ -1,0 +1,43 @@
+"""The events panel stays readable, and no panel of text breaks at any size."""
+
+import re
+
+import pytest
+
+from raft.core.events import CommitAdvanced
+from raftviz.model.events import LoadChanged
+from raftviz.tui.bars.footer import KeysLine
+from raftviz.tui.bars.header import Header
+from raftviz.tui.bars.status import Status
+from raftviz.tui.widgets.caption import CaptionLine
+from raftviz.tui.widgets.feed import Feed
+from raftviz.tui.widgets.server import ServerPanel
+from raftviz.tui.widgets.votes import VotesPanel
+from tests.raftviz.tui.bars.drawing import drawn, state_of, words
+from tests.raftviz.tui.scenes import frozen, partition, replication, split_vote
+
+FOREIGN = re.compile(r"[^ -~\u2500-\u259f★✓×●○◇■▲▼◄►…–·§]")
+
+
+def test_a_step_that_several_servers_take_at_once_is_one_line():
+    state = state_of(replication(), *((server, CommitAdvanced(7)) for server in (1, 3)))
+    assert drawn(Feed, state, 50)[0].endswith("✓ S1 S3 commit up to 7")
+
+
+def test_under_load_the_leaders_commits_share_a_line():
+    commits = [(server, CommitAdvanced(index)) for index in (7, 8) for server in (2, 1)]
+    state = state_of(replication(), LoadChanged("load 9/s"), *commits)
+    assert re.findall(r"S\d commits up to \d", words(drawn(Feed, state, 60, 5))) == [
+        "S2 commits up to 8"
+    ]
+    state.verbose = True
+    assert words(drawn(Feed, state, 60, 5)).count("commits up to") == 4
+
+
+@pytest.mark.parametrize("scene", [replication, split_vote, partition, frozen])
+def test_text_panels_use_only_common_characters_at_any_size(scene):
+    state = state_of(scene())
+    state.verbose = True
+    for kind in (Header, KeysLine, Status, CaptionLine, Feed, ServerPanel, VotesPanel):
+        for size in ((1, 1), (9, 2), (25, 5), (50, 30), (160, 3)):
+            assert not FOREIGN.findall(words(drawn(kind, state, *size)))
