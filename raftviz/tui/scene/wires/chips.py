@@ -1,14 +1,15 @@
 """Places chips on their wires, so that none covers a card, a label or another chip.
 
 A chip moves through the spots of its route at which it fits. If its spot is taken, it slides
-sideways while it still touches its wire, then moves a little along the wire, then takes a shorter
-label, and last takes any free spot. Chips that meet head-on thus wait for each other, and swap.
+sideways while it still touches its wire, then moves a little along the wire, then passes just above
+or below the wire, then takes a shorter label, and last takes any free spot.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
+from itertools import chain
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
@@ -17,15 +18,15 @@ from raftviz.tui.scene.wires.routes import Route, Wiring
 
 NUDGE = 16
 """How far a chip moves along its wire, in columns, before it takes a shorter label instead."""
-ALWAYS_ALLOWED = len("InstallSnapshot")
-"""A label that is longer than this may take at most a quarter of the panel's width."""
+BRIEF = len("AppendEntries")
+"""Labels of several words that are longer than this are used only where there is ample room."""
 
 
 class Spot(NamedTuple):
     """A place for a chip, whose left edge is best at ``x`` and may slide within a range."""
 
     step: int
-    """The index of the route's cell that the chip covers."""
+    """The index of the route's cell at which the chip stands."""
     x: int
     y: int
     leftmost: int
@@ -70,11 +71,21 @@ class Placer:
         for limit in (NUDGE, None):
             for text, spots in forms:
                 width = width_of(text)
-                for spot in _around(spots, round(share * (len(spots) - 1)), limit):
+                at = round(share * (len(spots) - 1))
+                for spot in chain(
+                    _around(spots, at, limit), self._passing(route, spots[at], width)
+                ):
                     if (x := self._slide(spot, width)) is not None:
                         self.reserve(x, spot.y, width)
                         return Place(x, spot.y, text, spot.step)
         return None
+
+    def _passing(self, route: Route, spot: Spot, width: int) -> Iterator[Spot]:
+        """Yield the spots just above and below one on a horizontal run."""
+        walls = _walls(self._wiring)
+        for y in (spot.y - 1, spot.y + 1) if route.line[spot.step] == "─" else ():
+            if 0 <= y < len(walls) and _is_clear(walls[y], spot.x, width):
+                yield Spot(spot.step, spot.x, y, spot.x, spot.x)
 
     def _slide(self, spot: Spot, width: int) -> int | None:
         """Return the nearest column at which a chip has a free cell on either side."""
@@ -102,14 +113,14 @@ def _forms(
 ) -> tuple[tuple[str, tuple[Spot, ...]], ...]:
     """Return the padded labels that fit a route, with their spots.
 
-    A label with details is left out if it would jump over much of the route.
+    A label with details is left out if it would often jump, or cover a neighbouring wire.
     """
-    longest = max(wiring.seating.size.width // 4, ALWAYS_ALLOWED)
-    texts = [f" {label} " for label in labels if width_of(label) <= longest] + [labels[-1]]
     forms = []
-    for text in texts:
-        spots, coverage = _spots(wiring, route, hub, width_of(text))
-        if spots and (coverage >= 0.5 or width_of(text) <= ALWAYS_ALLOWED + 2):
+    for text in (*(f" {label} " for label in labels), labels[-1]):
+        width = width_of(text.strip())
+        spots, clear = _spots(wiring, route, hub, width_of(text))
+        is_ample = clear >= 0.6 and width <= wiring.seating.size.width // 4
+        if spots and (is_ample or width <= BRIEF or " " not in text.strip()):
             forms.append((text, spots))
     return tuple(forms)
 
@@ -118,7 +129,7 @@ def _forms(
 def _spots(
     wiring: Wiring, route: Route, hub: ServerId, width: int
 ) -> tuple[tuple[Spot, ...], float]:
-    """Return the spots of a route for one width, and the fraction of its cells that have one.
+    """Return the spots of a route for one width, and the fraction of its length that is clear.
 
     A spot on a vertical run is listed twice, because a row is as high as two columns are wide.
     """
@@ -129,12 +140,11 @@ def _spots(
     for x, y in (route.cells[0], route.cells[-1]):
         hard[y].append((x, x + 1))
     spots: list[Spot] = []
-    fitting = 0
+    clear = 0
     for step, (x, y) in enumerate(route.cells):
         low, high = _gap(hard[y], x)
         if high - low < width:
             continue
-        fitting += 1
         is_upright = route.line[step] == "│"
         best = _centre(x, width, low, high)
         if is_upright:
@@ -142,10 +152,15 @@ def _spots(
             clear_low, clear_high = _gap([*hard[y], *soft], x)
             if clear_high - clear_low >= width:
                 best = _centre(x, width, clear_low, clear_high)
+                clear += 2
+        else:
+            clear += 1
         if not spots or (spots[-1].x, spots[-1].y) != (best, y):
             slack = (max(low, x - width + 1), min(high - width, x))
             spots += [Spot(step, best, y, *slack)] * (1 + is_upright)
-    return tuple(spots or _beside(route, width, hard)), fitting / len(route.cells)
+    return tuple(spots or _beside(route, width, hard)), clear / (
+        len(route.cells) + len(route.upright)
+    )
 
 
 def _beside(route: Route, width: int, walls: dict[int, list[tuple[int, int]]]) -> Iterator[Spot]:
@@ -153,9 +168,13 @@ def _beside(route: Route, width: int, walls: dict[int, list[tuple[int, int]]]) -
     for step in (0, len(route.cells) - 1):
         x, y = route.cells[step]
         for left in (x + 1, x - width):
-            if all(end <= left or start >= left + width for start, end in walls[y]):
+            if _is_clear(walls[y], left, width):
                 yield Spot(step, left, y, left, left)
                 break
+
+
+def _is_clear(walls: Sequence[tuple[int, int]], x: int, width: int) -> bool:
+    return all(end <= x or start >= x + width for start, end in walls)
 
 
 def _centre(x: int, width: int, low: int, high: int) -> int:

@@ -36,7 +36,8 @@ def draw_counts(canvas: Canvas, frame: Frame, traffic: Traffic) -> None:
         lines[region.height - 1 :] = [[(rest, frame.palette.dim)]] if rest else []
     for y, line in zip(region.line_range, lines, strict=False):
         x = max(region.right - _width(line), region.x)
-        canvas.text(x, y, " " * (region.right - x), frame.palette.dim)  # may lie on a boundary
+        left = max(x - 1, region.x)
+        canvas.text(left, y, " " * (region.right - left), frame.palette.dim)  # may be a boundary
         for text, style in line:
             x = canvas.text(x, y, text, style, region.right - x) + GAP
 

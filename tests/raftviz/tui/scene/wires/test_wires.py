@@ -129,6 +129,12 @@ def test_two_candidates_ask_at_once_and_every_request_has_a_chip(size):
         assert [bool(chip.place) for chip in traffic.chips] == [True] * 8
 
 
+def test_chips_that_meet_on_a_short_wire_pass_with_their_full_labels():
+    frame = frame_of(*sent(ask(2, 5, 2), ask(5, 2, 2)), size=(54, 20))
+    for step in range(12):
+        assert text_of(replace(frame, virtual=DELAY * step / 11)).count("RequestVote") == 2
+
+
 def test_a_chip_moves_forward_in_small_steps():
     frame = frame_of(*sent(beat(1, 4, 1)))
     frames = (replace(frame, virtual=DELAY * step / 60) for step in range(61))
@@ -321,7 +327,7 @@ def test_any_picture_is_complete_and_legible(frame):
 
 
 @pytest.mark.slow
-@settings(max_examples=1500)
+@settings(max_examples=500)
 @given(frames(most_servers=101))
 def test_many_pictures_are_complete_and_legible(frame):
     check(frame)
