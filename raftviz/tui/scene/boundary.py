@@ -33,6 +33,18 @@ def draw_label(canvas: Canvas, region: Region, side: Side, arrow: str, palette: 
     canvas.text(region.x, region.y, f"{text} "[: region.width], style)
 
 
+def draw_overview(canvas: Canvas, region: Region, sides: Sequence[Side], palette: Palette) -> None:
+    """Name the majority's servers in one row, for a partition with too many sides to draw."""
+    majorities = [
+        f"{side.label}: {' '.join(f'S{server}' for server in side.servers)}"
+        for side in sides
+        if side.is_majority
+    ]
+    x = canvas.text(region.x, region.y, f"{len(sides)} sides, ", palette.bad_bold)
+    style = palette.style("success" if majorities else "error", bold=True)
+    canvas.text(x, region.y, "; ".join(majorities) or "no majority", style, region.right - x)
+
+
 def arrow_to(label: Region, cards: Sequence[Region]) -> str:
     """Return the arrow that points from a label to the cards of its side."""
     if all(card.bottom <= label.y for card in cards):

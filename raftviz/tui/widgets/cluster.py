@@ -10,7 +10,7 @@ from textual.message import Message
 from raft.core.messages import ServerId
 from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.scene.boundary import arrow_to, draw_dashes, draw_label, draw_title
+from raftviz.tui.scene.boundary import arrow_to, draw_dashes, draw_label, draw_overview, draw_title
 from raftviz.tui.scene.cards.deck import Deck
 from raftviz.tui.scene.cards.face import Face, faces_of, time_left
 from raftviz.tui.scene.cards.glide import Glide
@@ -140,7 +140,9 @@ class ClusterPanel(Panel):
                 draw_label(layer, label, side, arrow_to(label, cards), palette)
         for client in clients:
             draw_client(layer, client, palette)
-        if seats.legend is not None:
+        if seats.legend and len(sides) > 1 and not seats.boundaries:
+            draw_overview(layer, seats.legend, sides, palette)
+        elif seats.legend:
             is_tiny = all(card.height == 1 for card in seats.cards.values())
             (draw_summary if is_tiny else draw_legend)(layer, seats.legend, faces, palette)
         self._backdrop, self._backdrop_inputs = layer, inputs

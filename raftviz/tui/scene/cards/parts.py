@@ -18,7 +18,7 @@ Spans = Sequence[tuple[str, Style]]
 _EIGHTHS = " ▏▎▍▌▋▊▉"
 
 # The looks of one cell of a timer, from elapsed to remaining.
-LOW_BAR, HIGH_BAR, GAUGE = "▁▂▃▄", "▔▀", "▁▂▃▄▅▆▇█"
+LOW_BAR, HIGH_BAR, GAUGE = "▁▂▃▄", "▔▀", "▁▂▃▄▅▆"
 
 # The top, middle and bottom rows of a box, each as its left, inner and right character.
 ROUNDED = ("╭─╮", "│ │", "╰─╯")

@@ -49,10 +49,10 @@ def _draw_line(canvas: Canvas, line: Region, face: Face, inks: Inks, marks: Span
 
 
 def _edge(face: Face, palette: Palette, width: int) -> Spans:
-    """Return the text on the bottom edge: the pause, a fault, the tally, or another note."""
+    """Return the text on the bottom edge: the pause, a fault, or the tally."""
     if face.is_paused:
         return [(parts.fitting((" PAUSED ", "■"), width), parts.paused_style(palette))]
     if face.tally and not face.faults:
         inks = parts.inks_of(face, palette)
         return [(" ", inks.name), *parts.tally_spans(face, inks, width - 2), (" ", inks.name)]
-    return parts.note_spans(face, palette, width)
+    return parts.note_spans(face, palette, width) if face.faults else ()

@@ -73,6 +73,12 @@ def test_a_summary_gives_the_terms_and_tallies_that_the_smallest_cards_cannot_ho
     assert "★ S1 term 1    ◇ S100 term 2: 13/51 votes" in picture(view, 54, 20)
 
 
+def test_the_majority_is_named_when_there_are_too_many_sides_for_boundaries():
+    view = cluster(41)
+    split(view, range(1, 22), *([server] for server in range(22, 42)))
+    assert "21 sides, majority 21 of 41: S1 S2" in picture(view, 54, 13)
+
+
 def test_tiny_panels_and_an_empty_cluster_can_be_drawn():
     view = cluster()
     campaign(view.servers[2], [2])
