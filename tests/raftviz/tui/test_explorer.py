@@ -62,9 +62,9 @@ async def test_the_last_frame_stays_after_the_lab_ends() -> None:
         for expected in (
             "the lab ended",
             "the disk is full",
-            "■ ENDED",
-            "last known: 5/5 alive",
-            "cluster · last known",
+            "■ ended",
+            "last known: 5 of 5 up",
+            "Cluster · last known",
         ):
             assert expected in text_of(pilot)
         screen = pilot.app
@@ -75,7 +75,7 @@ async def test_the_last_frame_stays_after_the_lab_ends() -> None:
         assert all(piece.style in colours for strip in strips for piece in strip), "it is dimmed"
         await pilot.press("k", "4")
         await show(pilot)
-        assert "▶ S4 ◀" in text_of(pilot), "one can still look around"
+        assert "►S4" in text_of(pilot), "one can still look around"
 
 
 async def test_a_flood_of_events_is_taken_in_portions() -> None:
@@ -94,18 +94,16 @@ async def test_a_flood_of_events_is_taken_in_portions() -> None:
 async def test_a_broken_property_is_seen_at_once() -> None:
     lab = FakeLab(*cluster(5, leader=1, term=3))
     async with explorer(lab) as pilot:
-        assert text_of(pilot).count("✓ ") >= 5
+        assert "✓ safe" in text_of(pilot)
         lab.feed(Verdict("One Vote a Term", "§5.2", "S3 votes twice"))
         lab.feed(Verdict("Election Safety", "§5.2", "two lead", "S1 wins\nS2 wins"))
         await show(pilot)
-        assert "✗ One Vote a Term" in text_of(pilot).splitlines()[0]
+        header = text_of(pilot).splitlines()[0]
+        assert "× Election Safety violated" in header
+        assert "and 1 more" in header
         assert "│ S2 wins" in text_of(pilot)
         assert "!" in text_of(pilot), "on the timeline"
-        assert "✗ Election Safety: broken at" in text_of(pilot)
-        assert (
-            "Election Safety is violated: two lead (§5.2)"
-            in text_of(pilot).split("what happened")[1]
-        )
+        assert "One Vote a Term is violated" in text_of(pilot).split("Events")[1]
 
 
 async def test_an_unchanged_frame_is_not_redrawn(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -142,7 +140,7 @@ async def test_frames_come_by_themselves_with_a_pace() -> None:
             paint(**what)
         )
         await pilot.press("3")
-        while "▶ S3 ◀" not in text_of(pilot):
+        while "►S3" not in text_of(pilot):
             await pilot.pause(0.02)
     assert drawn
 
@@ -174,7 +172,7 @@ async def test_all_leaders_of_one_term_are_named() -> None:
     async with explorer(lab) as pilot:
         lab.feed((2, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
         await show(pilot)
-        assert "★ leaders S2 S5" in text_of(pilot)
+        assert "★ S2 term 4   ★ S5 term 4" in text_of(pilot).splitlines()[0]
 
 
 async def test_lag_is_shown_until_the_screen_catches_up() -> None:
@@ -202,7 +200,7 @@ async def test_the_options_of_the_lab_are_shown() -> None:
     lab = FakeLab(replace(started(5), pre_vote=True, check_quorum=True), *told)
     async with explorer(lab) as pilot:
         assert "pre-vote, check-quorum" in text_of(pilot).splitlines()[0]
-        await pilot.press("question_mark")
+        await pilot.press("question_mark", *"seed")
         await show(pilot)
-        assert "this lab: seed 7, election timeouts from 150 ms to" in text_of(pilot)
-        assert "pre-vote, check-quorum" in text_of(pilot)
+        assert "seed 7, election timeouts from 150 ms to" in text_of(pilot)
+        assert "check-quorum" in pilot.app.screen.spoken_text

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 from pathlib import Path
 from xml.etree import ElementTree
@@ -68,9 +69,9 @@ async def test_a_number_selects_the_server_that_keys_speak_of() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await press(pilot, "4", "k")
-        assert "▶ S4 ◀" in text_of(pilot)
+        assert "►S4" in text_of(pilot)
         await press(pilot, "0", "k")
-        assert "▶ ★ S2 ◀" in text_of(pilot)
+        assert "►S4" not in text_of(pilot)
     assert lab.commands == ["kill 4", "kill 2"]
 
 
@@ -97,7 +98,7 @@ async def test_pause_is_resume_for_a_paused_server() -> None:
 async def test_the_space_bar_thaws_what_is_frozen() -> None:
     lab = lab_of(frozen())
     async with explorer(lab) as pilot:
-        assert "❄ FROZEN" in text_of(pilot)
+        assert "frozen" in text_of(pilot).splitlines()[0]
         await press(pilot, "space", "full_stop")
     assert lab.commands == ["thaw", "step"]
 
@@ -127,7 +128,7 @@ async def test_escape_gives_up_a_cut() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await press(pilot, "1", "x", "escape", "3")
-        assert "▶ S3 ◀" in text_of(pilot)
+        assert "►S3" in text_of(pilot)
     assert lab.commands == []
 
 
@@ -135,7 +136,7 @@ async def test_any_other_key_gives_up_a_cut() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await press(pilot, "1", "x", "k", "3")
-        assert "▶ S3 ◀" in text_of(pilot)
+        assert "►S3" in text_of(pilot)
     assert lab.commands == ["kill 1"]
 
 
@@ -203,17 +204,11 @@ async def test_ctrl_c_leaves_from_the_command_line_and_from_help() -> None:
 
 async def test_tab_lets_every_panel_have_its_turn_on_a_small_screen() -> None:
     async with explorer(lab_of(replication()), NARROW) as pilot:
-        state = []
+        tops = []
         for _ in range(4):
-            state.append(
-                next(
-                    t
-                    for t in ("logs", "what happened", "selected server")
-                    if f"─{t}─" in text_of(pilot)
-                )
-            )
+            tops += re.findall("Logs|Events|Selected server", text_of(pilot).splitlines()[1])
             await press(pilot, "tab")
-    assert state == ["logs", "what happened", "selected server", "logs"]
+    assert tops == ["Logs", "Events", "Selected server", "Logs"]
 
 
 async def test_arrows_look_at_older_entries_and_come_back() -> None:
@@ -221,7 +216,7 @@ async def test_arrows_look_at_older_entries_and_come_back() -> None:
         assert "3 z=7" in text_of(pilot)
         await press(pilot, "left")
         assert "3 z=7" not in text_of(pilot)
-        assert "›" in text_of(pilot)
+        assert "►" in next(row for row in text_of(pilot).splitlines() if "index" in row)
         await press(pilot, "right")
         assert "3 z=7" in text_of(pilot)
 
@@ -231,10 +226,10 @@ async def test_what_happened_scrolls_back_and_says_what_is_newer() -> None:
     lab.feed(*(ServerPaused(ServerId(1 + n % 5)) for n in range(60)))
     async with explorer(lab) as pilot:
         await press(pilot, "up", "up")
-        assert "↓ 2 newer" in text_of(pilot)
+        assert "▼ 2 newer" in text_of(pilot)
         lab.feed(ServerPaused(ServerId(1)))
         await show(pilot)
-        assert "↓ 3 newer" in text_of(pilot), "a scrolled feed must not move"
+        assert "▼ 3 newer" in text_of(pilot), "a scrolled feed must not move"
         await press(pilot, "down", "down", "down")
         assert "newer" not in text_of(pilot)
 
@@ -243,9 +238,10 @@ async def test_routine_messages_are_shown_on_demand() -> None:
     lab = lab_of(replication())
     lab.feed(MessageSent(70, beat(2, 4, 3), AT + 0.01), at=AT)
     async with explorer(lab) as pilot:
-        assert "heartbeat  " not in text_of(pilot).split("what happened")[1]
+        line = "S2 ► S4  AppendEntries  term 3"
+        assert line not in text_of(pilot)
         await press(pilot, "v")
-        assert "S2 → S4  AppendEntries  term 3, after 8/3, heartbeat" in text_of(pilot)
+        assert line in text_of(pilot)
 
 
 async def test_light_and_dark() -> None:
@@ -266,15 +262,15 @@ async def test_keys_say_what_happened_to_the_command() -> None:
     async with explorer(lab) as pilot:
         await press(pilot, "k")
         assert ": kill 2  ✓ S2 killed" in text_of(pilot)
-        assert "DEAD" in text_of(pilot)
+        assert "crashed" in text_of(pilot)
         await press(pilot, "2", "r")
-        assert ": restart 2  ✗ S2 is not dead" in text_of(pilot)
+        assert ": restart 2  × S2 is not dead" in text_of(pilot)
 
 
 async def test_the_clock_runs_by_the_frames_not_by_events() -> None:
     lab = lab_of([*replication(), (12.34, ClockChanged(12.34, -1.0, 0.5))])
     async with explorer(lab) as pilot:
-        assert "00:13.340" in text_of(pilot)
+        assert "13.34 s" in text_of(pilot)
 
 
 async def test_a_screenshot_is_saved_as_svg(

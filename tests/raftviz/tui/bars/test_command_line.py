@@ -93,7 +93,7 @@ async def test_pasted_lines_are_given_one_after_the_other(end: str) -> None:
         assert ": select" in text_of(pilot), "nobody has ended the last line"
         pilot.app.post_message(Paste(f"ect 4{end}kill 4{end}"))
         await show(pilot)
-        assert "▶ S4 ◀" in text_of(pilot)
+        assert "►S4" in text_of(pilot)
     assert lab.commands == ["cut 1 4", "heal all", "kill 4"]
 
 
@@ -133,9 +133,9 @@ async def test_the_screens_own_commands() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await type_in(pilot, "select 4", "enter")
-        assert "▶ S4 ◀" in text_of(pilot)
+        assert "►S4" in text_of(pilot)
         await type_in(pilot, "select leader", "enter")
-        assert "▶ ★ S2 ◀" in text_of(pilot)
+        assert "►S2" in text_of(pilot)
         await type_in(pilot, "select candidate", "enter")
         assert "there is no such server now" in text_of(pilot)
         await type_in(pilot, "help cut", "enter")
@@ -157,7 +157,7 @@ async def test_a_mistake_is_shown_where_it_is_and_can_be_corrected() -> None:
         assert 'found "lader"' in text_of(pilot)
         await pilot.press("tab", "enter")
         await show(pilot)
-        assert "▼" not in text_of(pilot)
+        assert "nearest" not in text_of(pilot)
     assert lab.commands == ["kill leader"]
 
 
@@ -166,7 +166,7 @@ async def test_a_mistake_goes_away_when_one_types_on() -> None:
         await type_in(pilot, "kill lader", "enter")
         await pilot.press("backspace")
         await show(pilot)
-        assert "▼" not in text_of(pilot)
+        assert "nearest" not in text_of(pilot)
         assert "kill SERVERS" in text_of(pilot)
 
 

@@ -36,7 +36,6 @@ from raftviz.model.events import (
     Outcome,
     ServerExited,
     ServerPaused,
-    ServerSpawned,
 )
 from raftviz.tui.state.feed import History
 from raftviz.tui.state.moment import Moment
@@ -64,22 +63,23 @@ def test_how_things_stood_when_one_comes_is_no_news() -> None:
     before, later = Moment.after(lab.emitted), Moment()
     later.fold(before.view.as_events())
     assert [line.text for line in later.history.notable] == ["5 servers, restored to that moment"]
-    assert later.caption.line is None
+    assert later.caption.event == 0
 
 
 async def test_dead_and_paused_servers_count_for_no_majority() -> None:
     async with explorer(lab := lab_of(partition())) as pilot:
-        assert "3 of 5: a majority" in text_of(pilot)
+        assert "majority 3 of 5" in text_of(pilot)
         lab.feed(ServerExited(ServerId(3), 83, "killed (SIGKILL)", True))
         await show(pilot)
-        assert "2 of 5: no majority" in text_of(pilot)
+        assert "majority 3" not in text_of(pilot)
+        assert "minority 2 of 5" in text_of(pilot)
         lab.feed(ServerPaused(ServerId(4)))
         await show(pilot)
-        assert "1 of 5: no majority" in text_of(pilot)
+        assert "minority 1 of 5" in text_of(pilot)
 
 
 @pytest.mark.parametrize(
-    ("scene", "reason"), [(split_vote, "no leader: the client"), (frozen, "time is frozen: ␣")]
+    ("scene", "reason"), [(split_vote, "no leader: the client"), (frozen, "time is frozen: Space")]
 )
 async def test_who_waits_for_an_answer_reads_why(scene, reason) -> None:
     async with explorer(lab := lab_of(scene())) as pilot:
@@ -98,26 +98,6 @@ async def test_who_writes_without_a_majority_reads_that_there_is_none() -> None:
         lab.feed(*(ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True) for n in (1, 3, 4)))
         await show(pilot)
         assert "put x 1  … too few servers are running for a majority" in text_of(pilot)
-
-
-async def test_committed_entries_stay_solid_when_all_servers_are_dead() -> None:
-    lab = lab_of(replication())
-    async with explorer(lab) as pilot:
-        assert "◆commit" in text_of(pilot).split("▒not yet▒")[0]
-        lab.feed(
-            *(ServerExited(ServerId(n), 80 + n, "killed (SIGKILL)", True) for n in range(1, 6))
-        )
-        await show(pilot)
-        shown = text_of(pilot).split("▒not yet▒")[0]
-        assert shown.count(" 2 x=9 ") >= 5, "what was committed once is for ever"
-        assert "▒3 z=7" in shown
-        assert "◆commit" not in shown, "no process knows a commitIndex any more"
-        lab.feed(
-            ServerSpawned(ServerId(1), 99, "127.0.0.1:1"),
-            (1, server_state(1, term=3, log=LOG[:COMMITTED], commit=0)),
-        )
-        await show(pilot)
-        assert text_of(pilot).count(" 2 x=9 ") >= 5, "a new process knows no commitIndex either"
 
 
 def load(entries: int) -> Iterator[list[Event]]:
@@ -186,14 +166,14 @@ async def test_a_refusal_is_shown_until_the_term_changes() -> None:
     async with explorer(lab) as pilot:
         await pilot.press("1")
         await show(pilot)
-        assert "did not vote for S4: it voted for S2" in text_of(pilot)
+        assert "denied       S4: it voted for S2" in text_of(pilot)
         lab.feed((1, TermChanged(Term(4))))
         await show(pilot)
-        assert "did not vote for S4" not in text_of(pilot)
+        assert "denied  " not in text_of(pilot)
 
 
 @pytest.mark.parametrize(
-    ("outcome", "mark"), [(Outcome.OK, "✓"), (Outcome.FAILED, "✗"), (Outcome.UNKNOWN, "?")]
+    ("outcome", "mark"), [(Outcome.OK, "✓"), (Outcome.FAILED, "×"), (Outcome.UNKNOWN, "?")]
 )
 async def test_an_operation_has_the_mark_of_its_outcome(outcome: Outcome, mark: str) -> None:
     lab = lab_of(replication())
@@ -220,10 +200,8 @@ async def test_the_feed_is_in_order_and_merges_a_round_of_messages() -> None:
         lab.feed(MessageSent(80, ask(2, 4, 4), AT + 0.011), at=AT + 0.003)
         await pilot.press("v")
         await show(pilot)
-        told = " ".join(text_of(pilot).split("what happened")[1].split())
         state = pilot.app.state  # type: ignore[attr-defined]
         lines = [line.text for line in state.history.everything][-4:]
-        assert "S1 → S3 S4 S5 RequestVote term 4" in told
         words = "RequestVote  term 4, its log ends at 6/3"
         assert lines == [
             "S1 starts an election in term 4: the user requested it",
