@@ -279,13 +279,17 @@ def _one_grid(groups: Groups, size: Size) -> Seating:
     """Seat all servers in one grid, above a strip for the client and the counts."""
     servers = [server for group in groups for server in group]
 
+    def needs_legend(card: Size) -> bool:
+        """Return whether the legend must name the terms or the sides, which the grid cannot."""
+        return card.height == 1 or len(groups) > 1
+
     def fits(card: Size, strip: int) -> bool:
-        rows = _grid_height(card, len(servers), size.width) + (card.height == 1) + strip
+        rows = _grid_height(card, len(servers), size.width) + needs_legend(card) + strip
         return card.width <= size.width and rows <= size.height
 
     choices = ((card, strip) for card in CARDS for strip in (4, 2, 1) if fits(card, strip))
     card, strip = next(choices, (CARDS[-1], 1))
-    has_legend = card.height == 1 and fits(card, strip)
+    has_legend = needs_legend(card) and fits(card, strip)
     legend = Region(1, size.height - 1, size.width - 2, 1) if has_legend else None
     area = Region(0, 0, size.width, size.height - strip - has_legend)
     cards = dict(zip(servers, _grid_seats(card, len(servers), area), strict=False))

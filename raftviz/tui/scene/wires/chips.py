@@ -1,8 +1,8 @@
 """Places chips on their wires, so that none covers a card, a label or another chip.
 
 A chip moves through the spots of its route at which it fits. If its spot is taken, it slides
-sideways while it still touches its wire, then moves a little along the wire, then passes just above
-or below the wire, then takes a shorter label, and last takes any free spot.
+sideways while it still touches its wire, then moves a little along the wire, then passes beside the
+wire, then takes a shorter label, and last takes any free spot.
 """
 
 from __future__ import annotations
@@ -18,6 +18,8 @@ from raftviz.tui.scene.wires.routes import Route, Wiring
 
 NUDGE = 16
 """How far a chip moves along its wire, in columns, before it takes a shorter label instead."""
+CLEARANCE = 9
+"""How far from a vertical wire a chip must stand to pass another chip that is on it."""
 BRIEF = len("AppendEntries")
 """Labels of several words that are longer than this are used only where there is ample room."""
 
@@ -81,11 +83,15 @@ class Placer:
         return None
 
     def _passing(self, route: Route, spot: Spot, width: int) -> Iterator[Spot]:
-        """Yield the spots just above and below one on a horizontal run."""
-        walls = _walls(self._wiring)
-        for y in (spot.y - 1, spot.y + 1) if route.line[spot.step] == "─" else ():
-            if 0 <= y < len(walls) and _is_clear(walls[y], spot.x, width):
-                yield Spot(spot.step, spot.x, y, spot.x, spot.x)
+        """Yield the spots beside the wire at a spot: above and below it, or right and left."""
+        walls, (column, row) = _walls(self._wiring), route.cells[spot.step]
+        places = [(spot.x, row - 1), (spot.x, row + 1)]
+        if route.line[spot.step] == "│":
+            places = [(column + gap, row) for gap in (1, CLEARANCE)]
+            places += [(column - width - gap + 1, row) for gap in (1, CLEARANCE)]
+        for x, y in places:
+            if 0 <= y < len(walls) and _is_clear(walls[y], x, width):
+                yield Spot(spot.step, x, y, x, x)
 
     def _slide(self, spot: Spot, width: int) -> int | None:
         """Return the nearest column at which a chip has a free cell on either side."""

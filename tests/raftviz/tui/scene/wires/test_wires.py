@@ -129,8 +129,9 @@ def test_two_candidates_ask_at_once_and_every_request_has_a_chip(size):
         assert [bool(chip.place) for chip in traffic.chips] == [True] * 8
 
 
-def test_chips_that_meet_on_a_short_wire_pass_with_their_full_labels():
-    frame = frame_of(*sent(ask(2, 5, 2), ask(5, 2, 2)), size=(54, 20))
+@pytest.mark.parametrize(("other", "size"), [(5, (54, 20)), (3, (106, 21))])
+def test_chips_that_meet_on_a_short_wire_pass_with_their_full_labels(other, size):
+    frame = frame_of(*sent(ask(2, other, 2), ask(other, 2, 2)), size=size)
     for step in range(12):
         assert text_of(replace(frame, virtual=DELAY * step / 11)).count("RequestVote") == 2
 
