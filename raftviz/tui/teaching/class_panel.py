@@ -43,7 +43,7 @@ class ClassPanel(LessonPanel):
         following = self._following(run)
         if following is None:
             return self._onward_label(run)
-        return "answer" if following is Stage.VERDICT else following.name.lower()
+        return "reveal" if following is Stage.VERDICT else following.name.lower()
 
     def _advance(self, run: LessonRun) -> bool:
         following = self._following(run)
