@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import socket
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from ssl import SSLContext
 from typing import Any, Protocol, cast
@@ -133,6 +133,9 @@ class Audience:
 
     def __len__(self) -> int:
         return len(self._guests)
+
+    def __iter__(self) -> Iterator[GuestConnection]:
+        return iter(self._guests)
 
     def add(self, guest: GuestConnection) -> None:
         """Add a guest. It gets the full state with the next update."""

@@ -24,7 +24,7 @@ from contextlib import suppress
 from functools import cache, partial
 from hmac import compare_digest
 from importlib import resources
-from typing import cast
+from typing import Any, cast
 
 from websockets.asyncio.server import Server, ServerConnection, serve
 from websockets.exceptions import ConnectionClosed
@@ -43,12 +43,17 @@ MAX_CONNECTIONS = 1000
 """The most open connections, including those that have not yet presented the URL's secret."""
 MAX_ANSWER = 500
 """The most characters of the lab's answer that are sent to a browser that issued a command."""
+CLASS_ENDED = 4000
+"""The WebSocket close code that tells a browser not to reconnect, because sharing has stopped."""
+CLOSE_TIMEOUT = 0.5
+"""The seconds for which the server waits until the browsers acknowledge ``CLASS_ENDED``."""
 EXPLORER_PATH = "explorer/"
 """The URL path of the browser version of the explorer, relative to the secret URL of the screen."""
 NO_LINK = 'id="alone" hidden'
 """The attributes of the hidden link to the web explorer in ``page.html``. The server replaces them
 to show the link when it can serve the web explorer."""
 
+_INCLUDE = re.compile(r"/\* include (\S+) \*/")
 _VOTE = re.compile(r"([0-9]{1,9}) ([0-9])")
 _COOKIE = re.compile(r"(?:^|; ?)guest=([0-9a-f]{16})(?:;|$)")
 _SILENT = logging.getLogger("raftviz.share")
@@ -63,6 +68,8 @@ class ShareServer:
         self.endpoint = endpoint
         self.ballot = Ballot()
         self.commands = GuestCommands()
+        self.sheet: dict[str, Any] | None = None
+        """The lesson text on the teacher's screen, as JSON for ``browser/sheet.js``."""
         self._command_tasks: dict[GuestConnection, asyncio.Task[None]] = {}
         self.screen_audience, self.event_audience = Audience(), Audience()
         """The two groups of connected browsers: those that receive the teacher's screen, and those
@@ -100,8 +107,12 @@ class ShareServer:
         return server
 
     async def close(self) -> None:
-        """Stop listening and abort all connections."""
+        """Stop listening, tell the guests that the class has ended, and abort all connections."""
         self._server.close(close_connections=False)
+        guests = *self.screen_audience, *self.event_audience
+        with suppress(TimeoutError):
+            async with asyncio.timeout(CLOSE_TIMEOUT):
+                await asyncio.gather(*(guest.close(CLASS_ENDED) for guest in guests))
         for connection in (*self._unauthenticated, *self._authenticated):
             connection.transport.abort()
         for task in self._command_tasks.values():
@@ -129,9 +140,9 @@ class ShareServer:
         self.event_audience.send(whole, events, self._status())
 
     def _status(self) -> str:
-        """Return the current question and whether commands are enabled, as JSON."""
+        """Return the question, the lesson text and whether commands are enabled, as JSON."""
         status = {"ask": self.ballot.public_state(), "commands": self.commands.handler is not None}
-        return json.dumps(status, ensure_ascii=False)
+        return json.dumps(status | {"sheet": self.sheet}, ensure_ascii=False)
 
     # --- Guests ------------------------------------------------------------------------------
 
@@ -264,7 +275,11 @@ def _address_of(connection: ServerConnection) -> str:
 
 @cache
 def _read_page() -> tuple[str, str]:
-    """Return the page, and the hash of its script for the Content-Security-Policy."""
-    text = resources.files("raftviz.share").joinpath("page.html").read_text(encoding="utf-8")
+    """Return the page with its includes, and its script's hash for the Content-Security-Policy."""
+    folder = resources.files("raftviz.share")
+    text = _INCLUDE.sub(
+        lambda include: (folder / "browser" / include[1]).read_text(encoding="utf-8"),
+        (folder / "page.html").read_text(encoding="utf-8"),
+    )
     script = text.partition("<script>")[2].partition("</script>")[0]
     return text, f"sha256-{b64encode(hashlib.sha256(script.encode()).digest()).decode()}"

@@ -9,6 +9,7 @@ recording at its third event. Unknown parameters are ignored, because sites add 
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 from urllib.parse import parse_qsl, quote, urlencode
@@ -32,6 +33,13 @@ A name of this length, in UTF-8 and with its suffix, is still a valid file name.
 """
 FILE = re.compile(r"\w[\w.-]*")
 STEP = re.compile(r"[0-9]{1,9}")
+SELECTORS = ("lesson", "play", "replay", "step")
+"""The parameters that select what the page opens."""
+SIMILAR_NAME, SIMILAR_VALUE = 0.8, 0.6
+"""The least similarity, from 0 to 1, at which a parameter's name or value counts as mistyped.
+
+Names need more, because the parameters that other sites add to links must not match.
+"""
 
 
 class AddressError(Exception):
@@ -68,6 +76,46 @@ def parse_link(address: str) -> PageRequest:
     unknown = tuple(name for name in query if not _is_known(name))
     options, guide = _resolve({name: query[name] for name in query if name not in unknown})
     return PageRequest(options, guide, commands, step=int(step), unknown=unknown)
+
+
+def corrected_link(address: str) -> str | None:
+    """Return the valid query string that a mistyped one probably means, if there is one."""
+    try:
+        given = _parameters(address)
+        query = _corrected(given)
+        link = "?" + urlencode(query, quote_via=quote)
+        parse_link(link)
+    except AddressError:
+        return None
+    return link if query and query != given else None
+
+
+def _corrected(given: dict[str, str]) -> dict[str, str]:
+    """Correct the names of the selectors, the lesson or scenario, and the step."""
+    from raftviz import lesson, scenarios
+
+    query = {}
+    for name, text in given.items():
+        meant = None if _is_known(name) else _closest(name, SELECTORS, SIMILAR_NAME)
+        query[name if meant is None or meant in given else meant] = text
+    known = {"lesson": lesson.names(), "play": scenarios.names()}
+    for selector, other in (("lesson", "play"), ("play", "lesson")):
+        wanted = query.get(selector)
+        if wanted is None or wanted in known[selector]:
+            continue
+        if meant := _closest(wanted, [*known[selector], *known[other]], SIMILAR_VALUE):
+            del query[selector]
+            query = {selector if meant in known[selector] else other: meant, **query}
+    if not STEP.fullmatch(query.get("step", "0")):
+        digits = STEP.search(query.pop("step"))
+        query |= {"step": digits[0]} if digits else {}
+    return query
+
+
+def _closest(word: str, known: Iterable[str], cutoff: float) -> str | None:
+    from difflib import get_close_matches  # slow to import
+
+    return next(iter(get_close_matches(word[:MAX_SHOWN].lower(), list(known), 1, cutoff)), None)
 
 
 def at_step(address: str, step: int, lesson: str = "") -> str:
@@ -110,11 +158,13 @@ def _resolve(query: dict[str, str]) -> tuple[LabOptions, Lesson | Walkthrough | 
 
 
 def _lesson(options: LabOptions, name: str, rate: float | None = None) -> tuple[LabOptions, Lesson]:
-    from raftviz.lesson import LessonError
+    from raftviz.lesson import LessonError, names
     from raftviz.lesson.options import with_lesson
 
     if len(name) > MAX_LESSON_NAME:
         raise AddressError(f"the lesson's name is over the limit of {MAX_LESSON_NAME} characters")
+    if name not in names():
+        raise AddressError(f"there is no lesson '{printable(name, MAX_SHOWN)}'")
     try:
         return with_lesson(options, name, rate)
     except LessonError as error:

@@ -29,8 +29,8 @@ from raft.wire.schema import LAYOUTS, layouts
 from raftviz.web.more import ARCHIVE
 from raftviz.web.output_folder import foreign_files, install
 
-PYODIDE, XTERM, FIT = "314.0.8", "6.0.0", "0.11.0"
-PACKAGES = {"pyodide": PYODIDE, "@xterm/xterm": XTERM, "@xterm/addon-fit": FIT}
+PYODIDE, XTERM = "314.0.8", "6.0.0"
+PACKAGES = {"pyodide": PYODIDE, "@xterm/xterm": XTERM}
 """The npm packages and their versions. Pyodide's version determines the page's Python version."""
 
 PARTS = (
@@ -39,10 +39,9 @@ PARTS = (
     "pyodide/pyodide.asm.wasm",
     "@xterm/xterm/lib/xterm.mjs",
     "@xterm/xterm/css/xterm.css",
-    "@xterm/addon-fit/lib/addon-fit.mjs",
 )
 """The files that the web page uses from the npm packages in ``PACKAGES``."""
-CHECKSUM = "9142d498822d9495fbbe4a62d35c5e10db068a3f1cc48d2a46aec50b0f6f3b2c"
+CHECKSUM = "9d800c9fc079681413843b90c068fb8111376f26863c0695f0df955bb79bd0fd"
 """The expected SHA-256 of the files in ``PARTS``, concatenated, which verifies the download."""
 LOCK = "pyodide/pyodide-lock.json"
 """The path of Pyodide's lock file, which holds its version and its package index.
@@ -88,7 +87,8 @@ def build(folder: Path, recording: Path | None = None) -> None:
 
 def _static_files(recording: Path | None) -> dict[str, bytes]:
     """Return the page's HTML, styles and scripts, and the recording that it opens with."""
-    contents = {entry.name: entry.read_bytes() for entry in (files(__package__) / "page").iterdir()}
+    folders = files(__package__) / "page", files("raftviz.share") / "browser"
+    contents = {file.name: file.read_bytes() for folder in folders for file in folder.iterdir()}
     if recording is not None:
         contents[RECORDING] = recording.read_bytes()
         opens = f'<html data-opens="?replay={RECORDING}"'.encode()

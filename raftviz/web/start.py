@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
 from io import BytesIO
@@ -18,7 +19,8 @@ from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.screens.text import TextScreen
-from raftviz.web.address import AddressError, PageRequest, at_step, parse_link
+from raftviz.web.address import MAX_SHOWN, AddressError, PageRequest, at_step, corrected_link, parse_link
+from raftviz.web.controls import Controls
 from raftviz.web.driver import PageDriver, PageTerminal
 from raftviz.web.loop import SLICE, PageLoop
 
@@ -34,6 +36,7 @@ It is higher than in a terminal, because Python is three times slower in a brows
 WATCH = "?watch"
 """The query string with which a guest watches the cluster of the host that served the page."""
 TO_THE_STEP = "the link leads to this step, without what you have done in it"
+CLASS_ENDED = "the class has ended; the comma key still goes back in time"
 NO_LINK = "no link leads beyond a recording; `save FILE` keeps all that was done"
 
 
@@ -41,8 +44,9 @@ class Page:
     """The interface between the page's worker and Python.
 
     The callbacks lead to JavaScript: ``draw`` takes terminal output, ``say`` a sentence for screen
-    readers, ``keep`` the lesson progress to store, and ``download`` the name and text of a file.
-    ``wake`` requests a turn. ``kept`` is the lesson progress that the browser has stored.
+    readers, ``keep`` the name and text of a file to store, ``download`` those of a file to offer,
+    and ``show`` the changes of the HTML controls. ``wake`` requests a turn. ``kept`` is a JSON
+    object of the files that the browser has stored.
     """
 
     def __init__(
@@ -53,15 +57,18 @@ class Page:
         draw: Callable[[str], object],
         say: Callable[[str], object],
         wake: Callable[[], object],
-        keep: Callable[[str], object] = lambda text: None,
-        kept: str = "",
+        keep: Callable[[str, str], object] = lambda name, text: None,
+        kept: str = "{}",
         download: Callable[[str, str], object] = lambda name, text: None,
+        show: Callable[[str], object] = lambda changes: None,
     ) -> None:
         self.loop = PageLoop(wake)
         self.screen = PageTerminal(draw, columns, rows)
         self._say, self._download, self._address = say, download, address
-        self._progress = _Progress(keep, kept)
-        self.explorer: Explorer | None = None
+        self._show, self._is_picture_only = show, False
+        stored = json.loads(kept)
+        self._progress = _Progress(partial(keep, "lessons"), stored.get("lessons", ""))
+        self.explorer: _Explorer | None = None
         self._lab: PageLab | None = None
         self._watched = _watched() if address == WATCH else None
         self._main = self.loop.create_task(self._run(address))
@@ -78,7 +85,16 @@ class Page:
         """Handle input from the terminal emulator."""
         self.loop.call_soon_threadsafe(self.screen.type, text)
 
-    def resized(self, columns: int, rows: int) -> None:
+    def act(self, action: str, argument: str) -> None:
+        """Handle one of the HTML controls. See ``Controls.act``."""
+        if self.explorer is not None:
+            self.loop.call_soon_threadsafe(self.explorer.call_later, self.explorer.act, action, argument)
+
+    def resized(self, columns: int, rows: int, is_picture_only: bool = False) -> None:
+        """Handle a new size. With ``is_picture_only``, the lesson and the keys are HTML."""
+        self._is_picture_only = is_picture_only
+        if self.explorer is not None:
+            self.explorer.panels.picture_only = is_picture_only
         self.loop.call_soon_threadsafe(self.screen.resize, columns, rows)
 
     def heard(self, events: Iterable[int]) -> bool:
@@ -88,22 +104,24 @@ class Page:
         self.loop.call_soon_threadsafe(self._watched.arrived.set)
         return keeps_up
 
-    def lost(self) -> None:
-        """Handle the loss of the connection to the teacher."""
+    def lost(self, has_ended: bool) -> None:
+        """Handle the loss of the connection to the teacher, or the end of the class."""
         assert self._watched is not None
         self._watched.disconnect()
+        if has_ended and self.explorer is not None:
+            self.explorer.state.notice = CLASS_ENDED
 
     async def _run(self, address: str) -> None:
-        """Run the explorer until the user quits. An invalid link is reported on the screen."""
-        request, shown = None, asyncio.Event()
-        try:
-            if self._watched is None:
+        """Run the explorer until the user quits. An invalid link opens the default cluster."""
+        request, problem, shown = None, "", asyncio.Event()
+        if self._watched is None:
+            try:
                 request = parse_link(address)
-                lab = self._start(request, shown)
-            else:
-                lab = _present(self._watched)
-        except AddressError as error:
-            lab = _refuse(str(error))
+            except AddressError as error:
+                request, problem, self._address = parse_link(""), str(error), ""
+            lab = self._start(request, shown)
+        else:
+            lab = _present(self._watched)
         self.explorer = explorer = _Explorer(
             lab,
             None if request is None else request.guide,
@@ -113,14 +131,27 @@ class Page:
             driver=cast(type[Driver], partial(PageDriver, self.screen)),
         )
         explorer.say, explorer.download, explorer.shown = self._say, self._download, shown
+        explorer.controls = Controls(explorer, self._progress, self._show)
+        explorer.panels.picture_only = self._is_picture_only
         if request is not None:
             explorer.open_at(request)
+            suggestion = corrected_link(address) if problem or request.unknown else None
+            if problem or suggestion:
+                explorer.controls.list_lessons(problem or _unknown(request), suggestion)
         await explorer.run_async()
 
     async def _start(self, request: PageRequest, shown: asyncio.Event) -> Lab:
         """Start the lab once the first frame is ``shown``, so that loading it delays no drawing."""
         await shown.wait()
         await asyncio.sleep(SLICE)  # the browser gets the frame when this turn ends
+        try:
+            return await self._open(request)
+        except LabError as error:
+            assert self.explorer is not None
+            self.explorer.controls.list_lessons(printable(str(error), MAX_SHOWN))
+            raise
+
+    async def _open(self, request: PageRequest) -> Lab:
         if request.recording:
             return _recorded(request.recording)
         from raftviz.web.lab import PageLab
@@ -187,15 +218,16 @@ def _recorded(name: str) -> Lab:
         raise LabError(f"{name}: {error}") from None
 
 
-async def _refuse(why: str) -> Lab:
-    raise LabError(why)
+def _unknown(request: PageRequest) -> str:
+    return f"ignored unknown parameters of the link: {printable(', '.join(request.unknown), 40)}"
 
 
 class _Explorer(Explorer):
-    """An explorer that also reports its text to screen readers."""
+    """An explorer that also reports its text to screen readers, and updates the HTML controls."""
 
     say: Callable[[str], object]
     download: Callable[[str, str], object]
+    controls: Controls
     shown: asyncio.Event
     """An asyncio event that is set once the first frame has been drawn."""
     _spoken_caption: object = None
@@ -210,8 +242,13 @@ class _Explorer(Explorer):
         elif request.recording:
             self._first_event = request.step
         if request.unknown:
-            names = printable(", ".join(request.unknown), 40)
-            self.state.notice = f"ignored unknown parameters of the link: {names}"
+            self.state.notice = _unknown(request)
+
+    def act(self, action: str, argument: str) -> None:
+        """Handle one of the HTML controls, and show the result at once."""
+        self.controls.act(action, argument)
+        self._wake()
+        self.draw()
 
     def deliver_file(self, path: Path) -> Path:
         """Offer a file as a download, because the user cannot reach the page's file system."""
@@ -229,6 +266,7 @@ class _Explorer(Explorer):
             self.run_worker(self.travel.seek(self._first_event), group="travel")
             self._first_event = 0
         super().draw()
+        self.controls.update()
         lesson, command = self.panels.lesson, self.state.last_command
         texts = [] if lesson is None else lesson.spoken_lines
         if command is not None and command.answer is not None and not command.answer.ok:

@@ -1,30 +1,44 @@
 // The main thread: hosts the terminal, forwards input to the worker, and logs events as text.
-import { FitAddon } from "./addon-fit.mjs";
-import { Terminal } from "./xterm.mjs";
+import { controls } from "./controls.mjs";
+import { Screen } from "./screen.mjs";
 
 const MAX_SENTENCES = 200; // in the text log
-const PROGRESS_KEY = "raftviz lessons"; // in localStorage
+const STORED = ["lessons", "settings"]; // each under "raftviz NAME" in localStorage
+// A phone, an upright tablet or a narrow window: the lesson is HTML, stacked under the picture.
+const STACKED = matchMedia(`(max-width: 560px), (orientation: portrait) and (max-width: 840px),
+  (pointer: coarse) and (orientation: portrait), (pointer: coarse) and (max-height: 480px)`);
 const STAGES = ["Loading Python …", "Loading the explorer …", "Starting the servers …"];
 
 const at = (id) => document.getElementById(id);
-const terminal = new Terminal({
-  fontFamily: '"DejaVu Sans Mono", Menlo, Consolas, "Liberation Mono", monospace',
-  fontSize: innerWidth < 420 ? 9 : innerWidth < 900 ? 11 : 14,
-  scrollback: 0,
-  theme: { background: "#101418" },
-});
-const fit = new FitAddon();
-terminal.loadAddon(fit);
-terminal.open(at("screen"));
-fit.fit();
+const worker = new Worker(new URL("./worker.mjs", import.meta.url), { type: "module" });
+const send = (typed) => worker.postMessage({ typed });
+const screen = new Screen(at("screen"), send);
+export const { terminal } = screen;
 
-function storedProgress() {
+function stored(name) {
   try {
-    return localStorage.getItem(PROGRESS_KEY) ?? "";
+    return localStorage.getItem(`raftviz ${name}`) ?? "";
   } catch {
     return ""; // Storage is disabled.
   }
 }
+
+function fit() {
+  document.body.classList.toggle("stacked", STACKED.matches);
+  worker.postMessage({ resized: [...screen.fit(STACKED.matches), STACKED.matches] });
+}
+
+// The handlers of the parts of the controls' state, by name.
+const parts = {
+  ...controls((...act) => worker.postMessage({ act })),
+  colours([ink, ground]) {
+    const root = document.documentElement;
+    root.style.setProperty("--ink", ink);
+    root.style.setProperty("--ground", ground);
+    root.classList.toggle("light", parseInt(ground.slice(1, 3), 16) > 128);
+    screen.setColours({ ink, ground });
+  },
+};
 
 // The handlers of the worker's messages, by key.
 const handlers = {
@@ -34,8 +48,11 @@ const handlers = {
   },
   draw(text) {
     at("loading").hidden = true;
-    at("loading").style.display = "none";
-    terminal.write(text, () => worker.postMessage({ drawn: true }));
+    at("lessons").disabled = false;
+    screen.write(text, () => worker.postMessage({ drawn: true }));
+  },
+  show(changes) {
+    for (const [name, value] of Object.entries(JSON.parse(changes))) parts[name](value);
   },
   say(sentence) {
     const item = document.createElement("li");
@@ -43,11 +60,11 @@ const handlers = {
     const words = at("words");
     words.append(item);
     if (words.children.length > MAX_SENTENCES) words.firstChild.remove();
-    item.scrollIntoView({ block: "nearest" });
+    if (words.classList.contains("shown")) words.scrollTop = words.scrollHeight;
   },
-  keep(text) {
+  keep({ name, text }) {
     try {
-      localStorage.setItem(PROGRESS_KEY, text);
+      localStorage.setItem(`raftviz ${name}`, text);
     } catch {
       // Storage is disabled.
     }
@@ -76,25 +93,27 @@ const handlers = {
     const open = question && question.answer === undefined;
     at("class").textContent = open ? `Vote: ${question.text}` : "Back to the class";
   },
+  ended() {
+    at("about").textContent = "You can still look at its past, or take a lesson.";
+    at("class").textContent = "The class has ended.";
+    at("class").removeAttribute("href");
+  },
   over(why) {
-    at("loading").style.display = "";
+    at("lessons").disabled = true;
     at("loading").hidden = false;
     at("progress").hidden = true;
     at("stage").textContent = why || "You have left the explorer. Load the page again to come back.";
   },
 };
 
-const worker = new Worker(new URL("./worker.mjs", import.meta.url), { type: "module" });
 worker.onmessage = ({ data }) => {
   for (const [what, value] of Object.entries(data)) handlers[what](value);
 };
 worker.onerror = (event) => handlers.over(`The page cannot run here: ${event.message ?? "its files are missing"}`);
 
-const send = (typed) => worker.postMessage({ typed });
-terminal.onData(send);
-terminal.onBinary(send);
-terminal.onResize(({ cols, rows }) => worker.postMessage({ resized: [cols, rows] }));
-new ResizeObserver(() => fit.fit()).observe(at("screen"));
+new ResizeObserver(fit).observe(at("screen"));
+STACKED.onchange = fit;
+at("list").onclose = () => terminal.focus();
 at("share").onclick = () => {
   worker.postMessage({ share: true });
   terminal.focus();
@@ -103,9 +122,6 @@ at("in-words").onclick = ({ target }) => {
   target.setAttribute("aria-expanded", at("words").classList.toggle("shown"));
   terminal.focus();
 };
-// The terminal captures every key except Shift+Tab, so that keyboard users can leave it.
-terminal.attachCustomKeyEventHandler(({ key, shiftKey }) => key !== "Tab" || !shiftKey);
-terminal.textarea.setAttribute("aria-label", "Keys for the cluster");
 
 // A tablet would open its keyboard at every touch, so a button toggles the keyboard instead.
 if (matchMedia("(pointer: coarse)").matches) {
@@ -122,7 +138,10 @@ if (matchMedia("(pointer: coarse)").matches) {
   };
 }
 terminal.focus();
-worker.postMessage({ resized: [terminal.cols, terminal.rows] });
+fit();
 worker.postMessage({
-  start: { address: location.search || (document.documentElement.dataset.opens ?? ""), kept: storedProgress() },
+  start: {
+    address: location.search || (document.documentElement.dataset.opens ?? ""),
+    kept: JSON.stringify(Object.fromEntries(STORED.map((name) => [name, stored(name)]))),
+  },
 });

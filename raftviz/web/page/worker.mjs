@@ -3,6 +3,7 @@ import { explorer } from "./python.mjs";
 
 const MAX_UNDRAWN = 2; // Python pauses while the main thread has more frames than this to draw
 const FIRST_TRIES = 8; // attempts to reach the teacher: a whole class connects at the same moment
+const CLASS_ENDED = 4000; // the WebSocket close code, as in raftviz.share.server
 const here = new URL("./", import.meta.url).href;
 const turns = new MessageChannel(); // setTimeout would wait for 4 ms each time
 let page, size, timer, drawing = "", undrawn = 0, requested = false;
@@ -51,7 +52,7 @@ function fetchNow(name) {
 }
 
 // Receive the cluster's events and the current question from the teacher who served this page.
-// After the first success, reconnect for ever, because the teacher may start sharing again.
+// After the first success, reconnect for ever, until the teacher ends the class.
 function watch(tries = FIRST_TRIES) {
   const socket = new WebSocket(here.replace("http", "ws"));
   socket.binaryType = "arraybuffer";
@@ -72,13 +73,18 @@ function watch(tries = FIRST_TRIES) {
       fail(error);
     }
   };
-  socket.onclose = () => {
+  socket.onclose = ({ code }) => {
+    if (code === CLASS_ENDED) {
+      page.lost(true);
+      postMessage({ ended: true });
+      return;
+    }
     if (tries <= 1) {
       postMessage({ over: "No cluster is shared here, or the room is full. Ask for the link of the class, or load the page again." });
       page = undefined;
       return;
     }
-    page.lost();
+    page.lost(false);
     postMessage({ about: "No connection to the teacher's cluster. Trying again …" });
     setTimeout(watch, 1000 + 2000 * Math.random(), tries - 1); // jitter spreads the class's reconnects
   };
@@ -90,10 +96,12 @@ async function start({ address, kept }) {
   python.pyimport("raftviz.web.more").find_in(fetchNow);
   const draw = (text) => (drawing += text);
   const say = (say) => postMessage({ say });
-  const keep = (keep) => postMessage({ keep });
+  const keep = (name, text) => postMessage({ keep: { name, text } });
+  const show = (show) => postMessage({ show });
   const download = (name, text) => postMessage({ download: { name, text } });
   const { Page } = python.pyimport("raftviz.web.start");
-  page = Page(address, ...size, draw, say, requestTurn, keep, kept, download);
+  page = Page(address, size[0], size[1], draw, say, requestTurn, keep, kept, download, show);
+  page.resized(...size);
   if (address === "?watch") watch();
   requestTurn();
 }
@@ -108,6 +116,8 @@ onmessage = ({ data }) => {
     postMessage({ address: page.address() });
   } else if (page && data.typed !== undefined) {
     page.typed(data.typed);
+  } else if (page && data.act) {
+    page.act(...data.act);
   } else if (data.resized) {
     size = data.resized; // also while Python loads
     page?.resized(...size);

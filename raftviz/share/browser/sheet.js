@@ -1,0 +1,54 @@
+// Shows a lesson's sheet as HTML, for the web explorer and for the guests' page.
+//
+// raftviz.tui.teaching.sheet_json describes the input. Its text is untrusted: it only ever becomes
+// text nodes, inside elements from a fixed list.
+class SheetView {
+  static #TAGS = new Set("p em strong code pre ul ol li blockquote h3 br hr table thead tbody tr th td".split(" "));
+  static #VERDICTS = { right: "✓", wrong: "×" };
+
+  #root;
+  #choose;
+  #step;
+  #blocks = new Set();
+
+  // "choose" takes the letter of an answer. Without it, open questions are left out.
+  constructor(root, choose) {
+    [this.#root, this.#choose] = [root, choose];
+    root.classList.add("sheet");
+  }
+
+  // Show a sheet. A new step starts at the top; within a step, the first new block scrolls into view.
+  show({ title, step, steps, premise, prompt }) {
+    const isOpen = ({ kind, mark }) => kind === "choice" && (mark === "open" || mark === "guessed");
+    const isAsking = prompt.some(isOpen);
+    const blocks = [...premise, ...(isAsking && !this.#choose ? [] : prompt)];
+    const elements = blocks.map((block) => this.#block(block, isAsking && isOpen(block)));
+    const heading = SheetView.#element("h2", [title]);
+    if (step) heading.append(SheetView.#element("small", [`${step} of ${steps}`]));
+    this.#root.replaceChildren(heading, ...elements);
+    const keys = blocks.map((block) => JSON.stringify(block));
+    const first = elements[keys.findIndex((key) => !this.#blocks.has(key))];
+    if (this.#step !== `${step} ${title}`) this.#root.scrollTop = 0;
+    else if (first) this.#root.scrollTop = first.offsetTop - 8;
+    [this.#step, this.#blocks] = [`${step} ${title}`, new Set(keys)];
+  }
+
+  #block({ kind, nodes, letter, mark }, isOpen) {
+    const text = SheetView.#element("div", nodes);
+    if (kind !== "choice") return Object.assign(text, { className: kind });
+    const choice = SheetView.#element(isOpen ? "button" : "div", []);
+    choice.append(SheetView.#element("b", [`${SheetView.#VERDICTS[mark] ?? ""} ${letter}`.trim()]), text);
+    choice.className = `choice ${mark}`;
+    if (isOpen) choice.onclick = () => this.#choose(letter);
+    return choice;
+  }
+
+  static #element(tag, nodes) {
+    const element = document.createElement(tag);
+    for (const node of nodes) {
+      if (typeof node === "string") element.append(node);
+      else element.append(SheetView.#element(SheetView.#TAGS.has(node[0]) ? node[0] : "span", node.slice(1)));
+    }
+    return element;
+  }
+}

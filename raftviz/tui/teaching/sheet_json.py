@@ -1,0 +1,65 @@
+"""Encodes a lesson's sheet for ``raftviz/share/browser/sheet.js``, which shows it as HTML.
+
+Lesson text is untrusted, so it never travels as HTML. A node is either a string, or a list of a
+tag name and child nodes. Nodes have no attributes, and links and images are reduced to their text.
+"""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from typing import Any
+
+from markdown_it import MarkdownIt
+from markdown_it.tree import SyntaxTreeNode
+
+from raftviz.tui.teaching.sheet import Block, Kind, Sheet
+
+Node = str | list[Any]
+
+
+@lru_cache(maxsize=1)
+def encode_sheet(sheet: Sheet) -> dict[str, Any]:
+    """Return the sheet as a JSON object. The caller must not change it."""
+    return {
+        "title": sheet.title,
+        "step": sheet.step,
+        "steps": sheet.steps,
+        "premise": [_block(block) for block in sheet.premise],
+        "prompt": [_block(block) for block in sheet.prompt],
+    }
+
+
+def _block(block: Block) -> dict[str, Any]:
+    nodes = _markdown(block.text) if block.kind is Kind.TEXT else _with_code(block.text)
+    return {"kind": block.kind, "nodes": nodes, "letter": block.letter, "mark": block.mark}
+
+
+def _with_code(text: str) -> list[Node]:
+    return [["code", part] if index % 2 else part for index, part in enumerate(text.split("`"))]
+
+
+def _markdown(text: str) -> list[Node]:
+    parser = MarkdownIt("commonmark", {"html": False}).enable("table")
+    return _children(SyntaxTreeNode(parser.parse(text)))
+
+
+def _children(parent: SyntaxTreeNode) -> list[Node]:
+    return [node for child in parent.children for node in _nodes(child)]
+
+
+def _nodes(node: SyntaxTreeNode) -> list[Node]:
+    match node.type:
+        case "text":
+            return [node.content]
+        case "softbreak":
+            return [" "]
+        case "code_inline":
+            return [["code", node.content]]
+        case "fence" | "code_block":
+            return [["pre", node.content]]
+        case "inline" | "link" | "image":
+            return _children(node)
+        case "heading":
+            return [["h3", *_children(node)]]
+        case _:
+            return [[node.tag, *_children(node)]]

@@ -1,0 +1,154 @@
+"""The state and the actions of the page's HTML controls, which ``page/controls.mjs`` shows.
+
+The list of lessons is HTML on every device. On a phone or an upright tablet the terminal shows the
+picture alone, and the lesson, the invitation and the keys are HTML too.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Callable, Iterable
+from string import ascii_uppercase
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from raftviz.commands.language import CommandError
+from raftviz.lesson.progress import ProgressStore
+from raftviz.tui.explorer import Explorer
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, in_the_past, offered
+
+if TYPE_CHECKING:
+    from raftviz.tui.teaching.sheet import Sheet
+
+TOUCH_KEYS = (
+    *("kill", "restart", "put", "freeze", "step", "command", "cut", "isolate", "heal", "timeout"),
+    *("pause", "get", "again", "why", "slower", "faster", "before", "fork", "leave", "tab"),
+    *("light", "help"),
+)
+"""The names of the keys that get a button on a phone, in order."""
+PREFIXES = {"command": "", "put": "put ", "get": "get "}
+"""The keys that open the page's own command field, and the text with which each fills it."""
+SPACE_BAR = "space bar"
+
+
+class Control(NamedTuple):
+    """A button. ``action`` is "edit" for the command field, or one of ``Controls.act``."""
+
+    label: str
+    action: str
+    argument: str
+
+
+class Controls:
+    """Connects the HTML controls to an explorer. ``show`` sends them a JSON object of changes."""
+
+    def __init__(
+        self, explorer: Explorer, progress: ProgressStore, show: Callable[[str], object]
+    ) -> None:
+        self._explorer, self._progress, self._show = explorer, progress, show
+        self._state = explorer.state
+        self._shown: dict[str, object] = {}
+
+    def act(self, action: str, argument: str) -> None:
+        """Handle a button: press a key, run a command, answer a question or list the lessons."""
+        actions, lesson = self._explorer.actions, self._explorer.panels.lesson
+        match action:
+            case "press":
+                actions.press(argument)
+            case "run":
+                try:
+                    actions.run(argument)
+                except CommandError as error:
+                    self._state.notice = str(error)
+            case "answer" if lesson is not None:
+                lesson.answer(ascii_uppercase.index(argument))
+            case "list":
+                self.list_lessons()
+
+    def list_lessons(self, problem: str = "", suggestion: str | None = None) -> None:
+        """Open the list of lessons, below the ``problem`` of a link and a link that works."""
+        from raftviz.lesson import outlines
+
+        lessons = [
+            {
+                "name": one.name,
+                "title": one.title,
+                "minutes": one.minutes,
+                "mark": self._progress.load(one.name).mark(one.steps),
+            }
+            for one in outlines()
+        ]
+        state = self._state
+        listing = {
+            "lessons": lessons,
+            "problem": problem,
+            "suggestion": suggestion,
+            "isOpen": self._explorer.panels.lesson is not None,
+            "needsNewLab": bool(problem or state.ended or state.watching or state.recorded),
+        }
+        self._show(json.dumps({"list": listing}))
+
+    def update(self) -> None:
+        """Send what has changed since the last call. Call this after each frame."""
+        ground = self._state.palette.text
+        now: dict[str, object] = {"colours": [ground.color, ground.bgcolor]}
+        if self._explorer.panels.picture_only:
+            now |= self._touch_controls()
+        changes = {name: value for name, value in now.items() if self._shown.get(name, ()) != value}
+        if changes:
+            self._shown |= changes
+            self._show(json.dumps(changes, default=lambda colour: colour.get_truecolor().hex))
+
+    def _touch_controls(self) -> dict[str, Any]:
+        lesson = self._explorer.panels.lesson
+        if lesson is None:
+            return {"sheet": None, "inviting": self._state.inviting, "keys": self._keys(), "steps": []}
+        from raftviz.tui.teaching.sheet_json import encode_sheet
+
+        sheet = lesson.sheet
+        needed = list(task_controls(sheet, self._freeze_label))
+        return {
+            "sheet": encode_sheet(sheet),
+            "inviting": False,
+            "keys": [*needed, *(key for key in self._keys() if key not in needed)],
+            "steps": [Control(button.label, "press", button.name) for button in sheet.buttons],
+        }
+
+    @property
+    def _freeze_label(self) -> str:
+        return "resume" if self._state.view.clock.rate == 0 else "freeze"
+
+    def _keys(self) -> list[Control]:
+        state = self._state
+        if state.past is not None:
+            keys = in_the_past(can_fork=state.can_fork)
+        else:
+            usual = offered(lesson=False, watching=state.watching)
+            keys = tuple(key for key in usual if key.name not in ("fork", "leave"))
+        labels = {key.name: key.label for key in keys}
+        if "freeze" in labels:
+            labels["freeze"] = self._freeze_label
+        return [_key_control(name, labels[name]) for name in TOUCH_KEYS if name in labels]
+
+
+def _key_control(name: str, label: str) -> Control:
+    if name in PREFIXES:
+        return Control(f"{label} …", "edit", PREFIXES[name])
+    return Control(label, "press", name)
+
+
+def task_controls(sheet: Sheet, freeze_label: str) -> Iterable[Control]:
+    """Return a button for each key and command that the sheet's task or hint names, in order."""
+    text = " ".join(block.text for block in sheet.prompt if block.kind in ("task", "hint"))
+    keys = {key.shown: key for key in (*KEYS, *LESSON_KEYS)}
+    found = []
+    for code, space in re.findall(f"`([^`]+)`|({SPACE_BAR})", text):
+        if space:
+            found.append(Control(freeze_label, "press", "freeze"))
+        elif code in keys:
+            found.append(_key_control(keys[code].name, keys[code].label))
+        elif code.startswith(":"):
+            found.append(Control(code, "run", code[1:]))
+        elif re.fullmatch("[1-9]", code):
+            found.append(Control(f"select S{code}", "run", f"select {code}"))
+    return dict.fromkeys(found)

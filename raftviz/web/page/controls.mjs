@@ -1,0 +1,74 @@
+// The HTML controls: the list of lessons and, on a phone, the lesson, the invitation and the keys.
+// raftviz.web.controls describes their state.
+const at = (id) => document.getElementById(id);
+
+function element(tag, text, properties = {}) {
+  return Object.assign(document.createElement(tag), { textContent: text }, properties);
+}
+
+// Return the handlers of the state's parts, by name. "act" sends an action and its argument to Python.
+export function controls(act) {
+  const sheet = new SheetView(at("sheet"), (letter) => act("answer", letter));
+  const [form, field] = [at("command"), at("command").querySelector("input")];
+
+  function edit(text) {
+    form.hidden = false;
+    field.value = text;
+    field.focus();
+  }
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    act("run", field.value.replace(/^:/, ""));
+    form.hidden = true;
+  };
+  form.onreset = () => (form.hidden = true);
+
+  const buttons = (list) => list.map(([label, action, argument]) => element("button", label, {
+    name: argument,
+    onclick: () => (action === "edit" ? edit(argument) : act(action, argument)),
+  }));
+  for (const button of at("invitation").querySelectorAll("button")) button.onclick = () => act("press", button.name);
+  at("lessons").onclick = () => act("list", "");
+  at("close-lesson").onclick = () => act("run", "lesson off");
+
+  // A row is a link, so that it can be copied or opened in a tab. A plain click keeps the running lab.
+  function row({ name, title, minutes, mark }, needsNewLab) {
+    const link = element("a", "", { href: `?lesson=${encodeURIComponent(name)}` });
+    link.append(element("span", title), element("b", mark), element("small", minutes ? `${minutes} min` : ""));
+    link.onclick = (event) => {
+      if (needsNewLab || event.ctrlKey || event.metaKey || event.shiftKey) return;
+      event.preventDefault();
+      history.replaceState(null, "", link.href);
+      at("list").close();
+      act("run", `lesson ${name}`);
+    };
+    const item = element("li", "");
+    item.append(link);
+    return item;
+  }
+
+  return {
+    list({ lessons, problem, suggestion, isOpen, needsNewLab }) {
+      const list = at("list");
+      at("problem").hidden = !problem;
+      at("problem").textContent = `This link does not work: ${problem}`;
+      Object.assign(at("suggestion"), { hidden: !suggestion, href: suggestion ?? "", textContent: `Did you mean ${suggestion}?` });
+      at("close-lesson").hidden = !isOpen;
+      list.querySelector("ol").replaceChildren(...lessons.map((lesson) => row(lesson, needsNewLab)));
+      if (!list.open) list.showModal();
+      const unfinished = list.querySelectorAll("li a")[lessons.findIndex(({ mark }) => mark !== "✓")];
+      (suggestion ? at("suggestion") : unfinished)?.focus();
+    },
+    sheet(value) {
+      at("sheet").hidden = !value;
+      if (value) sheet.show(value);
+    },
+    inviting: (isInviting) => (at("invitation").hidden = !isInviting),
+    keys(list) {
+      const row = at("keys"), first = row.firstChild?.name;
+      row.replaceChildren(...buttons(list));
+      if (row.firstChild?.name !== first) row.scrollLeft = 0; // A task's keys come first.
+    },
+    steps: (list) => at("steps").replaceChildren(...buttons(list)),
+  };
+}
