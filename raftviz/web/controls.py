@@ -16,6 +16,7 @@ from raftviz.commands.language import CommandError
 from raftviz.lesson.progress import ProgressStore
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, in_the_past, offered
+from raftviz.tui.widgets.invitation import sentence
 
 if TYPE_CHECKING:
     from raftviz.tui.teaching.sheet import Sheet
@@ -102,14 +103,15 @@ class Controls:
     def _touch_controls(self) -> dict[str, Any]:
         lesson = self._explorer.panels.lesson
         if lesson is None:
-            return {"sheet": None, "inviting": self._state.inviting, "keys": self._keys(), "steps": []}
+            invitation = sentence(len(self._state.view.servers)) if self._state.inviting else ""
+            return {"sheet": None, "invitation": invitation, "keys": self._keys(), "steps": []}
         from raftviz.tui.teaching.sheet_json import encode_sheet
 
         sheet = lesson.sheet
         needed = list(task_controls(sheet, self._freeze_label))
         return {
             "sheet": encode_sheet(sheet),
-            "inviting": False,
+            "invitation": "",
             "keys": [*needed, *(key for key in self._keys() if key not in needed)],
             "steps": [Control(button.label, "press", button.name) for button in sheet.buttons],
         }

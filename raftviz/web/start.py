@@ -19,7 +19,14 @@ from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.screens.text import TextScreen
-from raftviz.web.address import MAX_SHOWN, AddressError, PageRequest, at_step, corrected_link, parse_link
+from raftviz.web.address import (
+    MAX_SHOWN,
+    AddressError,
+    PageRequest,
+    at_step,
+    corrected_link,
+    parse_link,
+)
 from raftviz.web.controls import Controls
 from raftviz.web.driver import PageDriver, PageTerminal
 from raftviz.web.loop import SLICE, PageLoop
@@ -88,7 +95,9 @@ class Page:
     def act(self, action: str, argument: str) -> None:
         """Handle one of the HTML controls. See ``Controls.act``."""
         if self.explorer is not None:
-            self.loop.call_soon_threadsafe(self.explorer.call_later, self.explorer.act, action, argument)
+            self.loop.call_soon_threadsafe(
+                self.explorer.call_later, self.explorer.act, action, argument
+            )
 
     def resized(self, columns: int, rows: int, is_picture_only: bool = False) -> None:
         """Handle a new size. With ``is_picture_only``, the lesson and the keys are HTML."""

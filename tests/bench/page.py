@@ -27,13 +27,18 @@ addEventListener("DOMContentLoaded", () => {
   const note = (what) => (seen[what] ??= Math.round(performance.now()));
   new MutationObserver(() => note(document.getElementById("stage").textContent))
     .observe(document.getElementById("stage"), { childList: true });
-  new MutationObserver(([{ target }]) => {
-    const rows = target.closest?.(".xterm-rows");
-    if (!rows?.textContent.trim()) return;
+  // A picture is an animation frame in which cells were painted.
+  const { paint } = CellPainter.prototype;
+  let isCounted = false;
+  CellPainter.prototype.paint = function (column, row, glyph, ...rest) {
+    paint.call(this, column, row, glyph, ...rest);
+    if (glyph === "★") note("leader");
+    if (isCounted || !(seen["first picture"] || glyph.trim())) return;
     note("first picture");
-    if (rows.textContent.includes("★")) note("leader");
     pictures += 1;
-  }).observe(document.getElementById("screen"), { childList: true, subtree: true });
+    isCounted = true;
+    queueMicrotask(() => (isCounted = false));
+  };
 });
 """
 
@@ -44,8 +49,7 @@ def visit(address: str, profile: Path) -> str:
     Then how much processor time all took until the first picture, and the pictures in a second.
     """
     with browser(profile) as page:
-        size = {"width": 1366, "height": 768, "deviceScaleFactor": 1, "mobile": False}
-        page.ask("Emulation.setDeviceMetricsOverride", **size)
+        page.resize(1366, 768)
         page.ask("Page.addScriptToEvaluateOnNewDocument", source=WATCH)
         page.open(f"{address}?seed=7")
         page.until("window.seen?.['first picture']")

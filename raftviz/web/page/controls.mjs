@@ -63,7 +63,10 @@ export function controls(act) {
       at("sheet").hidden = !value;
       if (value) sheet.show(value);
     },
-    inviting: (isInviting) => (at("invitation").hidden = !isInviting),
+    invitation(sentence) {
+      at("invitation").hidden = !sentence;
+      at("invitation").querySelector("p").textContent = sentence;
+    },
     keys(list) {
       const row = at("keys"), first = row.firstChild?.name;
       row.replaceChildren(...buttons(list));

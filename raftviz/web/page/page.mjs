@@ -13,7 +13,7 @@ const at = (id) => document.getElementById(id);
 const worker = new Worker(new URL("./worker.mjs", import.meta.url), { type: "module" });
 const send = (typed) => worker.postMessage({ typed });
 const screen = new Screen(at("screen"), send);
-export const { terminal } = screen;
+const terminal = (globalThis.terminal = screen.terminal); // Tests read its cells.
 
 function stored(name) {
   try {

@@ -2,16 +2,22 @@
 
 import asyncio
 import json
+import threading
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+from unittest.mock import AsyncMock
 
 import pytest
 
 from raftviz.share.poll import Poll
 from raftviz.share.server import ShareServer
+from raftviz.tui.teaching.sheet import Block, Kind, Sheet
+from raftviz.tui.teaching.sheet_json import encode_sheet
 from tests.raftviz.web.browser import CHROMIUM, browser
 
 POLL = Poll("Who leads then?", ("nobody", "another", "the same"))
+HOSTILE = "<img src=x onerror=alert(1)>"
 RED = json.dumps(
     {
         "size": [4, 2],
@@ -57,3 +63,36 @@ async def test_a_browser_shows_the_screen_and_votes(room: ShareServer, tmp_path:
         await asyncio.wait({visiting}, timeout=0.1)
     assert visiting.result() == ([[0, 0, 0], [255, 0, 0]], [])
     assert room.ballot.votes == (0, 1, 0)
+
+
+def attend(link: str, profile: Path, end_class: Callable[[], object]) -> list[str]:
+    """Open the page on a phone, read the lesson, and stay until the class ends."""
+    with browser(profile) as page:
+        page.resize(390, 844, touch=True)
+        page.open(link)
+        page.until(f"document.body?.innerText.includes({HOSTILE!r})")
+        assert page.evaluate("document.querySelectorAll('#lesson :is(img, script)').length") == 0
+        assert page.evaluate("$('command').checkVisibility()")
+        end_class()
+        page.until("document.body.innerText.includes('The class has ended')")
+        assert not page.evaluate("$('command').checkVisibility()")
+        return page.errors
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")
+async def test_a_phone_shows_the_lesson_as_text_and_then_the_end_of_the_class(
+    room: ShareServer, tmp_path: Path
+) -> None:
+    room.commands.handler = AsyncMock()
+    room.sheet = encode_sheet(Sheet("A step", premise=(Block(Kind.TEXT, HOSTILE),)))
+    frame = json.dumps(json.loads(RED) | {"parts": [["cluster", 0, 0, 4, 2]]})
+    is_over = threading.Event()
+    visiting = asyncio.create_task(
+        asyncio.to_thread(attend, room.endpoint.link, tmp_path, is_over.set)
+    )
+    while not (is_over.is_set() or visiting.done()):
+        room.send_screen(lambda: frame, "")
+        await asyncio.wait({visiting}, timeout=0.1)
+    await room.close()
+    assert await visiting == []

@@ -15,7 +15,7 @@ from raftviz.share.arrivals import BURST, MAX_ADDRESSES, ConnectionLimiter
 from raftviz.share.endpoint import ShareEndpoint, ShareError, listen
 from raftviz.share.guests import MAX_RECEIVED
 from raftviz.share.poll import Poll
-from raftviz.share.server import ShareServer
+from raftviz.share.server import CLASS_ENDED, ShareServer
 from tests.raftviz.share.guest import Guest, guest, line_to
 
 ENTER = (
@@ -254,3 +254,12 @@ def test_an_unusable_address_is_refused_with_a_suggestion(address: str, why: str
         listen(address)
     assert str(told.value).startswith(why)
     assert "this host has" in str(told.value)
+
+
+async def test_guests_are_told_that_the_class_has_ended(room: ShareServer) -> None:
+    async with line_to(room.endpoint) as line:
+        while not room.guests:
+            await asyncio.sleep(0)
+        await room.close()
+        await line.wait_closed()
+    assert line.close_code == CLASS_ENDED

@@ -17,7 +17,17 @@ QUIET = (
     *("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync"),
     *("--disable-background-networking", "--disable-component-update"),
 )
+TIMEOUT = 120.0
+"""The seconds for which ``Page.until`` waits. The page loads in a few, unless the host is busy."""
 KEY_CODES = {"Enter": 13, "Escape": 27}
+ROWS = """Array.from({ length: globalThis.terminal?.rows ?? 0 },
+    (_, row) => terminal.buffer.active.getLine(row).translateToString())"""
+"""A JavaScript expression for the text of each row of the web explorer's terminal."""
+
+
+def drawn(words: str) -> str:
+    """Return the condition that the web explorer's terminal shows these words."""
+    return f"{ROWS}.some((row) => row.includes({words!r}))"
 
 
 class Page(ABC):
@@ -39,16 +49,25 @@ class Page(ABC):
             if self._is_error(said):
                 self.errors.append(json.dumps(said["params"]))
 
-    def until(self, condition: str) -> None:
-        """Wait until a condition holds, which is looked at whenever the page draws or changes."""
-        self.evaluate(
-            f"""new Promise((done) => {{
-                const look = () => ({condition}) ? (watch.disconnect(), done()) : 0;
-                const watch = new MutationObserver(look);
-                watch.observe(document, {{ subtree: true, childList: true, characterData: true }});
+    def until(self, condition: str, timeout: float = TIMEOUT) -> None:
+        """Wait until a JavaScript condition holds. Raises TimeoutError with the page's text."""
+        text = self.evaluate(
+            f"""new Promise((done, failed) => {{
+                const deadline = performance.now() + {1000 * timeout};
+                const look = () => {{
+                    try {{
+                        if ({condition}) done(undefined);
+                        else if (performance.now() < deadline) setTimeout(look, 20);
+                        else done([document.body?.innerText, ...{ROWS}].join("\\n"));
+                    }} catch (error) {{
+                        failed(error);
+                    }}
+                }};
                 look();
             }})"""
         )
+        if text is not None:
+            raise TimeoutError(f"not true after {timeout:g} s: {condition}\n{self.errors}\n{text}")
 
     @abstractmethod
     def open(self, address: str) -> None:
@@ -117,6 +136,23 @@ class ChromiumPage(Page):
         common = {"key": key, "windowsVirtualKeyCode": code}
         self.ask("Input.dispatchKeyEvent", type="keyDown", **common, **text)
         self.ask("Input.dispatchKeyEvent", type="keyUp", **common)
+
+    def resize(self, width: int, height: int, *, touch: bool = False, scale: int = 1) -> None:
+        """Set the size of the viewport, and whether the device has a touch screen."""
+        size = {"width": width, "height": height, "deviceScaleFactor": scale, "mobile": touch}
+        self.ask("Emulation.setDeviceMetricsOverride", **size)
+        self.ask("Emulation.setTouchEmulationEnabled", enabled=touch)
+
+    def tap(self, x: float, y: float) -> None:
+        """Touch a point of the viewport."""
+        self.ask("Input.dispatchTouchEvent", type="touchStart", touchPoints=[{"x": x, "y": y}])
+        self.ask("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
+
+    def click(self, selector: str, words: str = "") -> None:
+        """Click the first visible and enabled element that matches and contains these words."""
+        found = f"""[...document.querySelectorAll({selector!r})].find((one) =>
+            one.checkVisibility() && !one.disabled && one.textContent.includes({words!r}))"""
+        self.until(f"((one) => (one?.click(), one))({found})")
 
     def close(self) -> None:
         """End the browser."""

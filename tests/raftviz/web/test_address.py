@@ -8,7 +8,7 @@ from raftviz.lesson import Lesson
 from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView
 from raftviz.script.walkthrough import Walkthrough
-from raftviz.web.address import AddressError, at_step, parse_link
+from raftviz.web.address import AddressError, at_step, corrected_link, parse_link
 from raftviz.web.lab import PageLab
 
 FIRST = "wait until 400ms\nkill leader\nwait until 1s\nput x 1\nfreeze"
@@ -35,7 +35,7 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
 @pytest.mark.parametrize(
     ("address", "why"),
     [
-        ("?lesson=figure-9", "did you mean figure-8?"),
+        ("?lesson=figure-9", "there is no lesson 'figure-9'"),
         ("?play=figure-9", "there is no scenario 'figure-9'; there are clock-skew"),
         ("?play=/etc/passwd", "there is no scenario"),
         ("?play=split-vote&servers=2", "split-vote, line 7: there is no S3 in a cluster of 2"),
@@ -51,6 +51,26 @@ def test_an_invalid_link_is_reported(address: str, why: str) -> None:
         parse_link(address)
     assert why in str(caught.value)
     assert "\x1b" not in str(caught.value)
+
+
+@pytest.mark.parametrize(
+    ("address", "meant"),
+    [
+        ("?lesson=election", "?lesson=elections"),
+        ("?seed=3&lesson=Figure8&step=2", "?lesson=figure-8&seed=3&step=2"),
+        ("?lessons=elections", "?lesson=elections"),
+        ("?play=splitvote", "?play=split-vote"),
+        ("?lesson=split-vote", "?play=split-vote"),
+        ("?lesson=elections&step=3.", "?lesson=elections&step=3"),
+        ("?lesson=elections&step=last", "?lesson=elections"),
+        ("?lesson=elections&steps=3", "?lesson=elections&step=3"),
+        ("?lesson=zzzzzz", None),
+        ("?lesson=election&seed=x", None),
+        ("?session=1&utm_source=course", None),
+    ],
+)
+def test_a_mistyped_link_gets_a_suggestion_that_works(address: str, meant: str | None) -> None:
+    assert corrected_link(address) == meant
 
 
 @pytest.mark.parametrize(

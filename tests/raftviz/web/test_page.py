@@ -22,7 +22,7 @@ from raftviz.share.poll import Poll
 from raftviz.share.server import ShareServer
 from raftviz.web.build import build
 from tests.fake_lab import Stream, cluster
-from tests.raftviz.web.browser import CHROMIUM, ChromiumPage, Page, browser
+from tests.raftviz.web.browser import CHROMIUM, ROWS, ChromiumPage, Page, browser, drawn
 from tests.raftviz.web.firefox import FIREFOX, firefox
 from tests.raftviz.web.host import served
 from tests.raftviz.web.test_program import record
@@ -55,14 +55,6 @@ def said(words: str) -> str:
     return f"document.getElementById('words')?.textContent.includes({words!r})"
 
 
-ROWS = """[...document.querySelectorAll(".xterm-rows > div")]
-    .map((row) => row.textContent.replaceAll("\\u00a0", " "))"""
-
-
-def drawn(words: str) -> str:
-    return f"{ROWS}.some((row) => row.includes({words!r}))"
-
-
 def touch(page: ChromiumPage, words: str) -> None:
     """Touch the first of these words on the screen."""
     page.until(drawn(words))
@@ -70,13 +62,12 @@ def touch(page: ChromiumPage, words: str) -> None:
         f"""(() => {{
             const rows = {ROWS}, columns = Math.max(...rows.map((row) => row.length));
             const at = rows.findIndex((row) => row.includes({words!r}));
-            const box = document.querySelector(".xterm-screen").getBoundingClientRect();
+            const box = document.querySelector("#screen canvas").getBoundingClientRect();
             const x = (rows[at].indexOf({words!r}) + 0.5) / columns;
             return [box.x + x * box.width, box.y + ((at + 0.5) / rows.length) * box.height];
         }})()"""
     )
-    page.ask("Input.dispatchTouchEvent", type="touchStart", touchPoints=[{"x": x, "y": y}])
-    page.ask("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[])
+    page.tap(x, y)
 
 
 MARK = """caches.open("raftviz").then(async (kept) => {
@@ -86,6 +77,62 @@ MARK = """caches.open("raftviz").then(async (kept) => {
     await kept.put("memory", new Response(await memory.arrayBuffer(), { headers }));
 })"""
 IS_MARKED = "caches.match('memory').then((memory) => memory.headers.get('mark') === 'test')"
+
+
+SMALL_BUTTONS = """[...document.querySelectorAll("button, dialog a")]
+    .filter((one) => one.checkVisibility() && Math.min(one.offsetWidth, one.offsetHeight) < 44)
+    .map((one) => one.textContent)"""
+
+
+def written(selector: str, words: str) -> str:
+    return f"document.querySelector({selector!r})?.innerText.includes({words!r})"
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_the_page_loads_and_a_phone_takes_a_lesson(address: str, tmp_path: Path) -> None:
+    """The one browser test that `.ci/run` runs."""
+    first = lesson.load("elections").steps[0]
+    with browser(tmp_path) as page:
+        page.resize(1920, 1080)
+        page.open(f"{address}?seed=7")
+        page.until(drawn("Start lesson 1"))
+        assert page.evaluate("[terminal.cols, terminal.rows]") == [120, 30]
+        page.click("#lessons")
+        page.until("document.getElementById('list').open")
+        page.resize(390, 844, touch=True)
+        page.click("#list li a", "Elections")
+        page.until(f"{written('#sheet', first.title)} && {drawn('LEADER')}")
+        page.until("document.querySelector('#sheet button.choice')")
+        assert page.evaluate(SMALL_BUTTONS) == []
+        page.click("#sheet button.choice", first.question.choices[first.question.answer])
+        page.until("document.querySelector('#sheet .choice.right')")
+        assert not page.evaluate(drawn(first.title))
+        assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_mistyped_link_opens_the_list_with_a_suggestion(address: str, tmp_path: Path) -> None:
+    with browser(tmp_path) as page:
+        page.open(f"{address}?lesson=election&step=2")
+        page.until(f"{written('#problem', 'there is no lesson')} && {drawn('LEADER')}")
+        suggested = page.evaluate("document.getElementById('suggestion').search")
+        assert suggested == "?lesson=elections&step=2"
+        assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_the_theme_and_a_dismissed_invitation_are_remembered(address: str, tmp_path: Path) -> None:
+    is_light = "document.documentElement.classList.contains('light')"
+    with browser(tmp_path) as page:
+        page.resize(390, 844, touch=True)
+        page.open(f"{address}?seed=1")
+        page.click("#invitation button", "Dismiss")
+        page.click("#keys button", "light")
+        page.until(f"{is_light} && localStorage['raftviz settings']?.includes('light')")
+        page.open(f"{address}?seed=2")
+        page.until(f"location.search === '?seed=2' && {is_light} && {drawn('LEADER')}")
+        assert page.evaluate("document.getElementById('invitation').hidden")
+        assert page.errors == []
 
 
 @pytest.mark.parametrize(
@@ -224,7 +271,7 @@ def test_a_window_that_changes_while_the_page_loads_is_filled(address: str, tmp_
             page.ask("Emulation.setDeviceMetricsOverride", **size)
             if width > 1000:
                 page.open(address)
-                page.until("document.querySelector('.xterm-rows')")
+                page.until("globalThis.terminal")
         page.until(said("wins term"))
         first, *_, last = page.evaluate(ROWS)
         assert ("raftviz" in first, "k kill" in last) == (True, True)

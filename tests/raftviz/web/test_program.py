@@ -14,7 +14,7 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.web.build import gather
 
 PLAY = """
-import asyncio, os, socket, subprocess, sys, threading, time, traceback
+import asyncio, json, os, socket, subprocess, sys, threading, time, traceback
 
 # Textual captures what is printed while it runs.
 sys.excepthook = lambda *error: traceback.print_exception(*error, file=sys.__stderr__)
@@ -71,8 +71,19 @@ page.typed("k")
 until(lambda view: any(not server.alive for server in view.servers.values()))
 assert page.address() is None
 
-page = Page("?seed=x", 160, 48, drawn.append, said.append, lambda: None)
-until(lambda view: "Invalid value for '--seed'" in said[-1])
+shown = {}
+show = lambda changes: shown.update(json.loads(changes))
+page = Page("?lesson=election", 55, 28, drawn.append, said.append, lambda: None, show=show)
+page.resized(55, 28, True)
+until(lambda view: view.servers)
+assert shown["list"]["suggestion"] == "?lesson=elections", shown
+page.act("run", "kil 1")
+until(lambda view: "kil" in said[-1])
+page.act("run", "lesson elections")
+marks = lambda: [block["mark"] for part in ("premise", "prompt") for block in shown["sheet"][part]]
+until(lambda view: shown["sheet"] and any(block["letter"] for block in shown["sheet"]["prompt"]))
+page.act("answer", "A")
+until(lambda view: "right" in marks())
 
 strangers = {"capnp", "cel", "cryptography", "raftviz.lab.backends.zygote"} & set(sys.modules)
 assert not strangers, strangers
