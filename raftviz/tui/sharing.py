@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Iterable
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from rich.console import RenderableType
 from textual.app import App
@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 
     from raftviz.share.files import PageFiles
     from raftviz.share.server import ShareServer
+    from raftviz.tui.teaching.sheet import Sheet
 
 FRAME_INTERVAL = 1 / 10
 """The seconds between screen updates sent to guests (browsers that watch the shared screen).
@@ -126,6 +127,7 @@ class Sharing:
             return
         lesson = self._panels.lesson
         server.ballot.ask(None if lesson is None else lesson.poll)
+        server.sheet = None if lesson is None else _encoded(lesson.sheet)
         state.guests, state.votes = server.guests, server.ballot.votes
         if server.event_audience:
             events, self._unsent = self._unsent, []
@@ -168,6 +170,12 @@ def _tls(address: str, file: str) -> SSLContext:
     if file:
         return tls.from_file(Path(os.path.expanduser(file)))
     return tls.self_signed(endpoint.host_and_port(address)[0])
+
+
+def _encoded(sheet: Sheet) -> dict[str, Any]:
+    from raftviz.tui.teaching.sheet_json import encode_sheet  # slow to import
+
+    return encode_sheet(sheet)
 
 
 def _frames(events: Iterable[Event]) -> bytes:

@@ -9,7 +9,7 @@ recording at its third event. Unknown parameters are ignored, because sites add 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 from urllib.parse import parse_qsl, quote, urlencode
@@ -75,7 +75,15 @@ def parse_link(address: str) -> PageRequest:
     commands = query.pop("do", "")
     unknown = tuple(name for name in query if not _is_known(name))
     options, guide = _resolve({name: query[name] for name in query if name not in unknown})
+    if guide is not None and int(step) > (last := _last_step(guide)):
+        raise AddressError(f"there is no step {int(step)}; the last one is {last}")
     return PageRequest(options, guide, commands, step=int(step), unknown=unknown)
+
+
+def _last_step(guide: Lesson | Walkthrough) -> int:
+    from raftviz.lesson import Lesson
+
+    return len(guide.steps if isinstance(guide, Lesson) else guide.lines)
 
 
 def corrected_link(address: str) -> str | None:
@@ -83,11 +91,16 @@ def corrected_link(address: str) -> str | None:
     try:
         given = _parameters(address)
         query = _corrected(given)
-        link = "?" + urlencode(query, quote_via=quote)
-        parse_link(link)
+        guide = parse_link(_link(query | {"step": "0"})).guide
     except AddressError:
         return None
-    return link if query and query != given else None
+    if guide is not None and int(query.get("step", 0)) > _last_step(guide):
+        query["step"] = str(_last_step(guide))
+    return _link(query) if query and query != given else None
+
+
+def _link(query: Mapping[str, object]) -> str:
+    return "?" + urlencode(query, quote_via=quote)
 
 
 def _corrected(given: dict[str, str]) -> dict[str, str]:
@@ -126,7 +139,7 @@ def at_step(address: str, step: int, lesson: str = "") -> str:
     if "seed" in query:
         query.setdefault("simulation", str(UNSTATED_VERSION))
     kept = {name: query[name] for name in query if name == "replay" or _is_known(name)}
-    return "?" + urlencode({**kept, "step": step} if step else kept, quote_via=quote)
+    return _link({**kept, "step": step} if step else kept)
 
 
 def _parameters(address: str) -> dict[str, str]:

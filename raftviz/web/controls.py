@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 TOUCH_KEYS = (
     *("kill", "restart", "put", "freeze", "step", "command", "cut", "isolate", "heal", "timeout"),
-    *("pause", "get", "again", "why", "slower", "faster", "before", "fork", "leave", "tab"),
+    *("pause", "get", "why", "slower", "faster", "before", "fork", "leave", "tab"),
     *("light", "help"),
 )
 """The names of the keys that get a button on a phone, in order."""
@@ -91,14 +91,15 @@ class Controls:
 
     def update(self) -> None:
         """Send what has changed since the last call. Call this after each frame."""
-        ground = self._state.palette.text
-        now: dict[str, object] = {"colours": [ground.color, ground.bgcolor]}
+        text = self._state.palette.text
+        colours = [one.get_truecolor().hex for one in (text.color, text.bgcolor) if one]
+        now: dict[str, object] = {"colours": colours}
         if self._explorer.panels.picture_only:
             now |= self._touch_controls()
         changes = {name: value for name, value in now.items() if self._shown.get(name, ()) != value}
         if changes:
             self._shown |= changes
-            self._show(json.dumps(changes, default=lambda colour: colour.get_truecolor().hex))
+            self._show(json.dumps(changes))
 
     def _touch_controls(self) -> dict[str, Any]:
         lesson = self._explorer.panels.lesson
@@ -109,10 +110,12 @@ class Controls:
 
         sheet = lesson.sheet
         needed = list(task_controls(sheet, self._freeze_label))
+        again = _key_control("again", "again")
+        keys = [*needed, *self._keys(), again]
         return {
             "sheet": encode_sheet(sheet),
             "invitation": "",
-            "keys": [*needed, *(key for key in self._keys() if key not in needed)],
+            "keys": list(dict.fromkeys(keys)),
             "steps": [Control(button.label, "press", button.name) for button in sheet.buttons],
         }
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import importlib.util
+import json
 import marshal
 import re
 import sys
@@ -29,13 +30,16 @@ BUSY_TURNS = 50
 After that, the next scripted key is typed anyway.
 """
 WALKTHROUGH = "?play=split-vote&seed=7"
-TRIED = ("", "?lesson=elections", WALKTHROUGH)
+TRIED = {"": (120, 30), "?lesson=elections": (55, 28), WALKTHROUGH: (160, 48)}
+"""The links of the trial runs, and their sizes. The lesson's is that of a phone."""
+STORED = json.dumps({"settings": 'layout = "auto"'})
+"""The browser's storage in the trial runs. Later visits must not wait for the settings' parser."""
 KEYS = (":", "help\r", "\x1b", "?", "\x1b", "k", "L", "\x1b")
-ALWAYS = ("encodings/cp437", "zipfile/", "importlib/", "raftviz/web/watched")
+ALWAYS = ("encodings/cp437", "zipfile/", "importlib/", "raftviz/web/watched", "difflib")
 """The path prefixes of modules that always go into the archive that is loaded at startup.
 
-The build's trial runs do not import them, because those runs neither read archives nor watch a
-shared cluster.
+The build's trial runs do not import them, because those runs read no archive, watch no shared
+cluster and correct no link.
 """
 NEVER = ("test/", "idlelib/", "tkinter/", "turtledemo/", "ensurepip/")
 """Prefixes of modules that a page never needs."""
@@ -64,8 +68,8 @@ def pack(folder: str) -> None:
                 _add(first if is_first else more, name, known.read(name))
         for path in sorted(program.rglob("*")):
             if path.is_file():
-                is_first = path.suffix != ".py" or str(path) in needed
                 name = path.relative_to(program).as_posix()
+                is_first = path.suffix != ".py" or str(path) in needed or name.startswith(ALWAYS)
                 _add(first if is_first else more, name, path.read_bytes())
         names = " ".join(map(_module, more.namelist()))
         _add(first, f"raftviz/web/{NAMES}", names.encode())
@@ -84,7 +88,9 @@ def _try(address: str) -> str:
     from raftviz.web.start import Page  # imported late, so that ``install`` sees its dataclasses
 
     drawn: list[str] = []
-    page = Page(address, 160, 48, drawn.append, drawn.append, lambda: None)
+    columns, rows = TRIED[address]
+    page = Page(address, columns, rows, drawn.append, drawn.append, lambda: None, kept=STORED)
+    page.resized(columns, rows, is_picture_only=columns < 80)
     keys, deadline, screenshot, turns = iter(KEYS), time.monotonic() + TIMEOUT, "", 0
     while time.monotonic() < deadline:
         is_idle = page.turn() != 0

@@ -19,6 +19,7 @@ from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.screens.text import TextScreen
+from raftviz.tui.state.preferences.store import MemoryStore
 from raftviz.web.address import (
     MAX_SHOWN,
     AddressError,
@@ -75,6 +76,7 @@ class Page:
         self._show, self._is_picture_only = show, False
         stored = json.loads(kept)
         self._progress = _Progress(partial(keep, "lessons"), stored.get("lessons", ""))
+        self._preferences = MemoryStore(stored.get("settings", ""), partial(keep, "settings"))
         self.explorer: _Explorer | None = None
         self._lab: PageLab | None = None
         self._watched = _watched() if address == WATCH else None
@@ -135,6 +137,9 @@ class Page:
             lab,
             None if request is None else request.guide,
             progress=self._progress,
+            preferences=self._preferences,
+            invite=request is not None
+            and not (request.guide or request.recording or request.commands),
             simulation=SIMULATION_VERSION if request is None else request.options.simulation,
             pace=FrameRate(cost=lambda: self.loop.busy, busy=BUSY),
             driver=cast(type[Driver], partial(PageDriver, self.screen)),

@@ -90,8 +90,11 @@ function watch(tries = FIRST_TRIES) {
   };
 }
 
+// Python loads while the main thread still sets up the terminal.
+const loading = explorer(() => postMessage({ stage: 1 }));
+
 async function start({ address, kept }) {
-  const python = await explorer(() => postMessage({ stage: 1 }));
+  const python = await loading;
   postMessage({ stage: 2 });
   python.pyimport("raftviz.web.more").find_in(fetchNow);
   const draw = (text) => (drawing += text);
