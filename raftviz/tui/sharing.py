@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
     from raftviz.share.files import PageFiles
     from raftviz.share.server import ShareServer
-    from raftviz.tui.teaching.sheet import Sheet
+    from raftviz.tui.teaching.sheet import LessonSheet
 
 FRAME_INTERVAL = 1 / 10
 """The seconds between screen updates sent to guests (browsers that watch the shared screen).
@@ -172,7 +172,7 @@ def _tls(address: str, file: str) -> SSLContext:
     return tls.self_signed(endpoint.host_and_port(address)[0])
 
 
-def _encoded(sheet: Sheet) -> dict[str, Any]:
+def _encoded(sheet: LessonSheet) -> dict[str, Any]:
     from raftviz.tui.teaching.sheet_json import encode_sheet  # slow to import
 
     return encode_sheet(sheet)

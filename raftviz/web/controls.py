@@ -19,7 +19,7 @@ from raftviz.tui.state.keys import KEYS, LESSON_KEYS, in_the_past, offered
 from raftviz.tui.widgets.invitation import sentence
 
 if TYPE_CHECKING:
-    from raftviz.tui.teaching.sheet import Sheet
+    from raftviz.tui.teaching.sheet import LessonSheet
 
 TOUCH_KEYS = (
     *("kill", "restart", "put", "freeze", "step", "command", "cut", "isolate", "heal", "timeout"),
@@ -142,7 +142,7 @@ def _key_control(name: str, label: str) -> Control:
     return Control(label, "press", name)
 
 
-def task_controls(sheet: Sheet, freeze_label: str) -> Iterable[Control]:
+def task_controls(sheet: LessonSheet, freeze_label: str) -> Iterable[Control]:
     """Return a button for each key and command that the sheet's task or hint names, in order."""
     text = " ".join(block.text for block in sheet.prompt if block.kind in ("task", "hint"))
     keys = {key.shown: key for key in (*KEYS, *LESSON_KEYS)}

@@ -18,14 +18,18 @@ class SheetView {
   }
 
   // Show a sheet. A new step starts at the top; within a step, the first new block scrolls into view.
-  show({ title, step, steps, premise, prompt }) {
+  show({ title, step, steps, folded, premise, prompt }) {
     const isOpen = ({ kind, mark }) => kind === "choice" && (mark === "open" || mark === "guessed");
     const isAsking = prompt.some(isOpen);
     const blocks = [...premise, ...(isAsking && !this.#choose ? [] : prompt)];
     const elements = blocks.map((block) => this.#block(block, isAsking && isOpen(block)));
     const heading = SheetView.#element("h2", [title]);
     if (step) heading.append(SheetView.#element("small", [`${step} of ${steps}`]));
-    this.#root.replaceChildren(heading, ...elements);
+    const earlier = SheetView.#element("details", []);
+    earlier.append(SheetView.#element("summary", ["Earlier in this step"]), ...folded.map((block) => this.#block(block, false)));
+    earlier.hidden = !folded.length;
+    earlier.open = this.#step === `${step} ${title}` && this.#root.querySelector("details").open;
+    this.#root.replaceChildren(heading, earlier, ...elements);
     const keys = blocks.map((block) => JSON.stringify(block));
     const first = elements[keys.findIndex((key) => !this.#blocks.has(key))];
     if (this.#step !== `${step} ${title}`) this.#root.scrollTop = 0;

@@ -12,18 +12,19 @@ from typing import Any
 from markdown_it import MarkdownIt
 from markdown_it.tree import SyntaxTreeNode
 
-from raftviz.tui.teaching.sheet import Block, Kind, Sheet
+from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 
 Node = str | list[Any]
 
 
 @lru_cache(maxsize=1)
-def encode_sheet(sheet: Sheet) -> dict[str, Any]:
+def encode_sheet(sheet: LessonSheet) -> dict[str, Any]:
     """Return the sheet as a JSON object. The caller must not change it."""
     return {
         "title": sheet.title,
         "step": sheet.step,
         "steps": sheet.steps,
+        "folded": [_block(block) for block in sheet.folded],
         "premise": [_block(block) for block in sheet.premise],
         "prompt": [_block(block) for block in sheet.prompt],
     }

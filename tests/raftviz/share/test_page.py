@@ -12,7 +12,7 @@ import pytest
 
 from raftviz.share.poll import Poll
 from raftviz.share.server import ShareServer
-from raftviz.tui.teaching.sheet import Block, Kind, Sheet
+from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
 from tests.raftviz.web.browser import CHROMIUM, browser
 
@@ -85,7 +85,7 @@ async def test_a_phone_shows_the_lesson_as_text_and_then_the_end_of_the_class(
     room: ShareServer, tmp_path: Path
 ) -> None:
     room.commands.handler = AsyncMock()
-    room.sheet = encode_sheet(Sheet("A step", premise=(Block(Kind.TEXT, HOSTILE),)))
+    room.sheet = encode_sheet(LessonSheet("A step", premise=(Block(Kind.TEXT, HOSTILE),)))
     frame = json.dumps(json.loads(RED) | {"parts": [["cluster", 0, 0, 4, 2]]})
     is_over = threading.Event()
     visiting = asyncio.create_task(

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from raftviz.tui.teaching.sheet import Block, Kind, Sheet
+from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet
 from raftviz.tui.teaching.sheet_json import encode_sheet
 from raftviz.web.controls import task_controls
 
@@ -22,13 +22,13 @@ from raftviz.web.controls import task_controls
     ],
 )
 def test_each_key_and_command_of_a_task_gets_a_button(task, buttons):
-    sheet = Sheet("title", prompt=(Block(Kind.TASK, task),))
+    sheet = LessonSheet("title", prompt=(Block(Kind.TASK, task),))
     assert [f"{one.action} {one.argument}" for one in task_controls(sheet, "resume")] == buttons
 
 
 def test_markup_becomes_nodes_without_html_links_or_images():
     text = "**bold** <script>x</script> [link](https://a.example) ![picture](a.png) `<b>`"
-    encoded = encode_sheet(Sheet("title", premise=(Block(Kind.TEXT, text),)))
+    encoded = encode_sheet(LessonSheet("title", premise=(Block(Kind.TEXT, text),)))
     ((tag, *nodes),) = encoded["premise"][0]["nodes"]
     assert tag == "p"
     assert [one for one in nodes if isinstance(one, list)] == [["strong", "bold"], ["code", "<b>"]]
