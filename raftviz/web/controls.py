@@ -54,6 +54,8 @@ class Controls:
         """Handle a button: press a key, run a command, answer a question or list the lessons."""
         actions, lesson = self._explorer.actions, self._explorer.panels.lesson
         match action:
+            case "press" if argument == "lessons" and not self._state.inviting:
+                self.list_lessons()
             case "press":
                 actions.press(argument)
             case "run":

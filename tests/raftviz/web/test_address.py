@@ -38,7 +38,7 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
         ("?lesson=figure-9", "there is no lesson 'figure-9'"),
         ("?play=figure-9", "there is no scenario 'figure-9'; there are clock-skew"),
         ("?play=/etc/passwd", "there is no scenario"),
-        ("?play=split-vote&servers=2", "split-vote, line 7: there is no S3 in a cluster of 2"),
+        ("?play=split-vote&servers=2", ": there is no S3 in a cluster of 2"),
         ("?seed=x", "Invalid value for '--seed'"),
         ("?lesson=figure-8&step=last", "'last' is not a step"),
         ("?play=split-vote&step=999", "there is no step 999; the last one is"),

@@ -108,7 +108,8 @@ def overloaded_page(monkeypatch, leader):
         return now
 
     page = SimpleNamespace(explorer=explorer, turn=lambda: 0, typed=lambda key: None)
-    monkeypatch.setattr(start, "Page", lambda *_: page)
+    page.resized = lambda *_, **__: None
+    monkeypatch.setattr(start, "Page", lambda *_, **__: page)
     monkeypatch.setattr(pack, "time", SimpleNamespace(monotonic=monotonic))
 
 

@@ -30,9 +30,10 @@ drawn, said = [], []
 page = Page("?seed=7&rate=2", 160, 48, drawn.append, said.append, lambda: None)
 
 def until(holds):
+    deadline = time.monotonic() + 120
     while page.explorer is None or not holds(page.explorer.state.view):
         wait = page.turn()
-        assert wait >= 0, said
+        assert wait >= 0 and time.monotonic() < deadline, said[-5:]
         time.sleep(wait / 1000)
 
 until(lambda view: view.leader)
@@ -40,7 +41,7 @@ first = page.explorer.state.view.leader
 page.typed("k")
 until(lambda view: view.leader not in (None, first) and not view.servers[first].alive)
 page.typed("?")
-until(lambda view: any(sentence.startswith("help: ") for sentence in said))
+until(lambda view: any(sentence.startswith("Help: ") for sentence in said))
 page.typed("\\x1b")
 until(lambda view: len(page.explorer.screen_stack) == 1)
 page.typed("q")
