@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from raftviz.commands.language import CommandError
 from raftviz.lesson.progress import ProgressStore
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, in_the_past, offered
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, offered
 from raftviz.tui.widgets.invitation import sentence
 
 if TYPE_CHECKING:
@@ -23,10 +23,12 @@ if TYPE_CHECKING:
 
 TOUCH_KEYS = (
     *("kill", "restart", "put", "freeze", "step", "command", "cut", "isolate", "heal", "timeout"),
-    *("pause", "get", "why", "slower", "faster", "before", "fork", "leave", "tab"),
+    *("pause", "get", "why", "slower", "faster", "before", "tab"),
     *("light", "help"),
 )
 """The names of the keys that get a button on a phone, in order."""
+PAST_KEYS = ("leave", "before", "step", "fork", "why")
+"""The same while the past is shown, where the cluster cannot be changed."""
 PREFIXES = {"command": "", "put": "put ", "get": "get "}
 """The keys that open the page's own command field, and the text with which each fills it."""
 SPACE_BAR = "space bar"
@@ -127,15 +129,12 @@ class Controls:
 
     def _keys(self) -> list[Control]:
         state = self._state
-        if state.past is not None:
-            keys = in_the_past(can_fork=state.can_fork)
-        else:
-            usual = offered(lesson=False, watching=state.watching)
-            keys = tuple(key for key in usual if key.name not in ("fork", "leave"))
+        keys = offered(lesson=False, watching=state.watching)
+        names = PAST_KEYS if state.past is not None else TOUCH_KEYS
         labels = {key.name: key.label for key in keys}
         if "freeze" in labels:
             labels["freeze"] = self._freeze_label
-        return [_key_control(name, labels[name]) for name in TOUCH_KEYS if name in labels]
+        return [_key_control(name, labels[name]) for name in names if name in labels]
 
 
 def _key_control(name: str, label: str) -> Control:
