@@ -214,7 +214,7 @@ def _past_role(what: core.RoleChanged, at: _Context, reason: str) -> Statement |
         headline = f"{at.me} stepped down"
     else:
         return None
-    return Statement(headline, reason, Weight.DETAIL, what.term)
+    return Statement(headline, reason, Weight.DETAIL, what.term, is_past=True)
 
 
 def _of_election(statement: Statement, candidate: ServerView, view: ClusterView) -> Statement:

@@ -25,6 +25,8 @@ class Statement:
     is_bad: bool = False
     is_brief: bool = False
     """Whether the statement usually holds for only one round trip."""
+    is_past: bool = False
+    """Whether the statement repeats an earlier one in the past tense."""
     entries: frozenset[tuple[ServerId | None, int]] = frozenset()
     """The log entries that it is about, as (server, index). A server of None means every log."""
 

@@ -132,4 +132,5 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[tuple[st
     yield from (("kill", "kill"), ("put", "write"), *time, ("cut", "cut link"))
     yield from (("before", "rewind"), ("why", "why"), ("command", "command"), ("select", "select"))
     yield from (("restart", "restart"), ("pause", "pause"), ("slower", "slower"))
-    yield from (("faster", "faster"), *EXPLORING)
+    yield from (("faster", "faster"), ("isolate", "isolate"), ("timeout", "time out"))
+    yield from (("get", "read"), *EXPLORING, ("layout", "layout"), ("enlarge", "enlarge"))

@@ -109,7 +109,7 @@ class Caption:
             statement, item = _overview(view), None
         else:
             statement, item = self._next(view, now, current if shown < READING else None)
-        if item is not self._item or (item is None and statement != self.line):
+        if statement != current:
             self._since = now
         self._show(statement, item)
 
@@ -132,9 +132,10 @@ class Caption:
         self._show(*max(last, key=_importance))
 
     def _restated(self, view: ClusterView) -> Statement | None:
-        """Return the caption as it reads for this view, or None if it is no longer true."""
-        if self._item is not None:
-            return statement_of(self._item.news, view)
+        """Return the caption as it reads for this view, or None if it takes another headline."""
+        if self._item is not None and self.line is not None:
+            now = statement_of(self._item.news, view)
+            return now if now and (now.is_past or now.headline == self.line.headline) else None
         if self.line is _overview(view):
             return self.line
         situation = situation_of(view)

@@ -56,7 +56,9 @@ A broadcast is a set of equal messages from one server to different receivers.
 """
 LOOK_BACK = 12
 """The number of recent lines searched for a broadcast into which a message can be merged."""
-_FOLLOWING = re.compile(r"(?P<servers>S\d+(?: S\d+)*) (?P<verb>append|commit|vote)s? (?P<rest>.*)")
+_FOLLOWING = re.compile(
+    r"(?P<servers>S\d+(?: S\d+)*) (?P<verb>append|commit|vote|use)s? (?P<rest>.*)"
+)
 """The pattern of a line about a step that several servers take at once."""
 
 

@@ -32,13 +32,14 @@ class CaptionLine(Panel):
             self.post_message(self.ExplainRequested(event))
 
     def draw(self, canvas: Canvas) -> None:
-        """Draw the caption, wrapped to the rows of the canvas."""
+        """Draw the caption, wrapped, in the bottom rows of the canvas."""
         line, palette = self.state.caption.line, self.state.palette
         if line is None:
             return
         colour = "error" if line.is_bad else palette.colours(line.term).full
         width, bold = canvas.width - TEXT, len(line.lead)
-        for y, row in enumerate(_rows(line.text, width, canvas.height)):
+        rows = _rows(line.text, width, canvas.height)
+        for y, row in enumerate(rows, canvas.height - len(rows)):
             canvas.text(1, y, "▌", palette.style(colour))
             canvas.text(TEXT, y, row, palette.text, width=width)
             end = TEXT + width_of(row[: max(bold, 0)])

@@ -99,17 +99,17 @@ class ServerPanel(Panel):
         if not server.alive:
             yield self._configuration(server, width)
             return
-        yield [
-            *self._labelled("timer", [self._timer(server, width - LABEL)], width),
-            *self._labelled("votes", self._votes(server, width - LABEL), width),
-            *self._labelled("denied", self._denial(server, width - LABEL), width),
-            *self._progress(server, width),
-        ]
+        yield self._labelled("timer", [self._timer(server, width - LABEL)], width)
         pairs = self._pairs(server)
         if not half or any(_width(pair) >= half for pair in pairs) or server.configuration.outgoing:
             half = 0
         machine = [[(0, "state machine", palette.dim)], *_flow(pairs, 0, (half or width + 1) - 1)]
         yield _beside(machine, self._configuration(server, half or width), half)
+        yield [
+            *self._labelled("votes", self._votes(server, width - LABEL), width),
+            *self._labelled("denied", self._denial(server, width - LABEL), width),
+            *self._progress(server, width),
+        ]
 
     def _faults(self, server: ServerView) -> Iterator[str]:
         """Yield how the server exited, its broken rules, and its disk and clock faults."""

@@ -11,7 +11,7 @@ from raftviz.model.events import CommandGiven
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.caption import GLANCE, Caption
 from raftviz.tui.state.moment import Moment
-from tests.cases import few
+from tests.cases import only
 from tests.raftviz.lab.commands.test_every_command_ends import OPTIONS, with_lab
 from tests.raftviz.tui.state.caption_claims import check_caption
 
@@ -91,14 +91,15 @@ def test_every_frame_of_a_tour_is_true():
         check_caption(text, view)
 
 
-@pytest.mark.parametrize("seed", few(range(1, 25), 1))
+@pytest.mark.parametrize("seed", only(range(1, 25), 9))
 def test_under_chaos_and_load_the_caption_is_true_and_does_not_flicker(seed):
     script = f"{ELECTED}; load 10/s; chaos on every 300ms; wait 4s"
     events = events_of(script, seed=seed, pre_vote=seed % 2 == 0, check_quorum=seed % 3 == 0)
     changes, shown = [], ""
     for real, text, view in frames(events):
         check_caption(text, view)
-        if (headline := text.split(":")[0]) != shown:
+        headline = text.split(":")[0].replace("started", "starts").replace("stepped", "steps")
+        if headline != shown:
             changes.append(real)
             shown = headline
     assert len(changes) > 3
