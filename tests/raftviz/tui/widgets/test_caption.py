@@ -26,6 +26,7 @@ async def test_the_caption_says_who_leads_and_why() -> None:
             *((3, VoteReceived(Term(4), ServerId(voter), Granted())) for voter in (3, 4, 5)),
             (3, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)),
             (3, EntriesAppended(Index(8), (noop(4),))),
+            at=AT,
         )
         await show(pilot)
         assert "▌ S3 wins term 4: it got 3 of 5 votes, a majority." in text_of(pilot)
