@@ -19,17 +19,15 @@ PENDING_KEPT = 20_000
 
 
 class Sample(NamedTuple):
-    """What happened in one interval. ``term`` and the lag are those at its end."""
+    """What happened in one interval. ``term`` and ``lag`` are those at its end."""
 
     term: Term
     ok: int
     """The number of operations that succeeded."""
     p99: float
     """The 99th percentile of their latencies, in simulated seconds; 0 if there were none."""
-    lag: int | None
-    """The most entries by which a follower is behind the leader; None without a leader."""
-    slowest: ServerId | None
-    """That follower, if it is behind at all."""
+    lag: int
+    """The most entries by which a follower is behind the leader; 0 without a leader."""
 
 
 class LoadHistory:
@@ -64,7 +62,7 @@ class LoadHistory:
         latencies = sorted(self._latencies)
         p99 = latencies[math.ceil(len(latencies) * 0.99) - 1] if latencies else 0.0
         term = view.term if view.leader is None else view.servers[view.leader].term
-        sample = Sample(term, self._ok, p99, *_lag(view))
+        sample = Sample(term, self._ok, p99, lag_of(view)[0] or 0)
         idle = min(interval - self._open - 1, SAMPLES_KEPT)
         self._samples.append(sample)
         self._samples.extend([sample._replace(ok=0, p99=0.0)] * idle)
@@ -76,7 +74,11 @@ class LoadHistory:
         return list(islice(reversed(self._samples), newer, newer + count))[::-1]
 
 
-def _lag(view: ClusterView) -> tuple[int | None, ServerId | None]:
+def lag_of(view: ClusterView) -> tuple[int | None, ServerId | None]:
+    """Return by how many entries the slowest follower is behind, and that follower if it is.
+
+    Without a leader, both are None.
+    """
     if view.leader is None:
         return None, None
     leader = view.servers[view.leader]

@@ -80,7 +80,7 @@ async def test_the_invitation_can_be_clicked(size):
         if size == NARROW:
             assert "Three servers" in text_of(pilot)
             await click(pilot, "Kill the leader")
-            assert lab.commands == ["kill 2"]
+            assert lab.commands == ["kill leader"]
         else:
             await click(pilot, "Esc hides")
             assert "Start here" not in text_of(pilot)

@@ -29,7 +29,7 @@ class GraphsPanel(Panel):
     def draw(self, canvas: Canvas) -> None:
         """Draw the graphs one above the other, or side by side in a single row."""
         samples = self._samples(canvas.width)
-        graphs = graphs_of(samples)
+        graphs = graphs_of(samples, self.state.view)
         for number, graph in enumerate(graphs):
             top, bottom = (-(-canvas.height * n // len(graphs)) for n in (number, number + 1))
             region = Region(0, top, canvas.width, bottom - top)

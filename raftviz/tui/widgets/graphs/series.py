@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from raftviz.tui.state.load import PER_SECOND, Sample
+from raftviz.model.view import ClusterView
+from raftviz.tui.state.load import PER_SECOND, Sample, lag_of
 
 
 class Graph(NamedTuple):
@@ -19,17 +20,18 @@ class Graph(NamedTuple):
     unit: str
 
 
-def graphs_of(samples: Sequence[Sample]) -> tuple[Graph, Graph, Graph]:
+def graphs_of(samples: Sequence[Sample], view: ClusterView) -> tuple[Graph, Graph, Graph]:
     """Return throughput, latency and follower lag.
 
-    The figure for throughput is the mean of the last second. The others are the latest values.
+    The figure for throughput is the mean of the last second, and that for latency is the latest
+    sample's. The figure for the lag comes from ``view``, so that it agrees with the logs.
     """
     second = samples[-PER_SECOND:]
     rates = [sample.ok * PER_SECOND for sample in samples]
     rate = figure(sum(rates[-PER_SECOND:]) / len(second)) if second else "–"
     answered = [sample.p99 for sample in second if sample.ok]
     latency = figure(answered[-1] * 1000) if answered else "–"
-    lag, slowest = (samples[-1].lag, samples[-1].slowest) if samples else (None, None)
+    lag, slowest = lag_of(view)
     return (
         Graph("Throughput", "", "", rates, rate, "ops/s"),
         Graph("Latency", " p99", "p99", [one.p99 * 1000 for one in samples], latency, "ms"),
@@ -37,7 +39,7 @@ def graphs_of(samples: Sequence[Sample]) -> tuple[Graph, Graph, Graph]:
             "Follower lag",
             "" if slowest is None else f" S{slowest}",
             "lag",
-            [sample.lag or 0 for sample in samples],
+            [sample.lag for sample in samples],
             "–" if lag is None else figure(lag),
             "entry" if lag == 1 else "entries",
         ),

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import math
+from bisect import bisect_right
 from collections.abc import Sequence
+from functools import cached_property
 from itertools import zip_longest
 
 from rich.style import Style
@@ -17,6 +19,8 @@ LEFT, RIGHT = 7, 2
 """The columns before and after the lanes: border, padding, and the server's name."""
 TICK_COLUMNS = 12
 """The fewest columns between two labels of the time axis."""
+PER_COLUMN = 4
+"""The most changes of a server that are considered in one column: the last ones."""
 _STROKES = {Phase.CRASHED: "╌", Phase.PAUSED: "╌", Phase.REMOVED: " "}
 
 
@@ -51,7 +55,19 @@ class Lane:
     """The row of one server."""
 
     def __init__(self, server: ServerId, changes: Sequence[PhaseChange], axis: TimeAxis) -> None:
-        self._server, self._changes, self._axis = server, changes, axis
+        self._server, self._all, self._axis = server, changes, axis
+
+    @cached_property
+    def _changes(self) -> list[PhaseChange]:
+        """The changes that can be visible. A long run has many more than there are columns."""
+        kept: list[PhaseChange] = []
+        start = 0
+        while start < len(self._all):
+            x = self._axis.column(self._all[start].time)
+            end = bisect_right(self._all, x, start, key=lambda one: self._axis.column(one.time))
+            kept += self._all[max(start, end - PER_COLUMN) : end]
+            start = end
+        return kept
 
     def event_at(self, x: int) -> int | None:
         """Return the event of the sign in a column, or of the last change there."""

@@ -14,7 +14,7 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.timeline.lanes import Lane, TimeAxis
-from raftviz.tui.widgets.timeline.marks import POSITION, SIGNS, MarksRow, mark_style
+from raftviz.tui.widgets.timeline.marks import SIGNS, MarksRow, mark_style
 
 PAST, TITLE = " ◄ THE PAST ", "Timeline"
 
@@ -119,5 +119,4 @@ class Timeline(Panel):
             x = axis.column(self.state.view.time)
             for y in range(1, bottom):
                 sign = canvas.read(y, x, x + 1)
-                canvas.text(x, y, sign if sign in "◇×▲■★" else "│", palette.frozen)
-            canvas.text(x, bottom, POSITION, palette.fill_frozen)
+                canvas.text(x, y, " " if sign in "─╌" else sign, palette.fill_frozen)

@@ -15,7 +15,7 @@ from raftviz.model.events import (
     Outcome,
     Warned,
 )
-from raftviz.tui.state.load import PENDING_KEPT, SAMPLES_KEPT, LoadHistory
+from raftviz.tui.state.load import PENDING_KEPT, SAMPLES_KEPT, LoadHistory, lag_of
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.widgets.graphs.series import figure, graphs_of
 from tests.fake_lab import cluster, entries, server_state
@@ -58,7 +58,7 @@ def test_an_interval_counts_the_operations_that_succeeded_in_it():
     assert [sample.ok for sample in samples] == [2, 0, 0, 1]
     assert [sample.p99 for sample in samples] == pytest.approx([0.05, 0, 0, 0.55])
     assert {sample.term for sample in samples} == {2}
-    assert [graph.figure for graph in graphs_of(samples)[:2]] == ["4", "550"]
+    assert [graph.figure for graph in graphs_of(samples, moment.view)[:2]] == ["4", "550"]
     assert moment.load.until(0.5, 10) == samples[:2]
     assert moment.load.until(0.85, 1) == samples[-1:]
 
@@ -68,8 +68,10 @@ def test_the_lag_is_that_of_the_slowest_follower_and_unknown_without_a_leader():
     longer = server_state(1, role=Role.LEADER, term=2, log=entries(2, 2, 2, 2))
     moment = fold(running(), (0.0, (1, longer)))
     moment.view.servers[1].progress = {one.follower: one for one in leader.progress}
+    assert lag_of(moment.view) == (3, 2)
     fold(moment, (0.3, (1, server_state(1, term=3))), (0.5, TICK))
-    assert [(one.lag, one.slowest) for one in moment.load.until(1, 9)] == [(3, 2), (None, None)]
+    assert lag_of(moment.view) == (None, None)
+    assert [sample.lag for sample in moment.load.until(1, 9)] == [3, 0]
 
 
 def test_a_viewer_that_attaches_late_counts_no_partial_interval():

@@ -12,6 +12,7 @@ from raft.core.events import Role, RoleChanged
 from raftviz.model.events import ServerExited
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.moment import Moment
+from raftviz.tui.state.roles import Phase, PhaseChange
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.graphs import GraphsPanel
@@ -83,6 +84,21 @@ def test_a_click_travels_to_the_sign_or_else_to_the_time(timeline):
     assert (election.source, election.what.role) == (3, Role.CANDIDATE)
     at_label = clicked(timeline, (100, 5), axis.index(" 1 s ") + 1, 2)
     assert at_label.virtual_time == pytest.approx(1, abs=0.05)
+
+
+def test_a_cursor_marks_the_past_and_covers_no_label(timeline, state):
+    go_back(state, 0.12)
+    canvas = drawn(timeline, 100, 5)
+    columns = {styles.index(state.palette.fill_frozen) for _, styles in canvas.rows[1:4]}
+    one = canvas.read(1, 0, 100)
+    assert len(columns) == 1
+    assert columns.pop() - one.index("★ term 1") in range(8)
+
+
+def test_a_long_run_of_elections_ends_with_its_last_leader(timeline, state):
+    churn = [PhaseChange(n / 1000, n, Phase.CANDIDATE, n) for n in range(1, 1000)]
+    state.live.roles.changes[2] = [*churn, PhaseChange(1.0, 1000, Phase.LEADER, 999)]
+    assert "◇◇◇◇ ★ term 999" in lines(timeline, 100, 5)[2]
 
 
 def test_one_row_has_the_marks_and_names_the_past(timeline, state):
