@@ -363,9 +363,7 @@ class Panels:
         if self.lesson is None and LESSON in regions:
             regions["notes"], frames["notes"] = regions.pop(LESSON), layout.RULE
         is_shared = found is not None and found.shares_boundary
-        self.logs.boundary_rows = (
-            self.cluster.boundary_rows if is_shared else tuple
-        )
+        self.logs.boundary_rows = self.cluster.boundary_rows if is_shared else tuple
         self.too_small.display = found is None
         _place(self.too_small, Region(0, 0, *size))
         for panel in self._panels:

@@ -228,7 +228,8 @@ class _Arranger:
             return
         picture = max(body.height // 2, FEWEST_ROWS + 2 * self._situation.is_walkthrough)
         if body.height >= 20:
-            picture = max(picture, CLUSTER_ROWS + 1)
+            # The timeline takes its row from the text: one row less would move the cards.
+            picture = max(picture, CLUSTER_ROWS + 1 + self._situation.is_past)
         rows = min(max(self._wanted(LESSON, body.width), 2), body.height - picture)
         self._picture(self._strips(self._bottom(LESSON, body, rows)))
 

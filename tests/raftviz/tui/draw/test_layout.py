@@ -163,3 +163,9 @@ def test_a_phone_shows_the_picture_without_the_lesson():
     placed = regions((54, 30), has_lesson=True, is_inviting=True, picture_only=True)
     assert placed.keys() == {"header", "cluster", "logs", "caption", "status"}
     assert placed["cluster"].width == 54
+
+
+@pytest.mark.parametrize("is_past", [False, True])
+def test_the_cluster_above_a_lesson_keeps_its_ring_in_the_past(is_past):
+    placed = regions((80, 24), needs(lesson=20), has_lesson=True, is_past=is_past)
+    assert placed["cluster"].size == (54, CLUSTER_ROWS)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from functools import cache
 
 import pytest
@@ -98,7 +99,7 @@ def test_a_cursor_marks_the_past_and_covers_no_label(timeline, state):
 def test_a_long_run_of_elections_ends_with_its_last_leader(timeline, state):
     churn = [PhaseChange(n / 1000, n, Phase.CANDIDATE, n) for n in range(1, 1000)]
     state.live.roles.changes[2] = [*churn, PhaseChange(1.0, 1000, Phase.LEADER, 999)]
-    assert "◇◇◇◇ ★ term 999" in lines(timeline, 100, 5)[2]
+    assert re.search("◇{40} ?★ term 999", lines(timeline, 100, 5)[2])
 
 
 def test_one_row_has_the_marks_and_names_the_past(timeline, state):
