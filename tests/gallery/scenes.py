@@ -26,6 +26,10 @@ class Taught:
 
 
 ELECTED = "timeout 1; wait settled; put x 1; wait settled; wait 300ms"
+SPLIT = (
+    f"{ELECTED}; kill 1; wait 110ms; freeze; timeout 2 5;"
+    "deliver RequestVote 2 -> 3; deliver RequestVote 5 -> 4; thaw"
+)
 BEAT = "wait messages.size() == 0; wait messages.size() > 0; wait 5ms"
 """Ends half-way through a round of heartbeats."""
 
@@ -33,14 +37,10 @@ SCENES = {
     "first-screen": Run(f"timeout 1; wait settled; {BEAT}", inviting=True),
     "steady": Run(f"{ELECTED}; {BEAT}"),
     "write": Run(f"{ELECTED}; put y 2 &; wait 3ms"),
-    "election": Run(f"{ELECTED}; kill 1; wait 110ms; delay 3 5 25ms; timeout 3; wait 14ms"),
+    "election": Run(f"{ELECTED}; kill 1; wait 110ms; timeout 3; wait 14ms"),
     "election-start": Run(f"{ELECTED}; kill 1; wait 110ms; timeout 3; wait 2ms"),
-    "split-vote": Run(
-        f"{ELECTED}; kill 1; wait 110ms; delay 2 4 14ms; delay 5 3 14ms; timeout 2 5; wait 4ms"
-    ),
-    "split-result": Run(
-        f"{ELECTED}; kill 1; wait 110ms; delay 2 4 14ms; delay 5 3 14ms; timeout 2 5; wait 40ms"
-    ),
+    "split-vote": Run(f"{SPLIT}; wait 4ms"),
+    "split-result": Run(f"{SPLIT}; wait 40ms"),
     "two-leaders": Run(
         f"{ELECTED}; partition 1 2 | 3 4 5; put x 2 @1 &; timeout 4; wait 100ms; put x 3 @4;"
         f"wait 100ms; {BEAT}"

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cache, cached_property
 
 from rich.color import Color, blend_rgb
 from rich.style import Style
@@ -136,6 +136,7 @@ def _named(theme: Theme) -> dict[str, str]:
     return {name: value for name, value in values.items() if value is not None}
 
 
+@cache
 def mix(ground: str, colour: str, share: float) -> str:
     """Return ``ground`` with ``share`` (0 to 1) of ``colour`` mixed in."""
     start, end = (Color.parse(one).get_truecolor() for one in (ground, colour))

@@ -40,8 +40,7 @@ class Deck:
         if face.has_timer:
             timer = picture.timer
             x, y = timer.region.offset + region.offset
-            style = palette.style(palette.colours(face.term).bar, on=timer.on)
-            canvas.text(x, y, timer.text(time_left), style)
+            canvas.spans(x, y, timer.spans(time_left, face.term, palette))
 
     def _picture(self, face: Face, size: Size, palette: Palette) -> _Picture:
         known = self._pictures.get(face.id)

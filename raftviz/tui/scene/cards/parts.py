@@ -9,7 +9,7 @@ from textual.geometry import Region
 
 from raft.core.value import value
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
-from raftviz.tui.draw.theme import Palette
+from raftviz.tui.draw.theme import Palette, mix
 from raftviz.tui.scene.cards.face import Body, Face, Standing
 from raftviz.tui.scene.sides import Count
 
@@ -18,7 +18,10 @@ Spans = Sequence[tuple[str, Style]]
 _EIGHTHS = " ▏▎▍▌▋▊▉"
 
 # The looks of one cell of a timer, from elapsed to remaining.
-LOW_BAR, HIGH_BAR, GAUGE = "▁▂▃▄", "▔▀", "▁▂▃▄▅▆"
+LOW_BAR, HIGH_BAR, GAUGE = "▄", "▀", "▁▂▃▄▅▆"
+"""The characters of a timer: a bar of several cells drains by colour, a single cell by height."""
+_FADE_STEPS = 3
+"""The shades that a cell of a bar passes through, so that the bar drains smoothly."""
 
 # The top, middle and bottom rows of a box, each as its left, inner and right character.
 ROUNDED = ("╭─╮", "│ │", "╰─╯")
@@ -171,17 +174,24 @@ class Timer:
     on: str
     """The colour behind the timer."""
 
-    def text(self, share: float) -> str:
+    def spans(self, share: float, term: int, palette: Palette) -> Spans:
         """Return the timer with ``share`` of its time left. It drains from right to left."""
-        width, steps = self.region.width, len(self.levels) - 1
-        full, part = divmod(round(share * width * steps), steps)
-        return (self.levels[-1] * full + self.levels[part]).ljust(width, self.levels[0])[:width]
+        colours, width = palette.colours(term), self.region.width
+        left = palette.style(colours.bar, on=self.on)
+        if self.levels == GAUGE:
+            return [(GAUGE[round(share * (len(GAUGE) - 1))], left)]
+        if palette.ascii:
+            return [(("=" * round(share * width)).ljust(width, "."), left)]
+        full, part = divmod(round(share * width * _FADE_STEPS), _FADE_STEPS)
+        fading = palette.style(mix(colours.track, colours.bar, part / _FADE_STEPS), on=self.on)
+        elapsed = palette.style(colours.track, on=self.on)
+        cells = (full, left), (min(width - full, 1), fading), (width - full - 1, elapsed)
+        return [(self.levels * count, style) for count, style in cells if count > 0]
 
 
 def timer_sample(term: int, palette: Palette, width: int) -> tuple[str, Style]:
-    """Return a partly drained timer, for a legend."""
-    timer = Timer(Region(0, 0, width, 1), LOW_BAR, "background")
-    return timer.text(0.6), palette.style(palette.colours(term).bar)
+    """Return a timer for a legend."""
+    return ("=" if palette.ascii else "■") * width, palette.style(palette.colours(term).bar)
 
 
 def draw_brackets(canvas: Canvas, region: Region, palette: Palette) -> None:

@@ -26,11 +26,15 @@ from tests.raftviz.tui.scene.clusters import (
 PALETTE = Palette.of(DARK)
 
 
-def card(view, server, size=(21, 5), left=0.5, palette=PALETTE, is_subject=False):
+def drawn(view, server, size=(21, 5), left=0.5, palette=PALETTE, is_subject=False):
     canvas = Canvas(*size, palette.text)
     face = face_of(view.servers[server], view, is_subject=is_subject)
     Deck().draw(canvas, Region(0, 0, *size), face, left, palette)
-    return text_in(canvas)
+    return canvas
+
+
+def card(*arguments, **options):
+    return text_in(drawn(*arguments, **options))
 
 
 def test_a_bar_grows_in_eighths_of_a_cell():
@@ -44,7 +48,7 @@ def test_a_candidate_has_a_frame_a_tab_and_a_tally():
         "┏━━━━━━━━ CANDIDATE ┓",
         "┃   ▀▀█  term 1     ┃",
         "┃    ▀█  1 vote ●○○ ┃",
-        "┃ S ▄▄█  ▄▄▄▄▄▁▁▁▁▁ ┃",
+        "┃ S ▄▄█  ▄▄▄▄▄▄▄▄▄▄ ┃",
         "┗━━━━━━━━━━━━━━━━━━━┛",
     ]
 
@@ -63,9 +67,8 @@ def test_ascii_mode_spells_the_id_out():
 @pytest.mark.parametrize("size", CARDS)
 def test_timer_pause_fault_and_subject_show_at_every_size(size):
     view = cluster()
-    plain = card(view, 2, size)
-    assert plain != card(view, 2, size, left=0.25)
-    assert card(view, 1, size) == card(view, 1, size, left=0.25)  # the leader has none
+    assert drawn(view, 2, size).changes(drawn(view, 2, size, left=0.25))
+    assert not drawn(view, 1, size).changes(drawn(view, 1, size, left=0.25))  # a leader has none
     view.servers[2].clock = 2
     faulty = card(view, 2, size)
     assert ("clock" if size.height > 2 else "!") in faulty
