@@ -41,6 +41,7 @@ class KeysLine(Panel):
     """The row at the bottom of the screen. The way to the lessons and to help is always in it."""
 
     ALLOW_SELECT = False
+    MOVES = True  # the keys of a lesson change without an event
 
     guide: Guide | None = None
 

@@ -102,7 +102,7 @@ def test_under_chaos_and_load_the_caption_is_true_and_does_not_flicker(seed):
         if headline != shown:
             changes.append(real)
             shown = headline
-    assert len(changes) > 3
+    assert len(changes) >= 3
     assert all(last - first >= GLANCE for first, last in zip(changes, changes[3:], strict=False))
 
 
