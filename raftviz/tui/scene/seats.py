@@ -306,9 +306,9 @@ def _columns(card: Size, width: int) -> int:
 
 
 def _grid_height(card: Size, count: int, width: int) -> int:
-    """Return the rows that a grid needs. Cards of two rows would merge without a gap."""
+    """Return the rows that a grid needs. Cards of two or four rows would merge without a gap."""
     rows = math.ceil(count / max(_columns(card, width), 1))
-    return rows * card.height + (rows - 1) * (card.height == 2)
+    return rows * card.height + (rows - 1) * (card.height in (2, 4))
 
 
 def _grid_seats(card: Size, count: int, area: Region) -> list[Region]:

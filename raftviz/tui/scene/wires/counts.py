@@ -74,8 +74,9 @@ def _forms(frame: Frame, traffic: Traffic) -> Iterator[list[Part]]:
     by_kind = [(f"{sign}{n} {name}{unit}", palette.dim) for name, n in sorted(kinds.items())]
     messages = some(total, f"{sign}{total} message{'s' * (total > 1)}{unit}", palette.dim)
     shared = some(general, f"all links: {general}", palette.warn)
+    title = some(total and not (sign or unit), "in flight:", palette.dim)
     if len(named) == len(faults):
-        yield [*shared, *named, *notes, *by_kind]
+        yield [*shared, *named, *notes, *title, *by_kind]
     yield [*shared, *summed, *notes, *by_kind]
     yield [*shared, *summed, *notes, *messages]
     yield [*some(general, general, palette.warn), *summed, *notes, *messages]

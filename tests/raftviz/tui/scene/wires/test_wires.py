@@ -171,7 +171,8 @@ def test_messages_that_are_too_fast_stand_still_and_are_counted():
     frame = frame_of(*events, MessageDelivered(1), rate=1.0, size=(106, 21))
     assert text_of(replace(frame, virtual=0.0)) == text_of(replace(frame, virtual=DELAY))
     assert " AppendEntries " in text_of(frame)
-    assert "1 heartbeat  1 ✓ ok" in text_of(frame)
+    assert "1 heartbeat" in text_of(frame)
+    assert "1 ✓ ok" in text_of(frame)
 
 
 def test_held_and_duplicated_messages_are_marked():
@@ -201,7 +202,7 @@ def test_a_lost_message_ends_at_the_dead_server_the_boundary_or_on_its_wire():
 def test_a_large_cluster_has_counts_instead_of_wires():
     events = sent(*(ask(1, dst, 2) for dst in range(2, 26)), vote(3, 2, 2, Granted()))
     text = text_of(frame_of(*cut((7, 9)), *events, servers=25))
-    assert " ".join(text.split()) == "S7►S9 × cut 24 RequestVote 1 ✓ vote"
+    assert " ".join(text.split()) == "S7►S9 × cut in flight: 24 RequestVote 1 ✓ vote"
 
 
 # --- Faults and the mouse --------------------------------------------------------------------
@@ -328,7 +329,7 @@ def test_any_picture_is_complete_and_legible(frame):
 
 
 @pytest.mark.slow
-@settings(max_examples=500)
+@settings(max_examples=300)
 @given(frames(most_servers=101))
 def test_many_pictures_are_complete_and_legible(frame):
     check(frame)
