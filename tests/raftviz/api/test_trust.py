@@ -173,7 +173,7 @@ def without_screen(monkeypatch):
         return "<svg/>"
 
     monkeypatch.setattr("raftviz.cli.console.has_terminal", lambda: True)
-    monkeypatch.setattr(app, "show", lambda lab: asyncio.run(fork(lab)))
+    monkeypatch.setattr(app, "show", lambda lab, **_: asyncio.run(fork(lab)))
     monkeypatch.setattr(app, "run", lambda options, _, start, **__: app.show(start(options)))
     monkeypatch.setattr(app, "draw", draw)
     monkeypatch.setattr("raftviz.web.build.build", lambda *_: None)

@@ -24,7 +24,7 @@ LEAVES_ITS_SCREEN = b"\x1b[?1049l"
 MOMENTS: dict[str, Callable[[Explorer], object]] = {
     "while it loads": lambda explorer: "click" in explorer.shown,
     "while its servers start": lambda explorer: explorer.processes()["lab"],
-    "while all runs": lambda explorer: "1/1 alive" in explorer.shown,
+    "while all runs": lambda explorer: "1 of 1 up" in explorer.shown,
 }
 
 
@@ -82,7 +82,7 @@ def test_nothing_is_left_when_the_terminal_is_closed(
     tmp_path: Path, signals: list[signal.Signals]
 ) -> None:
     explorer = start(tmp_path)
-    explorer.until(lambda: "1/1 alive" in explorer.shown)
+    explorer.until(lambda: "1 of 1 up" in explorer.shown)
     os.close(explorer.terminal)
     send(*signals)(explorer)
     assert_all_exit(tmp_path)
@@ -93,7 +93,7 @@ def test_nothing_is_left_when_the_terminal_is_closed(
 
 def test_nothing_is_left_when_the_explorer_is_killed(tmp_path: Path) -> None:
     explorer = start(tmp_path)
-    explorer.until(lambda: "1/1 alive" in explorer.shown)
+    explorer.until(lambda: "1 of 1 up" in explorer.shown)
     explorer.process.kill()
     assert_all_exit(tmp_path)
     assert explorer.process.wait() == -signal.SIGKILL
@@ -104,7 +104,7 @@ def test_nothing_is_left_when_the_explorer_is_killed(tmp_path: Path) -> None:
 @pytest.mark.parametrize("way", few(["q", "SIGTERM"], 1))
 def test_a_stalled_terminal_blocks_nothing(tmp_path: Path, way: str) -> None:
     explorer = start(tmp_path)
-    explorer.until(lambda: "1/1 alive" in explorer.shown)
+    explorer.until(lambda: "1 of 1 up" in explorer.shown)
     explorer.fill()
     WAYS[way](explorer)
     assert_all_exit(tmp_path)
