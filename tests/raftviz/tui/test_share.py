@@ -43,7 +43,9 @@ async def test_a_guest_sees_the_screen_and_all_that_changes_on_it() -> None:
             whole = one.pictures
             lab.feed((4, RoleChanged(Role.CANDIDATE, Term(4), RoleReason.ELECTION_TIMEOUT)))
             lab.feed((4, RoleChanged(Role.LEADER, Term(4), RoleReason.WON_ELECTION)))
-            await until(pilot, one, lambda: one.text == text_of(pilot) and "leader S4" in one.text)
+            await until(
+                pilot, one, lambda: one.text == text_of(pilot) and "two leaders" in one.text
+            )
             assert one.pictures == whole
             assert "Let them guess." not in one.text
         await pilot.press(*":share off", "enter")

@@ -149,16 +149,16 @@ def test_a_leader_is_elected_and_another_when_a_key_kills_it(
         page.open(f"{address}?seed=7")
         page.until(said("wins term 1"))
         page.press("k")
-        page.until(said("is dead"))
+        page.until(said("crashed"))
         page.until(said("wins term 2"))
         page.press(",")
-        page.until(drawn("PAST"))
+        page.until(drawn("◄ past"))
         page.press("Escape")
-        page.until(f"!{drawn('PAST')}")
+        page.until(f"!{drawn('◄ past')}")
         page.evaluate("document.getElementById('share').click()")
         page.until("location.search.includes('kill')")
         page.open(f"{address}?lesson=figure-8")
-        page.until(drawn("Figure"))
+        page.until(drawn("Figure 8"))
         assert page.errors == []
 
 
@@ -171,11 +171,11 @@ def test_a_recorded_run_can_be_watched_rewound_and_forked(
         page.open(f"{address}?replay=run.raftviz")
         page.until(drawn("x=1"))
         page.press(",")
-        page.until(drawn("PAST"))
+        page.until(drawn("◄ past"))
         page.press("f")
         page.until(drawn("forked at"))
         page.press("k")
-        page.until(drawn("DEAD"))
+        page.until(drawn("crashed"))
         assert page.errors == []
 
 
@@ -203,10 +203,10 @@ def test_a_lesson_needs_no_keyboard_on_a_tablet(address: str, tmp_path: Path) ->
         page.ask("Emulation.setDeviceMetricsOverride", **tablet)
         page.ask("Emulation.setTouchEmulationEnabled", enabled=True)
         page.open(f"{address}?lesson=elections")
-        touch(page, "B Every message")
+        touch(page, "Every message")
         page.until(said("B is right"))
         touch(page, "k kill")
-        page.until(said("is dead"))
+        page.until(said("crashed"))
         assert page.evaluate("document.activeElement.inputMode") == "none"
         back = {"key": "Tab", "windowsVirtualKeyCode": 9, "modifiers": 8}
         page.ask("Input.dispatchKeyEvent", type="rawKeyDown", **back)
@@ -219,7 +219,7 @@ def test_a_screenshot_is_downloaded_and_a_link_opens_the_same_moment(
     address: str, tmp_path: Path
 ) -> None:
     def header() -> str:
-        page.until(f"{drawn('FROZEN')} && {drawn('4/5 alive')}")
+        page.until(f"{drawn('frozen')} && {drawn('4 of 5 up')}")
         return page.evaluate(ROWS)[0]
 
     with browser(tmp_path / "profile") as page:
@@ -227,7 +227,7 @@ def test_a_screenshot_is_downloaded_and_a_link_opens_the_same_moment(
         page.open(address)
         page.until(said("wins term"))
         page.press("k")
-        page.until(said("is dead"))
+        page.until(said("crashed"))
         page.press(" ")
         first = header()
         page.press("P")
@@ -236,7 +236,7 @@ def test_a_screenshot_is_downloaded_and_a_link_opens_the_same_moment(
         page.evaluate("document.getElementById('share').click()")
         page.until("location.search.includes('kill')")
         link = page.evaluate("location.href")
-    assert "DEAD" in saved[0].read_text()
+    assert "crashed" in saved[0].read_text()
     with browser(tmp_path / "another") as page:
         page.open(link)
         assert header() == first
@@ -252,7 +252,7 @@ def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
         for step in steps:
             page.until(f"{drawn(step.title)} && {said(step.question.text[-15:].split('`')[-1])}")
             page.press("abcde"[step.question.answer])
-            page.until(drawn(f"▶ {step.task[:4]}"))
+            page.until(said(step.task.split("`")[0][:12]))
             for command in step.solution:
                 page.ask("Input.insertText", text=f":{command}")
                 page.press("Enter")
