@@ -257,9 +257,11 @@ def test_a_lesson_is_played_to_its_end(address: str, tmp_path: Path) -> None:
                 page.ask("Input.insertText", text=f":{command}")
                 page.press("Enter")
                 page.until(f"{drawn(f': {command}  ✓')} || {drawn(f': {command}  … ')}")
-            page.until(drawn("✓ Done."))
+            page.until(drawn("goal reached"))
             page.press("n")
-        page.until(f"JSON.stringify(localStorage).includes('majorities') && !{drawn('✓ Done.')}")
+        page.until(
+            f"JSON.stringify(localStorage).includes('majorities') && !{drawn('goal reached')}"
+        )
         assert page.errors == []
 
 
