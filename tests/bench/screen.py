@@ -213,7 +213,7 @@ def react(times: int) -> list[float]:
         for turn in range(times):
             server = 2 + turn % 2
             pressed = program.press(str(server))
-            found.append(program.until(partial(program.shows, f"▶ S{server} ◀")) - pressed)
+            found.append(program.until(partial(program.shows, f"S{server} follower")) - pressed)
             program.idle(0.1 + 0.01 * (turn % 7))  # at any moment between two pictures
         return found
     finally:

@@ -1,4 +1,4 @@
-"""A grid of character cells that also holds braille dots. All panels draw on one.
+"""A grid of character cells. All panels draw on one.
 
 ``Canvas.text`` passes all text through ``raft.printable`` and never parses markup, so untrusted
 text is safe to draw. ``Canvas.changes`` compares two frames, so that only changed cells are sent.
@@ -6,7 +6,7 @@ text is safe to draw. ``Canvas.changes`` compares two frames, so that only chang
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from itertools import compress, count
 from operator import is_not, ne, or_
@@ -19,16 +19,7 @@ from textual.strip import Strip
 
 from raft.printable import printable
 
-_BRAILLE = [chr(0x2800 + mask) for mask in range(256)]
-"""The 256 braille characters, indexed by the bit mask of their dots."""
-_MASKS = {" ": 0} | {char: mask for mask, char in enumerate(_BRAILLE)}
-"""The dot mask of each character to which dots can be added."""
-_DOT = ((0x01, 0x08), (0x02, 0x10), (0x04, 0x20), (0x40, 0x80))
-"""The bit of the dot at [y][x] of a braille character, two wide and four high."""
-
 Row = tuple[list[str], list[Style]]
-Dots = Sequence[tuple[int, int, int]]
-"""Braille dots: for each cell its column, its row, and a bit for each dot in it."""
 
 
 class Span(NamedTuple):
@@ -99,15 +90,6 @@ def _inside(cells: tuple[str, ...], x: int, width: int) -> tuple[int, tuple[str,
     return x + first, cells[first:last]
 
 
-def dots_at(points: Iterable[tuple[int, int]]) -> Dots:
-    """Group dots by cell. Coordinates are in dots: two per column and four per row."""
-    masks: dict[tuple[int, int], int] = {}
-    for x, y in points:
-        cell = x >> 1, y >> 2
-        masks[cell] = masks.get(cell, 0) | _DOT[y & 3][x & 1]
-    return [(*cell, mask) for cell, mask in masks.items()]
-
-
 class Canvas:
     """A grid of terminal cells, each with a character and a style.
 
@@ -157,16 +139,6 @@ class Canvas:
             x = self.text(x, y, text, style)
         return x
 
-    def dots(self, dots: Dots, style: Style) -> None:
-        """Add braille dots. Text that is already there stays."""
-        rows, width, height = self.rows, self.width, self.height
-        for column, row, mask in dots:
-            if 0 <= column < width and 0 <= row < height:
-                chars, styles = rows[row]
-                if (there := _MASKS.get(chars[column])) is not None:
-                    chars[column] = _BRAILLE[there | mask]
-                    styles[column] = style
-
     def fade(self, ink: Style, filled: Style) -> None:
         """Remove the colours. Cells with their own background get ``filled``, the rest ``ink``."""
         for _, styles in self.rows:
@@ -181,10 +153,10 @@ class Canvas:
         return "".join(self.rows[y][0][start:end])
 
     def is_free(self, x: int, y: int, width: int) -> bool:
-        """Return whether the cells are on the canvas and hold no text. Dots do not count."""
+        """Return whether the cells are on the canvas and are blank."""
         if not (0 <= y < self.height and x >= 0 and x + width <= self.width):
             return False
-        return all(char in _MASKS for char in self.rows[y][0][x : x + width])
+        return all(char == " " for char in self.rows[y][0][x : x + width])
 
     def strip(self, y: int) -> Strip:
         """Return row ``y`` as segments, one for each run of one style."""

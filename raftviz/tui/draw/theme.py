@@ -16,8 +16,6 @@ from rich.style import Style
 from textual.theme import Theme
 
 TERM_COLOURS = 6
-TINT = 0.35
-"""The share of the term's colour in the background of an uncommitted entry."""
 
 DARK = Theme(
     name="raftviz-dark",
@@ -37,7 +35,6 @@ DARK = Theme(
         "rv-faint": "#7D879A",
         "rv-line": "#3A4456",
         "rv-box": "#232936",
-        "rv-link": "#56627A",
         "rv-ink": "#0D1016",
         "rv-frozen": "#A5ECFF",
         "rv-term-1": "#5DB8F0",
@@ -70,7 +67,6 @@ LIGHT = Theme(
         "rv-faint": "#626B7B",
         "rv-line": "#AEB6C2",
         "rv-box": "#ECEEF1",
-        "rv-link": "#B4BCC9",
         "rv-ink": "#FCFCFA",
         "rv-frozen": "#00596E",
         "rv-term-1": "#0064A4",
@@ -103,7 +99,7 @@ HIGH_CONTRAST = replace(
     error="#FFA08C",
     variables=DARK.variables
     | _terms("#7FD0FF", "#FFB83D", "#CDBFFF", "#F7EB55", "#4DEBB8", "#FFADD8")
-    | {"rv-dim": "#DADFE8", "rv-faint": "#C3CAD6", "rv-line": "#98A2B3", "rv-link": "#98A2B3"}
+    | {"rv-dim": "#DADFE8", "rv-faint": "#C3CAD6", "rv-line": "#98A2B3"}
     | {"rv-ink": "#000000", "rv-box": "#1C1C1C"},
 )
 """For washed-out projectors and low vision: text has a contrast ratio of at least 7."""
@@ -255,11 +251,6 @@ class Palette:
         return self.style("rv-line")
 
     @cached_property
-    def link(self) -> Style:
-        """The style of the lines between servers. It is not meant for text."""
-        return self.style("rv-link")
-
-    @cached_property
     def key(self) -> Style:
         """The style of the name of a key that the user can press."""
         return self.style("primary", bold=True)
@@ -288,11 +279,6 @@ class Palette:
     def frozen(self) -> Style:
         """The style of text that indicates that simulated time is frozen."""
         return self.style("rv-frozen")
-
-    @cached_property
-    def fill_good(self) -> Style:
-        """The style of a badge (text on a coloured background) that reports success."""
-        return self.style("rv-ink", bold=True, on="success")
 
     @cached_property
     def fill_bad(self) -> Style:
@@ -325,11 +311,6 @@ class Palette:
         return self.style("rv-dim", on="panel")
 
     @cached_property
-    def panel_good(self) -> Style:
-        """The style of a success message on the background colour of buttons."""
-        return self.style("success", bold=True, on="panel")
-
-    @cached_property
     def fill_error(self) -> Style:
         """The style of an error message on the background colour of buttons."""
         return self.style("error", on="panel")
@@ -352,22 +333,6 @@ class Palette:
         names = (f"rv-term-{n + 1}" for n in range(TERM_COLOURS))
         return tuple(self.style("rv-ink", bold=True, on=name) for name in names)
 
-    @cached_property
-    def _open_terms(self) -> tuple[tuple[Style, Style], ...]:
-        return tuple(self._tinted(f"rv-term-{n + 1}") for n in range(TERM_COLOURS))
-
-    def _tinted(self, name: str) -> tuple[Style, Style]:
-        """Return the styles of bold text and of the colour itself, on a tint of that colour."""
-        ground = Color.from_rgb(
-            *blend_rgb(
-                Color.parse(self.variables["background"]).get_truecolor(),
-                Color.parse(self.variables[name]).get_truecolor(),
-                TINT,
-            )
-        )
-        text, colour = (Color.parse(self.variables[ink]) for ink in ("foreground", name))
-        return Style(color=text, bgcolor=ground, bold=True), Style(color=colour, bgcolor=ground)
-
     def term(self, term: int, *, bold: bool = False) -> Style:
         """Return the colour of a term; term 0, before any election, has none."""
         if term == 0:
@@ -377,11 +342,3 @@ class Palette:
     def fill_term(self, term: int) -> Style:
         """Return the style of text on a surface in the term's colour."""
         return self._filled_terms[(term - 1) % TERM_COLOURS] if term else self.fill_panel
-
-    def open_text(self, term: int) -> Style:
-        """Return the style of an uncommitted entry's text, on a tint of the term's colour."""
-        return self._open_terms[(term - 1) % TERM_COLOURS][0] if term else self.fill_panel
-
-    def open_term(self, term: int) -> Style:
-        """Return the style of an uncommitted entry's edge."""
-        return self._open_terms[(term - 1) % TERM_COLOURS][1] if term else self.fill_panel

@@ -10,7 +10,7 @@ from raftviz.tui.draw.theme import COLOUR_BLIND, HIGH_CONTRAST, TERM_COLOURS, TH
 from tests.raftviz.tui.colour import DEFICIENCIES, contrast, difference
 
 TERMS = range(1, TERM_COLOURS + 1)
-NOT_TEXT = {"line", "link"}
+NOT_TEXT = {"line"}
 DISTINCT = 25
 """A colour difference that is obvious from across a room."""
 each_theme = pytest.mark.parametrize("theme", THEMES, ids=lambda theme: theme.name)
