@@ -2,7 +2,7 @@
 
 Every layout has a header at the top, and a caption, a status line and a footer at the bottom. Text
 gets the rows that it asks for, and the picture gets the rest. Panels that come and go during a run
-(votes, the invitation) only replace other text, so that the picture stays where it is.
+(votes, the invitation) only replace other text or blank rows, so that the picture stays in place.
 """
 
 from __future__ import annotations
@@ -48,9 +48,11 @@ WHY_ROWS = 12
 """The rows that the why panel needs to show a broken rule above the correct rule."""
 LEGEND_ROWS = 2
 """The rows that the logs can do without when they are short of room."""
+TALL_CELLS_WIDTH = 34
+"""The fewest columns in which the logs beside the cluster have cells of three rows."""
 BIG_CLUSTER_ROWS = 23
 """The rows, with a border, in which the cluster has its biggest cards."""
-SERVER_ROWS, FEED_ROWS, GRAPHS_ROWS = 17, 9, 15
+SERVER_ROWS, FEED_ROWS, GRAPHS_ROWS = 19, 9, 15
 TIMELINE_SERVERS = 9
 """The most servers for which the timeline has a row each."""
 
@@ -182,7 +184,7 @@ class _Arranger:
             body = self._bottom("keys", body, 1)
         body = self._bottom("status", body, 1)
         if self._situation.is_walkthrough and self._height >= 20:
-            body = self._top("scenes", body, 1)
+            body = self._top("scenes", body, 1 + (self._height >= 28))
         return body
 
     def _caption(self, area: Region) -> Region:
@@ -344,6 +346,8 @@ class _Arranger:
             self._put(LOGS, side)
         elif tab != LOGS or is_plain:
             self._put(tab, side, frame)
+        elif frame == RULE and not self._has_graphs_beside(area):
+            self._logs_and_votes(side)
         else:
             self._logs_and_text(side, frame)
 
@@ -351,6 +355,15 @@ class _Arranger:
         """Return the rows of the logs above another panel, with a border or a rule and a gap."""
         rows = self._wanted(LOGS, _side_width(self._width), BOX)
         return rows if side.height - rows > self._situation.servers + 2 else rows - LEGEND_ROWS
+
+    def _logs_and_votes(self, side: Region) -> None:
+        """Give a narrow column to the logs. An election's votes take the rows that they spare."""
+        tall = 3 * self._situation.servers + 3
+        is_tall = side.width >= TALL_CELLS_WIDTH and side.height >= tall
+        spare = side.height - (tall if is_tall else self._logs_rows(side))
+        if spare >= FEWEST_ROWS and self._wanted(VOTES, side.width):
+            side = self._bottom(VOTES, side, spare)
+        self._put(LOGS, side, RULE)
 
     def _logs_and_text(self, side: Region, frame: str) -> None:
         """Place the logs, and under them the graphs of a load, an election's votes, or events."""

@@ -21,7 +21,7 @@ from raft.wire.frames import ServerState
 from raftviz.model import events as ev
 from raftviz.model.explain.causes import CausalEvent, Transmission
 from raftviz.model.key_value import command_text
-from raftviz.model.text.events import clock_text, duration_text
+from raftviz.model.text.events import duration_text
 from raftviz.model.view import ClusterView, ServerView
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
@@ -125,7 +125,7 @@ class Lanes:
     def _draw_time(self, y: int, index: int) -> None:
         """Draw a timestamp and, after a long gap, the gap's length above it."""
         at = self.moments[index]
-        self.canvas.text(1, y, clock_text(at), self.palette.dim)
+        self.canvas.text(1, y, time_text(at).rjust(TIMES - 2), self.palette.dim)
         if y > 1 and (wait := at - self.moments[index - 1]) > LONG_WAIT:
             self.canvas.text(1, y - 1, f"+{duration_text(wait)}".rjust(9), self.palette.faint)
 
@@ -297,3 +297,8 @@ def _fitting(text: str, width: int) -> str:
     sign, *_, last = text.split(" ")
     forms = text, f"{sign} {last}", sign
     return next((form for form in forms if width_of(form) <= width), "")
+
+
+def time_text(seconds: float) -> str:
+    """Format a simulated time in seconds, like the header: ``0.430 s``."""
+    return f"{seconds:.3f} s" if seconds < 1000 else f"{seconds:.3f}"

@@ -21,9 +21,8 @@ from raft.printable import printable
 from raftviz.model import events as ev
 from raftviz.model.explain.causes import CausalEvent, Transmission
 from raftviz.model.key_value import command_text
-from raftviz.model.text.events import clock_text
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.scene.lanes import Lanes, mark_of
+from raftviz.tui.scene.lanes import Lanes, mark_of, time_text
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -196,7 +195,7 @@ class Diagram(Panel):
         """Yield about ``most`` lines: the message's fields, its causes and its effects."""
         palette = self.state.palette
         yield "─" * width, palette.line
-        yield f" {clock_text(target.at)}  {target.text}", palette.strong
+        yield f" {time_text(target.at)}  {target.text}", palette.strong
         message = target.what.message if isinstance(target.what, ev.MessageSent) else None
         details = wrap(_fields(message), width - TEXT - 1) if message else []
         for line in details:
@@ -204,11 +203,11 @@ class Diagram(Panel):
         room = most - 2 - len(details)
         effects = after[: max(room - max(len(before), 1), min(room // 2, RESERVED_EFFECTS))]
         for cause in before[: room - len(effects)]:
-            yield f" ◄ {clock_text(cause.at)}  {cause.text}", palette.text
+            yield f" ◄ {time_text(cause.at)}  {cause.text}", palette.text
         if not before:
             yield " ◄ a timer or the user: no earlier event caused it", palette.dim
         for one in effects:
-            yield f" ► {clock_text(one.at)}  {one.text}", palette.text
+            yield f" ► {time_text(one.at)}  {one.text}", palette.text
 
 
 def _fields(record: Any) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from functools import lru_cache
+from itertools import accumulate, islice
 from textwrap import wrap
 from typing import NamedTuple
 
@@ -24,12 +25,23 @@ TIMED_WIDTH = 34
 """The width from which there is room for the time of each line."""
 ARROWS = str.maketrans({"→": "►", "↔": "◄►", "»": ":"})
 """Replacements for the symbols of ``raftviz run`` that many terminal fonts lack."""
+REWORDINGS = (
+    (re.compile(r"(\bafter |\bappends? |entries, |(?<=\d) to )(\d+)/(\d+)\b"), r"\1\2 (t\3)"),
+    (re.compile(r"^(S\d+) is dead:"), r"\1 crashes:"),
+    (re.compile(r"^(S\d+) is dead;"), r"\1 is down;"),
+)
+"""Replacements for the wording of ``raftviz run`` where the rest of the screen uses another."""
+NEVER_CLIPPED = frozenset({Tone.BAD, Tone.QUOTED, Tone.GIVEN, Tone.LEADS})
+"""The tones of the lines that are wrapped even when they are no longer the newest."""
 DETAILS = re.compile(r"(?<=.:) | (?=with the votes of )")
 """The pattern of the blank after which a line gives reasons or details."""
 
 
 class Feed(Panel):
-    """The panel that lists events as text. It follows the newest until the user scrolls back."""
+    """The panel that lists events as text. It follows the newest until the user scrolls back.
+
+    While it follows, older events of little weight are clipped to one row each.
+    """
 
     BORDER_TITLE = "Events"
     BORDER_SUBTITLE = "/ find"
@@ -47,10 +59,16 @@ class Feed(Panel):
         shown = [line.sequence for line in self._lines()]
         if not shown:
             return
-        bottom = self._bottom(shown) - lines
-        bottom = max(bottom, min(self.content_size.height, len(shown)) - 1)
+        bottom = max(self._bottom(shown) - lines, self._first_page() - 1, 0)
         self._pinned = None if bottom >= len(shown) - 1 else shown[bottom]
         self.repaint()
+
+    def _first_page(self) -> int:
+        """Return how many of the oldest lines fit in the panel together."""
+        lines, (width, height) = self._lines(), self.content_size
+        width -= _indent(lines, width)
+        ends = accumulate(len(_parts(line.text, width, True)) for line in islice(lines, height))
+        return sum(end <= height for end in ends)
 
     def _lines(self) -> Sequence[FeedLine]:
         state = self.state
@@ -80,19 +98,20 @@ class Feed(Panel):
         self.scroll(-3)
 
     def draw(self, canvas: Canvas) -> None:
-        """Fill the rows from the bottom up, wrapping long lines."""
+        """Fill the rows from the bottom up, with whole events only."""
         lines = self._lines()
         newest = len(lines) - 1
         bottom = newest if self._pinned is None else self._bottom([line.sequence for line in lines])
-        has_times = canvas.width >= TIMED_WIDTH
-        indent = MARK + (len(_time_text(lines[bottom])) + 2 if lines and has_times else 0)
+        indent = _indent(lines, canvas.width)
+        is_reading = self._pinned is not None or self.state.verbose or bool(self.state.search)
         rows: list[tuple[FeedLine, _Part]] = []
         for index in range(bottom, -1, -1):
-            parts = _parts(lines[index].text, max(canvas.width - indent, 10))
-            rows += [(lines[index], part) for part in reversed(parts)]
-            if len(rows) >= canvas.height:
+            line = lines[index]
+            is_whole = is_reading or index == bottom or line.tone in NEVER_CLIPPED
+            parts = _parts(line.text, canvas.width - indent, is_whole)
+            if rows and len(rows) + len(parts) > canvas.height:
                 break
-        rows = rows[canvas.height - 1 :: -1] if len(rows) >= canvas.height else rows[::-1]
+            rows[:0] = [(line, part) for part in parts[: canvas.height]]
         self._row_lines = [line for line, _ in rows]
         for y, (line, part) in enumerate(rows):
             self._draw_row(canvas, indent, y, line, part)
@@ -130,6 +149,11 @@ class _Part(NamedTuple):
     is_first: bool
 
 
+def _indent(lines: Sequence[FeedLine], width: int) -> int:
+    """Return the cells before the text of a line."""
+    return MARK + (len(_time_text(lines[-1])) + 2 if lines and width >= TIMED_WIDTH else 0)
+
+
 def _time_text(line: FeedLine) -> str:
     return f"{line.at:.3f}"
 
@@ -151,11 +175,16 @@ def _mark_style(line: FeedLine, palette: Palette) -> Style:
 
 
 @lru_cache(maxsize=1024)
-def _parts(text: str, width: int) -> list[_Part]:
-    """Wrap a text. Cached, since the same lines are drawn in every frame."""
+def _parts(text: str, width: int, is_whole: bool) -> list[_Part]:
+    """Wrap or clip a text. Cached, since the same lines are drawn in every frame."""
     text = text.removeprefix("» ").translate(ARROWS)
+    for pattern, replacement in REWORDINGS:
+        text = pattern.sub(replacement, text)
+    width = max(width, 10)
     details = DETAILS.search(text)
     lead, start = details.start() if details else len(text), 0
+    if not is_whole:
+        return [_Part(clip(text, width), lead, is_first=True)]
     parts: list[_Part] = []
     for row in wrap(text, width) or [""]:
         start = max(text.find(row, start), start)

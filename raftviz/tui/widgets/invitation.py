@@ -17,7 +17,9 @@ OFFERS = (
 )
 """For each offer: the name of its key, the key, its label, and a remark shown if there is room."""
 ROOMY = 36
-"""The width from which the box has margins and blank rows."""
+"""The width from which the box has a blank row at its top and at its bottom."""
+WITH_MARGINS = 26
+"""The width from which the box has two blank columns on each side."""
 _NUMBERS = "Two", "Three", "Four", "Five", "Six", "Seven", "Eight", "Nine"
 _BOX = "rv-box"
 
@@ -41,7 +43,7 @@ class InvitationPanel(Panel):
 
     def rows_wanted(self, width: int) -> int:
         """Return the rows of the title, the sentence and the offers, and blank rows between."""
-        return 1 + len(self._lines(width)) + len(OFFERS) + (4 if width >= ROOMY else 1)
+        return 1 + len(self._lines(width)) + len(OFFERS) + (4 if width >= ROOMY else 2)
 
     def _lines(self, width: int) -> list[str]:
         return wrap(sentence(len(self.state.view.servers)), max(width - 2 * _margin(width), 1))
@@ -80,4 +82,4 @@ class InvitationPanel(Panel):
 
 
 def _margin(width: int) -> int:
-    return 2 if width >= ROOMY else 1
+    return 2 if width >= WITH_MARGINS else 1

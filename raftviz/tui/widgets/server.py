@@ -29,6 +29,8 @@ COLUMN = 20
 """The least width of one of two columns."""
 BAR = 12
 MAX_PAIR = 24
+ROOMY = 12
+"""The rows from which sections are kept apart even if the last must then be scrolled to."""
 
 Span = tuple[str, Style]
 Item = Sequence[Span]
@@ -95,21 +97,22 @@ class ServerPanel(Panel):
         faults = (row for fault in self._faults(server) for row in wrap(fault, max(width, 1)))
         yield [[(0, row, palette.bad)] for row in faults]
         half = width // 2 if width >= 2 * COLUMN else 0
-        yield _beside(self._on_disk(server), self._in_memory(server), half)
+        variables = _beside(self._on_disk(server), self._in_memory(server), half)
         if not server.alive:
+            yield variables
             yield self._configuration(server, width)
             return
-        yield self._labelled("timer", [self._timer(server, width - LABEL)], width)
-        pairs = self._pairs(server)
-        if not half or any(_width(pair) >= half for pair in pairs) or server.configuration.outgoing:
-            half = 0
-        machine = [[(0, "state machine", palette.dim)], *_flow(pairs, 0, (half or width + 1) - 1)]
-        yield _beside(machine, self._configuration(server, half or width), half)
+        yield variables + self._labelled("timer", [self._timer(server, width - LABEL)], width)
         yield [
             *self._labelled("votes", self._votes(server, width - LABEL), width),
             *self._labelled("denied", self._denial(server, width - LABEL), width),
             *self._progress(server, width),
         ]
+        pairs = self._pairs(server)
+        if not half or any(_width(pair) >= half for pair in pairs):
+            half = 0
+        machine = [[(0, "state machine", palette.dim)], *_flow(pairs, 0, (half or width + 1) - 1)]
+        yield _beside(machine, self._configuration(server, half or width), half)
 
     def _faults(self, server: ServerView) -> Iterator[str]:
         """Yield how the server exited, its broken rules, and its disk and clock faults."""
@@ -133,8 +136,6 @@ class ServerPanel(Panel):
             self._variable("votedFor", f"S{server.voted_for}" if server.voted_for else "none"),
             self._variable("log", indexes if server.log else "empty"),
         ]
-        if server.log:
-            rows.append(self._variable("lastLogTerm", server.last_term))
         if server.snapshot:
             rows.append(self._variable("snapshot", f"1–{server.snapshot[0]}"))
         return rows
@@ -179,7 +180,9 @@ class ServerPanel(Panel):
     def _votes(self, server: ServerView, room: int) -> list[Item]:
         palette = self.state.palette
         items: list[Item] = []
-        for voter in voters_of(server, self.state.view) if server.role is not Role.FOLLOWER else ():
+        if server.role is Role.FOLLOWER or (server.role is Role.LEADER and self.state.view.load):
+            return items
+        for voter in voters_of(server, self.state.view):
             outcome, name = server.votes.get(voter), (f"S{voter} ", palette.dim)
             if voter in server.late_votes:
                 items.append([name, ("● late", palette.dim)])
@@ -277,5 +280,6 @@ def _beside(left: list[Row], right: list[Row], x: int) -> list[Row]:
 
 def _spaced(sections: list[list[Row]], room: int) -> list[Row]:
     """Return the rows of all sections, with a blank row between them if there is room."""
-    gap: list[Row] = [[]] if sum(len(rows) + 1 for rows in sections) - 1 <= room else []
+    needed = sum(len(rows) + 1 for rows in sections) - 1
+    gap: list[Row] = [[]] if room >= min(needed, ROOMY) else []
     return [row for rows in sections for row in (*gap, *rows)][len(gap) :]

@@ -38,6 +38,9 @@ class Cell(NamedTuple):
 def draw_cell(canvas: Canvas, palette: Palette, slot: CellSlot, cell: Cell) -> None:
     """Draw a cell. The subject has a heavy outline or, on one line, bright ends."""
     colours = palette.colours(cell.term)
+    value = f" {cell.value}" if cell.value else ""
+    if not (cell.is_filled or slot.is_tall):  # brackets enclose the text, not the column
+        slot = slot._replace(width=min(len(cell.title) + width_of(value) + 2, slot.width))
     ink = "rv-dim" if cell.is_faded else "foreground"
     if cell.is_filled:
         ground, accent = (colours.faded if cell.is_faded else colours.committed), ink
@@ -54,7 +57,6 @@ def draw_cell(canvas: Canvas, palette: Palette, slot: CellSlot, cell: Cell) -> N
         _outline(canvas, slot, _ROUND, palette.style(edge, on=ground))
     elif not cell.is_filled:
         _ends(canvas, slot, "[]", palette.style(accent, on=ground, bold=True))
-    value = f" {cell.value}" if cell.value else ""
     spare = slot.width - len(cell.title) - width_of(value)
     x = slot.x + (spare // 2 if slot.is_tall else 1)
     x = canvas.text(x, slot.y, cell.title, palette.style(accent, on=ground, bold=True))

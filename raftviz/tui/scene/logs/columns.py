@@ -167,7 +167,10 @@ class Logs:
                 yield from self._shrinking(self.everything, density, room, before=self.conflict)
         span = self.anchored
         if len(span) == 1 and span[0] > self.oldest:  # one column alone does not look like a log
-            yield from (Choice(range(span[0] - 1, span.stop), one) for one in (NORMAL, TIGHT))
+            pair = range(span[0] - 1, span.stop)
+            yield from (Choice(pair, density) for density in (NORMAL, TIGHT))
+            if any(server.last_index == pair[0] and server.log for server in self._servers):
+                yield from (Choice(pair, density, frozenset(pair[:1])) for density in _WHOLE)
         yield from (Choice(span, density) for density in _WHOLE)
         if len(span) > 1:
             for density in (BRIEF, _READABLE):

@@ -179,6 +179,9 @@ class _Painter:
             return
         if known is None or known.next_index == known.match_index + 1:
             return
+        view = self._state.view
+        if view.leader is None or view.servers[view.leader].term < view.term:
+            return  # a stale leader repairs nothing
         if table.rows.boundaries or self._canvas.width < _NEXT_MARK_WIDTH:
             return
         for column in table.columns:

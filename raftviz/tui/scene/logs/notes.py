@@ -28,8 +28,9 @@ def draw_notes(canvas: Canvas, state: ScreenState, table: LogTable, *, is_main: 
     if is_main and rows.boundaries:
         _draw_side_labels(canvas, state, table)
     is_asked = bool(rows.boundaries or state.subject.entries)
+    is_crowded = rows.pitch != TALL and not table.density.gap
     for section, side in zip(rows.sections, groups_of(state.view), strict=False):
-        if section.free and (is_asked or is_main):
+        if section.free and (is_asked or (is_main and not is_crowded)):
             servers = [state.view.servers[server] for server in side]
             remark = remark_on(state.shown, servers, state.subject)
             if remark is not None and (is_asked or remark.status != "committed"):

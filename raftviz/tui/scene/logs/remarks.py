@@ -70,7 +70,10 @@ def _remark(moment: Moment, author: ServerView, index: int) -> Remark:
     """Count the copies of one of ``author``'s entries, by ``author``'s own configuration."""
     servers = moment.view.servers
     term = author.log[index - author.first_index].term
-    is_committed = index <= author.commit_index or moment.committed.has(index, term)
+    is_committed = moment.committed.has(index, term) or any(
+        index <= server.commit_index and server.entry(index) == author.entry(index)
+        for server in servers.values()
+    )
 
     def stores(server: ServerView) -> bool:
         entry = server.known_entry(index)

@@ -1,7 +1,8 @@
 """Chooses the rows of the table: their height, their side of a partition, and their servers.
 
-If there are too many servers, those in the same state share a row. If there are still too many,
-the least remarkable rows are hidden and counted.
+If there are too many servers, those in the same state share a row. Under load, so do those that
+are only a few entries apart, because rows would otherwise split and merge with every message. If
+there are still too many, the least remarkable rows are hidden and counted.
 """
 
 from __future__ import annotations
@@ -16,6 +17,10 @@ from raftviz.model.view import ClusterView, ServerView
 
 TALL, SPACED, DENSE = 3, 2, 1
 """The pitches of rows: cells of three lines, one line with a gap after it, and one line."""
+_FEW = 7
+"""The most servers that keep a row each at the cost of the gaps between the rows."""
+_LAG = 100
+"""The entries by which a log under load can trail the longest and still share its row."""
 
 Group = tuple[ServerView, ...]
 """Servers that share a row."""
@@ -29,8 +34,8 @@ class LogRow(NamedTuple):
 
     @property
     def server(self) -> ServerView:
-        """The server that stands for all of the row."""
-        return self.servers[0]
+        """The server that stands for the row. The others have at least its entries."""
+        return min(self.servers, key=lambda one: (one.last_index, one.commit_index))
 
 
 class Section(NamedTuple):
@@ -78,12 +83,16 @@ def arrange_rows(
     if not sides:
         return Rows(DENSE, ())
     single = [[(view.servers[server],) for server in side] for side in sides]
-    pitches = (TALL, SPACED, DENSE) if may_be_tall else (SPACED, DENSE)
+    pitches: Sequence[int] = (TALL, SPACED, DENSE) if may_be_tall else (SPACED, DENSE)
+    if len(view.servers) > _FEW:
+        pitches = pitches[:-1]
     if rows := _fitted(single, height, pitches, boundaries):
         return rows
     grouped = [_grouped(view, side, prominent) for side in sides]
-    return _fitted(grouped, height, (SPACED, DENSE), boundaries) or _abridged(
-        grouped, height, prominent
+    return (
+        _fitted(grouped, height, (SPACED,), boundaries)
+        or _fitted(grouped, height, (DENSE,), boundaries)
+        or _abridged(grouped, height, prominent)
     )
 
 
@@ -132,16 +141,19 @@ def _section(side: Sequence[Group], top: int, bottom: int, pitch: int) -> Sectio
 def _grouped(
     view: ClusterView, side: Sequence[ServerId], prominent: Collection[ServerId]
 ) -> list[Group]:
-    """Group the servers whose rows would be identical."""
+    """Group the servers whose rows would be identical or, under load, nearly so."""
+    newest = max(server.last_index for server in view.servers.values())
     progress = view.servers[view.leader].progress if view.leader else {}
     groups: dict[Hashable, list[ServerView]] = {}
     for server in (view.servers[one] for one in side):
         known = progress.get(server.id)
-        state = (
+        log: Hashable = (
             (server.first_index, server.last_index, *server.log[-1:], server.snapshot),
-            (server.alive, server.exit is None, server.paused, server.role, server.term),
             (server.commit_index, known and (known.match_index, known.next_index)),
         )
+        if view.load and server.alive and newest - server.last_index <= _LAG:
+            log = server.last_term
+        state = log, server.alive, server.exit is None, server.paused, server.role, server.term
         groups.setdefault(server.id if server.id in prominent else state, []).append(server)
     return [tuple(group) for group in groups.values()]
 

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from statistics import median_low
 from typing import Literal, NamedTuple
 
+from raftviz.tui.draw.layout import TALL_CELLS_WIDTH
 from raftviz.tui.scene.logs.columns import BRIEF, NORMAL, Choice, Column, Density, Logs
 from raftviz.tui.scene.logs.labels import ranges
 from raftviz.tui.scene.logs.rows import TALL, Group, Rows, arrange_rows
@@ -26,8 +28,6 @@ _NUMBERS = (
 _ENOUGH, _ENOUGH_IN_MAIN = 56, 36
 """The cells that a long log must keep for entries if there are to be columns of numbers."""
 _NAME_WIDTH = 8
-_TALL_WIDTH = 34
-"""The narrowest panel beside the cluster that has tall cells."""
 
 HeadKind = Literal["card", "badge", "name"]
 
@@ -71,7 +71,7 @@ def arrange(
     """Lay out the table. It follows the newest entries, unless it is ``scrolled_to`` an index."""
     view, subject = state.view, state.subject
     prominent = {*subject.servers, *(server for server, _ in subject.entries), state.chosen}
-    is_roomy = width >= _TALL_WIDTH and height >= TALL * len(view.servers) + 4
+    is_roomy = width >= TALL_CELLS_WIDTH and height >= TALL * len(view.servers) + 2
     rows = arrange_rows(
         view,
         groups_of(view),
@@ -85,11 +85,25 @@ def arrange(
     right = width - _span(numbers)
     if scrolled_to is None:
         choice = logs.following(right - head.width, is_tall=rows.pitch == TALL)
+        if view.load and logs.anchors == [logs.newest]:
+            choice = _with_majority(choice, logs, rows, right - head.width)
     else:
         choice = logs.ending_at(min(max(scrolled_to, logs.oldest), logs.newest), right - head.width)
     return LogTable(
         logs, rows, head, logs.place(choice, head.width), choice.density, numbers, right
     )
+
+
+def _with_majority(choice: Choice, logs: Logs, rows: Rows, room: int) -> Choice:
+    """Scroll back if the leader is so far ahead that most running servers have no cell in view."""
+    ends = [
+        end
+        for row in rows.shown
+        if row.server.alive
+        for end in [row.server.last_index] * len(row.servers)
+    ]
+    last = median_low(ends or [0])
+    return choice if last < logs.oldest or last in choice.indexes else logs.ending_at(last, room)
 
 
 def _span(numbers: Sequence[tuple[str, int]]) -> int:
@@ -128,7 +142,8 @@ def _margins(
         needs[:0] = Choice(logs.anchored, NORMAL), Choice(logs.anchored, BRIEF)
     for need in needs:
         for option, room in zip(options, rooms, strict=True):
-            is_enough = room >= enough or logs.fits(Choice(logs.everything, NORMAL), room)
+            is_whole = logs.fits(Choice(logs.everything, NORMAL), room)
+            is_enough = room >= enough or (is_whole and (is_main or len(option[1]) <= 1))
             if is_enough and room > 0 and logs.fits(need, room):
                 return option
     return options[-1]

@@ -112,8 +112,16 @@ def test_an_election_never_moves_the_picture():
     for _ in range(500):
         size, situation, _ = random_case(rng)
         calm, voting = (arrange(*size, situation, needs(votes=n)).regions for n in (0, 6))
-        for name in ("cluster", "logs", "caption"):
+        for name in ("cluster", "caption"):
             assert calm.get(name) == voting.get(name), (size, situation)
+        assert calm.get("logs", ())[:3] == voting.get("logs", ())[:3], (size, situation)
+
+
+@pytest.mark.parametrize("size", USUAL[:2])
+def test_a_narrow_column_has_the_logs_and_votes_but_no_events(size):
+    assert "feed" not in regions(size)
+    assert "feed" in regions(size, tab="feed")
+    assert regions(size, needs(votes=6))["votes"].height >= 6
 
 
 @pytest.mark.parametrize("size", [(MIN_WIDTH - 1, 50), (200, MIN_HEIGHT - 1), (1, 1)])

@@ -79,15 +79,15 @@ async def test_a_message_goes_back_to_the_request_or_the_death_that_led_to_it(
         await pilot.press("up")
         shown = text_of(pilot)
         assert "S2 → S3  AppendEntriesReply  term 4, matches up to 1" in shown
-        assert "◄ 00:01.400  a client asks the leader: put k=5" in shown
-        assert "► 00:01.420  S3 commits up to 1" in shown
+        assert "◄ 1.400 s  a client asks the leader: put k=5" in shown
+        assert "► 1.420 s  S3 commits up to 1" in shown
         await pilot.press("left")
         assert "prevLogTerm 0 · entries k=5" in text_of(pilot)
         await pilot.press("up")
         shown = text_of(pilot)
-        assert "◄ 00:01.310  S2 votes for S3 in term 4" in shown
-        assert "◄ 00:01.100  S1 is dead: killed (SIGKILL)" in shown
-        assert "► 00:01.320  S3 wins term 4" in shown
+        assert "◄ 1.310 s  S2 votes for S3 in term 4" in shown
+        assert "◄ 1.100 s  S1 is dead: killed (SIGKILL)" in shown
+        assert "► 1.320 s  S3 wins term 4" in shown
         await pilot.press("escape")
         assert "over time · " not in text_of(pilot)
 
@@ -100,7 +100,7 @@ async def test_a_line_of_what_happened_leads_to_its_cause_and_words_filter_the_m
         y = max(y for y, row in enumerate(rows) if "S3 wins term 4" in row[80:])
         await pilot.click(offset=(rows[y].rindex("S3 wins term 4"), y))
         await show(pilot)
-        assert "◄ 00:01.320  S3 has the vote of S2" in text_of(pilot)
+        assert "◄ 1.320 s  S3 has the vote of S2" in text_of(pilot)
         await pilot.press("slash", *"requestvote", "enter", "up")
         await show(pilot)
         assert "RequestVote" in text_of(pilot)

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from raft.core.events import CommitAdvanced
+from raft.core.events import CommitAdvanced, EntriesAppended
 from raftviz.model.events import LoadChanged
 from raftviz.tui.bars.footer import KeysLine
 from raftviz.tui.bars.header import Header
@@ -14,7 +14,7 @@ from raftviz.tui.widgets.feed import Feed
 from raftviz.tui.widgets.server import ServerPanel
 from raftviz.tui.widgets.votes import VotesPanel
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
-from tests.raftviz.tui.scenes import frozen, partition, replication, split_vote
+from tests.raftviz.tui.scenes import frozen, partition, put, replication, split_vote
 
 FOREIGN = re.compile(r"[^ -~\u2500-\u259f★✓×●○◇■▲▼◄►…–·§]")
 
@@ -41,3 +41,15 @@ def test_text_panels_use_only_common_characters_at_any_size(scene):
     for kind in (Header, KeysLine, Status, CaptionLine, Feed, ServerPanel, VotesPanel):
         for size in ((1, 1), (9, 2), (25, 5), (50, 30), (160, 3)):
             assert not FOREIGN.findall(words(drawn(kind, state, *size)))
+
+
+@pytest.mark.parametrize("height", range(2, 9))
+def test_the_feed_never_begins_in_the_middle_of_an_event(height):
+    state = state_of(replication())
+    state.verbose = True
+    assert drawn(Feed, state, 26, height)[0][:3].strip()
+
+
+def test_entries_are_named_as_in_the_logs():
+    state = state_of(replication(), (1, EntriesAppended(7, (put(3, "x", "1/2"),))))
+    assert "S1 appends 7 (t3) x=1/2" in words(drawn(Feed, state, 100, 30))

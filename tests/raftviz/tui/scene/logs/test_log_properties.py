@@ -87,6 +87,7 @@ def check_cells(state, table, canvas):
             if (entry := server.entry(column.log_index)) is None:
                 continue
             text = canvas.read(row.y, column.x, column.right)
+            text = text.rstrip() if text[0] == "[" else text
             title, _, label = text[1:-1].strip().partition(" ")
             assert title == f"t{entry.term}"
             if column.is_shrunk:

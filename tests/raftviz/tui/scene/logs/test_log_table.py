@@ -57,6 +57,8 @@ def test_narrow_panel_shows_first_conflict_and_newest_entry():
 def test_next_index_is_marked_during_repair_if_it_has_no_column():
     state = figure_7()
     state.view.servers[1].progress[7] = FollowerProgress(7, 6, 0)
+    assert "▲ next" not in "".join(lines_of(state, 100, 20, is_main=True)), "a stale leader"
+    state.view.servers[1].term = 8
     table, canvas = drawn(state, 100, 20, is_main=True)
     column = next(one for one in table.columns if one.log_index == 6)
     assert canvas.read(table.rows.shown[-1].y + 1, column.x, column.right).strip() == "▲ next"
@@ -149,3 +151,36 @@ def test_hidden_servers_are_counted_and_the_leader_is_not_among_them():
     lines = lines_of(state_of([writes(count) for count in range(25)], leader=20), 41, 8)
     assert lines[-1].strip() == "… 19 more servers"
     assert "★" in line(lines, "S20")
+
+
+def test_many_servers_share_rows_before_the_rows_lose_their_gaps():
+    table, _ = drawn(state_of([writes(2)] * 15, leader=1), 26, 18)
+    assert [(len(row.servers), row.y) for row in table.rows.shown] == [(1, 2), (14, 4)]
+
+
+def test_under_load_followers_share_one_row_whose_last_entry_is_in_view():
+    state = state_of([writes(130), *(writes(119 + n % 3) for n in range(14))], leader=1)
+    state.view.load = "load 100/s"
+    lines = lines_of(state, 26, 18)
+    assert "119" in lines[0]
+    assert "[t1 x=9]" in line(lines, "S2–15")
+
+
+def test_log_that_is_one_wide_entry_behind_shows_its_last_term():
+    log = [members(1, (1, 2, 3), learners=(4, 5)), members(1, (1, 2, 3, 4, 5), (1, 2, 3))]
+    assert line(lines_of(state_of([log, log[:1]]), 26, 9), "S2").split() == ["S2", "[t1]"]
+
+
+def test_brackets_enclose_no_padding():
+    lines = lines_of(state_of([[put(1, "x", "2")], [put(2, "x", "long")]]), 30, 9)
+    assert "[t1 x=2]" in line(lines, "S1")
+
+
+def test_remark_says_committed_if_any_server_has_committed_the_entry():
+    old, new = [noop(1), noop(2)], [noop(1), put(1, "x", "1"), put(1, "x", "2")]
+    state = state_of([old, old, new], commits=[1, 2, 3], sides=[(1, 2), (3,)])
+    assert "on 2 of 3: committed" in "".join(lines_of(state, 37, 24))
+
+
+def test_short_logs_beside_the_cluster_show_only_commit_index():
+    assert lines_of(state_of([writes(1)] * 5), 41, 11)[0].split() == ["index", "1", "commitIndex"]
