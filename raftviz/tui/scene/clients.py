@@ -43,9 +43,11 @@ class Client:
     name: str
     operations: tuple[OperationView, ...]
     more: int = 0
+    can_write: bool = False
+    """Whether the user may give an idle client a request."""
 
 
-def clients_of(view: ClusterView, seating: Seating) -> list[Client]:
+def clients_of(view: ClusterView, seating: Seating, *, can_write: bool = False) -> list[Client]:
     """Return a client for each side that has a request, or else one idle client.
 
     During a partition, answers from before it are left out: an old "OK" on the minority's side
@@ -62,7 +64,8 @@ def clients_of(view: ClusterView, seating: Seating) -> list[Client]:
             side = home.get(_server(view, operation) or CLIENT, boxes[0])
             requests.setdefault(side, []).append(operation)
     if not requests:
-        return [Client(seating.clients[home.get(view.leader or CLIENT, boxes[0])], "client", ())]
+        region = seating.clients[home.get(view.leader or CLIENT, boxes[0])]
+        return [Client(region, "client", (), can_write=can_write)]
     clients = []
     for number, side in enumerate(sorted(requests)):
         name = f"client {chr(ord('A') + number % 26)}" if len(requests) > 1 else "client"
@@ -124,6 +127,9 @@ def draw_client(canvas: Canvas, client: Client, palette: Palette) -> None:
         canvas.text(x + width - 2 - len(more), y + height - 1, more, palette.dim)
     if not operations:
         canvas.text(x + 2, y + 1, "idle", palette.dim)
+        if client.can_write:
+            place = (x + 2, y + 2) if height > 3 else (x + 2, y + 1)
+            canvas.spans(*place, (("w", palette.strong), (" writes", palette.dim)))
     elif is_stacked:
         results, style = _result(operations[0], palette)
         canvas.text(x + 2, y + 1, fitting(_request(operations[0]), width - 3), palette.strong)
@@ -135,7 +141,8 @@ def draw_client(canvas: Canvas, client: Client, palette: Palette) -> None:
 def _draw_row(canvas: Canvas, client: Client, more: str, palette: Palette) -> None:
     x, y, width, _ = client.region
     if not client.operations:
-        canvas.text(x, y, "client: idle", palette.dim, width)
+        forms = ("client: w writes", "client: idle") if client.can_write else ("client: idle",)
+        canvas.text(x, y, fitting(forms, width), palette.dim)
         return
     end = _draw_list(canvas, Region(x, y, width - len(more), 1), client.operations, palette)
     canvas.text(end, y, more, palette.dim)

@@ -2,8 +2,8 @@
 
 Seats depend only on the sides of the network and the size of the panel, never on roles. Up to
 ``MOST_WIRED`` servers sit in a ring, clockwise from the top, with the largest cards that leave room
-for wires. A partition gives each side a horizontal band. With more servers or less room, the cards
-form a grid, and counts replace the wires.
+for wires. A partition gives each side a horizontal band. In a panel too narrow for wires, counts
+replace them. With more servers or still less room, the cards form a grid.
 """
 
 from __future__ import annotations
@@ -92,8 +92,9 @@ def seating(groups: Groups, width: int, height: int) -> Seating:
     if not any(groups) or width < CARDS[-1].width or height < 1:
         empty = (NULL_REGION,) * len(groups)
         return Seating(groups, size, clients=empty, labels=empty)
-    found = _ring(groups, size) if len(groups) == 1 else _partition(groups, size)
-    return found or _one_grid(groups, size)
+    if len(groups) > 1:
+        return _partition(groups, size) or _one_grid(groups, size)
+    return _ring(groups, size) or _ring_without_wires(groups, size) or _one_grid(groups, size)
 
 
 # --- Rings -----------------------------------------------------------------------------------
@@ -106,10 +107,12 @@ def _ring(groups: Groups, size: Size) -> Seating | None:
         has_corners = shape[0] == 1
         slots = shape if has_corners else (shape[0] + 1, *shape[1:])
         spare = size.height - _ring_height(card, shape) - (not has_corners)
-        if spare < 0 or size.width < _ring_width(card, slots):
+        # The edges of tall cards are half empty, so three rows of them need no gaps.
+        fits = spare >= 0 or (shape == (1, 2, 2) and card.height == 5 and size.height >= 15)
+        if not fits or size.width < _ring_width(card, slots):
             continue
-        legend = Region(1, size.height - 1, size.width - 2, 1) if spare >= 5 else None
-        area = _centred(size.width, int(spare >= 4), size.height - (2 if legend else 0))
+        legend = Region(1, size.height - 2, size.width - 2, 1) if spare >= 5 else None
+        area = _centred(size.width, int(spare >= 4), size.height - (3 if legend else 0))
         if has_corners:
             seats = _ring_seats(card, shape, area)
             client, counts = _corners(seats[0], area)
@@ -120,6 +123,18 @@ def _ring(groups: Groups, size: Size) -> Seating | None:
             counts = Region(1, area.bottom, size.width - 2, 1)
         cards = dict(zip(group, seats, strict=True))
         return Seating(groups, size, cards, (client,), (NULL_REGION,), (), legend, counts, True)
+    return None
+
+
+def _ring_without_wires(groups: Groups, size: Size) -> Seating | None:
+    """Keep the seats of a ring in a narrow panel, above a row each for the client and counts."""
+    (group,) = groups
+    area = Region(1, 0, size.width - 2, size.height - 2)
+    for card, shape in product(CARDS[1:3], SHAPES.get(len(group), ())[:1]):
+        if 2 * card.width + 2 <= area.width and len(shape) * (card.height + 1) <= area.height + 1:
+            cards = dict(zip(group, _ring_seats(card, shape, area), strict=True))
+            client, counts = (Region(1, area.bottom + row, area.width, 1) for row in (0, 1))
+            return Seating(groups, size, cards, (client,), (NULL_REGION,), counts=counts)
     return None
 
 
@@ -319,7 +334,7 @@ def _grid_seats(card: Size, count: int, area: Region) -> list[Region]:
         return []
     columns = min(math.ceil(count / rows), most)
     gap_x = min((area.width - columns * card.width) // max(columns - 1, 1), 3)
-    gap_y = min((area.height - rows * card.height) // max(rows - 1, 1), 1)
+    gap_y = min((area.height - rows * card.height) // max(rows - 1, 1), 2)
     step_x, step_y = card.width + gap_x, card.height + gap_y
     left = area.x + (area.width - columns * step_x + gap_x) // 2
     top = area.y + (area.height - rows * step_y + gap_y) // 2

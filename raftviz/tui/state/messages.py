@@ -52,6 +52,8 @@ The first two apply to messages delivered in slow motion: routine ones, and the 
 """
 SLOW = 0.2
 """The highest speed, in simulated seconds per real second, at which messages can be followed."""
+QUIET = 0.5
+"""The real seconds without a message of one kind after which its rate is no longer shown."""
 MAX_ENDED = 400
 COMMAND_LIMIT = 14
 """The most characters of a log entry's command that are drawn on the message that carries it."""
@@ -196,7 +198,11 @@ class MessageLooks:
     ended: list[Ended] = field(default_factory=list)
     """Oldest first. Of messages with the same link, name and fate, only the last is kept."""
     rates: dict[str, int] = field(default_factory=dict)
-    """The messages per simulated second during the last real second, by name and ``LOST``."""
+    """The messages per simulated second during the last real second, by name and ``LOST``.
+
+    A kind of message that has stopped is removed after ``QUIET``.
+    """
+    _last_counted: dict[str, float] = field(default_factory=dict)
     _counted: Counter[str] = field(default_factory=Counter)
     _counted_since: float | None = None
     _speed: float = 1.0
@@ -210,7 +216,7 @@ class MessageLooks:
         match event.what:
             case MessageSent(message_id, message):
                 look = self.looks[message_id] = look_of(message, view)
-                self._counted[look.name] += 1
+                self._count(look.name, now)
             case MessageDuplicated(message_id, copy_id) if message_id in self.looks:
                 self.looks[copy_id] = replace(self.looks[message_id], is_copy=True)
             case MessageDelivered(message_id):
@@ -231,7 +237,12 @@ class MessageLooks:
             share = 1.0 if reason is None else progress(flight, virtual)
             seconds = afterglow(look, view.clock.rate) if reason is None else LOOK
             self.ended.append(Ended(flight, look, now, reason, share, seconds * view.clock.speed))
-            self._counted[LOST] += reason is not None
+            if reason is not None:
+                self._count(LOST, now)
+
+    def _count(self, name: str, now: float) -> None:
+        self._counted[name] += 1
+        self._last_counted[name] = now
 
     def prune(self, now: float) -> None:
         """Discard the ended messages that are no longer visible, and update the rates."""
@@ -244,8 +255,12 @@ class MessageLooks:
         if self._counted_since is None or now < self._counted_since:
             self._counted_since = now
         elif (elapsed := now - self._counted_since) >= self._speed:
-            self.rates = {name: math.ceil(n / elapsed) for name, n in self._counted.items() if n}
+            self.rates = {name: math.ceil(n / elapsed) for name, n in self._counted.items()}
             self._counted, self._counted_since = Counter(), now
+        recent = now - QUIET * self._speed
+        self.rates = {
+            name: n for name, n in self.rates.items() if self._last_counted[name] > recent
+        }
 
 
 def afterglow(look: Look, rate: float) -> float:

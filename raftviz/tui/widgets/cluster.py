@@ -73,7 +73,8 @@ class ClusterPanel(Panel):
         self._glide.advance(seats, state.real_now if state.animated else None)
         state.gliding = self._glide.is_moving
         faces = faces_of(view, state.subject.servers)
-        clients = [] if state.gliding else clients_of(view, seats)
+        can_write = not (state.watching or state.recorded or state.past or state.ended)
+        clients = [] if state.gliding else clients_of(view, seats, can_write=can_write)
         canvas.rows = self._cached_backdrop(seats, sides, faces, clients).copy().rows
         if state.gliding:
             self._draw_cards(canvas, frame, faces)

@@ -15,6 +15,7 @@ DIGITS_WIDTH = 21
 """The width of a card with block digits."""
 LARGEST_IN_DIGITS = 99
 SHORTEST_TIMER = 4
+_FILLED = (Body.SOLID, Body.TINTED)
 
 
 def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
@@ -97,5 +98,9 @@ def _draw_edges(card: Canvas, face: Face, palette: Palette, left: int) -> Region
             room -= len("PAUSED") if face.is_paused else SHORTEST_TIMER
     note = parts.note_spans(face, palette, room)
     place = Region(right - parts.length(note), row, parts.length(note), 1)
+    if note and not row and face.status.body in _FILLED and not face.is_subject:
+        # Text fills its whole row, so the rest of the edge rises to meet it.
+        inks = parts.inks_of(face, palette)
+        card.spans(0, 0, (("▐", inks.edge), (" " * (card.width - 2), inks.name), ("▌", inks.edge)))
     card.spans(place.x, row, note)
     return place

@@ -2,14 +2,16 @@
 
 A chip moves through the spots of its route at which it fits. If its spot is taken, it slides
 sideways while it still touches its wire, then moves a little along the wire, then passes beside the
-wire, then takes a shorter label, and last takes any free spot.
+wire, then takes a shorter label, and last takes any free spot. Chips in adjacent rows would merge
+into one shape, so a nearby spot with a free row above and below is preferred.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from functools import lru_cache
+from functools import lru_cache, reduce
 from itertools import chain
+from operator import or_
 from typing import NamedTuple
 
 from raft.core.messages import ServerId
@@ -18,7 +20,9 @@ from raftviz.tui.scene.wires.routes import Route, Wiring
 
 NUDGE = 16
 """How far a chip moves along its wire, in columns, before it takes a shorter label instead."""
-CLEARANCE = 9
+SPACING = 7
+"""How far a chip moves along its wire, in columns, to keep a row between itself and another."""
+CLEARANCE = 10
 """How far from a vertical wire a chip must stand to pass another chip that is on it."""
 BRIEF = len("AppendEntries")
 """Labels of several words that are longer than this are used only where there is ample room."""
@@ -74,10 +78,10 @@ class Placer:
             for text, spots in forms:
                 width = width_of(text)
                 at = round(share * (len(spots) - 1))
-                for spot in chain(
-                    _around(spots, at, limit), self._passing(route, spots[at], width)
-                ):
-                    if (x := self._slide(spot, width)) is not None:
+                apart = ((spot, 1) for spot in _around(spots, at, SPACING))
+                close = chain(_around(spots, at, limit), self._passing(route, spots[at], width))
+                for spot, margin in chain(apart, ((spot, 0) for spot in close)):
+                    if (x := self._slide(spot, width, margin)) is not None:
                         self.reserve(x, spot.y, width)
                         return Place(x, spot.y, text, spot.step)
         return None
@@ -93,9 +97,9 @@ class Placer:
             if 0 <= y < len(walls) and _is_clear(walls[y], x, width):
                 yield Spot(spot.step, x, y, x, x)
 
-    def _slide(self, spot: Spot, width: int) -> int | None:
-        """Return the nearest column at which a chip has a free cell on either side."""
-        taken = self._taken[spot.y]
+    def _slide(self, spot: Spot, width: int, margin: int) -> int | None:
+        """Return the nearest column with a free cell on either side, and ``margin`` free rows."""
+        taken = reduce(or_, self._taken[max(spot.y - margin, 0) : spot.y + margin + 1])
         if not taken:
             return spot.x
         padded = (1 << width + 2) - 1
@@ -159,6 +163,11 @@ def _spots(
             if clear_high - clear_low >= width:
                 best = _centre(x, width, clear_low, clear_high)
                 clear += 2
+            # Chips on parallel wires travel side by side if each keeps to its half of the gap.
+            halves = [((column + x) // 2, (column + x) // 2 + 1) for column, _ in soft]
+            own_low, own_high = _gap([*hard[y], *halves], x)
+            if own_high - own_low >= width:
+                best = _centre(x, width, own_low, own_high)
         else:
             clear += 1
         if not spots or (spots[-1].x, spots[-1].y) != (best, y):

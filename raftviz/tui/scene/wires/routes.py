@@ -90,14 +90,41 @@ class Wiring:
         The wires of the first server come first, which keeps them symmetric in a ring. If there are
         few pairs, the others are then routed again, around all the rest.
         """
+        paths = self._shoulders()
+        self._footprints = {pair: self._router.footprint(p.corners) for pair, p in paths.items()}
+        pairs = [pair for pair in pairs if pair not in paths]
         first = [pair for pair in pairs if pair[0] == self.seating.groups[0][0]]
         rest = [pair for pair in pairs if pair not in first]
-        paths = {}
         for pair in first[::-1] + rest * (3 if len(pairs) <= FEW_PAIRS else 1):
             self._footprints.pop(pair, None)
             if path := self._join(pair, self._cards[pair[0]], self._cards[pair[1]]):
                 paths[pair], self._footprints[pair] = path, self._router.footprint(path.corners)
         return paths
+
+    def _shoulders(self) -> dict[Pair, Path]:
+        """Return mirrored paths from the sides of a ring's top card to its two neighbours.
+
+        They leave the card's bottom edge to its other wires. The left one has to pass the client,
+        so it decides the shape of both.
+        """
+        if self.seating.boundaries or len(self._cards) < 4:
+            return {}
+        ring = self.seating.groups[0]
+        top, right, left = (self._cards[ring[n]] for n in (0, 1, -1))
+        if not top.y < right.y == left.y:
+            return {}
+        starts = tuple(port for port in self._router.ports(top, left) if port.dx < 0)
+        path = self._find((ring[0], ring[-1]), starts, self._router.ports(left, top))
+        if path is None:
+            return {}
+        axis = left.x + right.right - 1
+        corners = ((top.right, path.start.y), *((axis - x, y) for x, y in path.corners[1:]))
+        start = self._router.port(*corners[0], *RIGHT)
+        end = self._router.port(*corners[-1], -path.end.dx, path.end.dy)
+        mirrored = Path(path.cost, start, end, corners)
+        if not all(self._router.is_free(*cell) for cell in Route.along(mirrored).cells):
+            return {}
+        return {(ring[0], ring[-1]): path, (ring[0], ring[1]): mirrored}
 
     def is_across(self, src: ServerId, dst: ServerId) -> bool:
         """Return whether a boundary is drawn between two servers."""

@@ -4,7 +4,7 @@
   receiver for a moment, unless a later message uses the wire.
 - Two candidates that ask at once have a wire each to every voter, and share the one between them.
   Where chips would collide, the subject goes first, heartbeats last, and otherwise the chip on the
-  flatter wire, which has fewer rows to dodge to.
+  flatter wire, which has fewer rows to dodge to. Their requests name the sender: "S2:RequestVote".
 - If more than ``MOST_CHIPS`` messages go one way on a wire, as under load, those of one kind share
   the chip of the foremost: "AppendEntries +4".
 - When messages are too fast to follow, nothing moves. Each wire in use stays lit, with one chip for
@@ -17,17 +17,19 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from dataclasses import dataclass, field
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
-from raft.core.messages import ServerId
+from raft.core.events import Role
+from raft.core.messages import RequestPreVote, RequestVote, ServerId
 from raftviz.model.events import DropReason
-from raftviz.model.view import Flight
+from raftviz.model.view import ClusterView, Flight
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.wires.chips import Place, Placer
 from raftviz.tui.scene.wires.faults import LinkFault, faults_of
 from raftviz.tui.scene.wires.routes import Route, wiring
-from raftviz.tui.state.messages import Ended, Look, progress
+from raftviz.tui.state.messages import LOOK, Ended, Look, progress
 
 MOST_CHIPS = 2
 MOST_IN_ALL = 20
@@ -100,6 +102,7 @@ class _Planner:
         self._wiring = wiring(frame.seating)
         self._placer = Placer(self._wiring)
         self.traffic = Traffic()
+        self._has_rivals = len(_campaigners(frame.view)) > 1
         self._add_faults()
         self._add_losses()
         moving, fleeting = self._in_flight()
@@ -138,8 +141,26 @@ class _Planner:
                 lost[route] = ended
             else:
                 self.traffic.counted_losses += 1
+        for ended in self._unsent_requests():
+            if route := self._wiring.route(ended.flight.src, ended.flight.dst):
+                lost.setdefault(route, ended)
         for route, ended in lost.items():
             self.traffic.losses.append(self._loss(route, ended))
+
+    def _unsent_requests(self) -> Iterator[Ended]:
+        """Yield the requests for the votes of dead servers, while the others are in flight.
+
+        A candidate asks every voter, but without a connection no event reports the request.
+        """
+        frame, servers = self._frame, self._frame.view.servers
+        asking = {one.src: one for one in frame.view.flights.values() if _asks_for_vote(one)}
+        for src in sorted(asking.keys() & servers.keys()):
+            flight, members = asking[src], servers[src].configuration
+            look = frame.traffic.look(flight, frame.view)
+            for voter in sorted({*members.voters, *members.outgoing} & servers.keys() - {src}):
+                if not servers[voter].alive:
+                    unsent = replace(flight, message=replace(flight.message, dst=voter))
+                    yield Ended(unsent, look, frame.now, DropReason.SERVER_DOWN, 1.0, LOOK)
 
     def _loss(self, route: Route, ended: Ended) -> LostMessage:
         flight, look = ended.flight, ended.look
@@ -194,9 +215,16 @@ class _Planner:
             len(route.upright),
         )
 
+    def _labels(self, flight: Flight, look: Look) -> tuple[str, ...]:
+        """Return the forms of a chip's label. Under load or at speed, details cannot be read."""
+        labels = look.labels if self._frame.followable and not self._frame.view.load else look.brief
+        if self._has_rivals and _asks_for_vote(flight):
+            return (*(f"S{flight.src}:{label}" for label in labels), labels[-1])
+        return labels
+
     def _add_moving(self, route: Route, bundle: list[Sighting]) -> None:
         flight, look = bundle[0]
-        labels = look.labels
+        labels = self._labels(flight, look)
         if bundle[1:]:
             labels = tuple(f"{label} +{len(bundle) - 1}" for label in look.brief)
         if flight.held:
@@ -227,10 +255,20 @@ class _Planner:
             route = self._wiring.route(flight.src, flight.dst)
             if route is None or self._wiring.is_across(flight.src, flight.dst):
                 continue
-            labels = look.labels if frame.followable else look.brief
+            labels = self._labels(flight, look)
             share = 1.0 if frame.followable and frame.animated else 0.5
             place = self._placer.place(route, _hub(flight, look), labels, share)
             self.traffic.chips.append(Chip(flight, look, route, place, len(route.cells)))
+
+
+def _asks_for_vote(flight: Flight) -> bool:
+    return isinstance(flight.message, RequestVote | RequestPreVote)
+
+
+def _campaigners(view: ClusterView) -> set[ServerId]:
+    """Return the candidates, and the servers whose requests for votes are still in flight."""
+    candidates = {s.id for s in view.servers.values() if s.alive and s.role is Role.CANDIDATE}
+    return candidates | {flight.src for flight in view.flights.values() if _asks_for_vote(flight)}
 
 
 def _pair(flight: Flight) -> tuple[int, int]:

@@ -47,6 +47,18 @@ def test_a_request_waits_and_then_shows_its_result(kind, outcome, value, text):
     assert "waiting…" not in picture(view)
 
 
+def test_an_idle_client_offers_the_write_key_only_where_commands_are_possible():
+    assert "w writes" in picture(cluster())
+    assert "w writes" not in picture(cluster(), watching=True)
+    assert "w writes" not in picture(cluster(), recorded=True)
+
+
+def test_many_sides_in_a_small_panel_still_name_the_majority():
+    view = cluster(9)
+    split(view, (1, 2, 3, 4, 5), (6,), (7,), (8,), (9,))
+    assert "majority 5 of 9: S1 S2 S3 S4 S5" in picture(view, 54, 13)
+
+
 def test_a_write_stays_with_the_deposed_leader_that_took_it():
     view = cluster()
     split(view, (1, 2), (3, 4, 5))

@@ -32,6 +32,7 @@ from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.subject import Subject
 from tests.fake_lab import Stream
+from tests.raftviz.tui.scene.clusters import members
 from tests.raftviz.tui.scenes import LOG, append, ask, beat, stored, vote
 
 SIZES = [(54, 13), (54, 20), (62, 24), (64, 14), (77, 25), (106, 21), (158, 42)]
@@ -113,6 +114,29 @@ def test_the_four_wires_of_a_server_have_their_own_lanes_and_ports(size):
             assert set(pairwise(one.cells)).isdisjoint(pairwise(two.cells))
 
 
+@pytest.mark.parametrize("size", [(62, 15), (64, 16)])
+def test_a_lesson_on_a_projector_has_block_digits_and_full_labels(size):
+    frame = frame_of(*sent(*(append(1, dst, 3, 5, LOG[5:8]) for dst in FIVE[0][1:])), size=size)
+    assert frame.seating.cards[1].size == (21, 5)
+    for step in range(12):
+        assert text_of(replace(frame, virtual=DELAY * step / 11)).count("AppendEntries") == 4
+
+
+def test_a_panel_too_narrow_for_wires_keeps_the_ring():
+    seats = seating(FIVE, 40, 19)
+    one, two, three, four, five = seats.cards.values()
+    assert one.y < two.y == five.y < three.y == four.y
+    assert not seats.has_wires
+
+
+@pytest.mark.parametrize("size", SIZES)
+def test_the_wires_from_the_top_card_to_its_neighbours_mirror_each_other(size):
+    wires = wiring(seating(FIVE, *size))
+    left, right = ({y for _, y in wires.route(1, dst).cells} for dst in (5, 2))
+    assert left == right
+    assert wires.route(1, 5).line[0] != "│"
+
+
 # --- Chips -----------------------------------------------------------------------------------
 
 
@@ -134,6 +158,48 @@ def test_chips_that_meet_on_a_short_wire_pass_with_their_full_labels(other, size
     frame = frame_of(*sent(ask(2, other, 2), ask(other, 2, 2)), size=size)
     for step in range(12):
         assert text_of(replace(frame, virtual=DELAY * step / 11)).count("RequestVote") == 2
+
+
+def test_requests_name_their_sender_only_if_several_servers_ask():
+    assert " RequestVote " in text_of(frame_of(*sent(ask(2, 3, 2))))
+    text = text_of(frame_of(*sent(ask(2, 3, 2), ask(5, 4, 2))))
+    assert " S2:RequestVote " in text
+    assert " S5:RequestVote " in text
+
+
+def test_the_heartbeats_of_the_first_screen_never_touch():
+    frame = frame_of(*sent(*(beat(1, dst, 1) for dst in FIVE[0][1:])), size=(54, 20))
+    for step in range(24):
+        chips = traffic_of(replace(frame, virtual=DELAY * step / 23)).chips
+        boxes = [Region(chip.place.x, chip.place.y, len(chip.place.text), 1) for chip in chips]
+        assert not any(one.grow((1, 1, 1, 1)).overlaps(two) for one, two in combinations(boxes, 2))
+
+
+def test_under_load_chips_have_no_details():
+    frame = frame_of(*sent(append(1, 4, 3, 5, LOG[5:8])), size=(106, 21))
+    frame.view.load = "load 100/s"
+    assert " AppendEntries " in text_of(frame)
+    assert "6–8" not in text_of(frame)
+
+
+def test_a_candidate_asks_a_dead_voter_in_vain():
+    frame = frame_of(*sent(ask(2, 3, 2)))
+    for server in frame.view.servers.values():
+        server.alive, server.configuration = server.id != 1, members(FIVE[0])
+    assert text_of(frame).count("×") == 1
+    assert frame.seating.cards[1].grow((1, 1, 1, 1)).contains(*find(frame, "×"))
+
+
+def test_the_rate_of_a_kind_of_message_that_has_stopped_is_removed():
+    frame = frame_of(rate=1.0)
+    looks = frame.traffic
+    for now, message in ((0.7, ask(2, 3, 2)), (0.9, beat(2, 3, 2))):
+        (event,) = Stream().events(*sent(message))
+        looks.apply(event, frame.view, now)
+    looks.prune(1.0)
+    assert looks.rates.keys() == {"RequestVote", "heartbeat"}
+    looks.prune(1.3)
+    assert looks.rates.keys() == {"heartbeat"}
 
 
 def test_a_chip_moves_forward_in_small_steps():
