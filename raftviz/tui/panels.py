@@ -60,6 +60,8 @@ ENLARGEABLE = CLUSTER, LOGS, LESSON, FEED, layout.SERVER, layout.GRAPHS, layout.
 """The panels that can fill the screen, in the order in which Tab visits them."""
 NOTES_ROWS = 16
 """The rows that the teacher's notes ask for."""
+READABLE_RATE = 1 / 5
+"""The rate of time above which figures change too fast to read, so one text per frame is enough."""
 TEXTS_PER_FRAME = 3
 """The most text panels redrawn per animation frame.
 
@@ -181,7 +183,9 @@ class Panels:
         due = [panel for panel in self._panels if new_events or (moved and panel.MOVES)]
         followed = (self.cluster, self.diagram, self.lesson)
         self._stale |= {panel: None for panel in due if panel.display and panel not in followed}
-        texts = list(self._stale)[:TEXTS_PER_FRAME]
+        texts = list(self._stale)[
+            : 1 if self.state.view.clock.rate > READABLE_RATE else TEXTS_PER_FRAME
+        ]
         for panel in texts:
             del self._stale[panel]
         if due or texts:

@@ -358,9 +358,9 @@ class _Arranger:
 
     def _logs_and_votes(self, side: Region) -> None:
         """Give a narrow column to the logs. An election's votes take the rows that they spare."""
-        tall = 3 * self._situation.servers + 3
+        spaced, tall = (pitch * self._situation.servers + 2 for pitch in (2, 3))
         is_tall = side.width >= TALL_CELLS_WIDTH and side.height >= tall
-        spare = side.height - (tall if is_tall else self._logs_rows(side))
+        spare = side.height - (tall if is_tall else spaced)
         if spare >= FEWEST_ROWS and self._wanted(VOTES, side.width):
             side = self._bottom(VOTES, side, spare)
         self._put(LOGS, side, RULE)

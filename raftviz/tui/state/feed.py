@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-import re
 from collections import deque
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
@@ -56,10 +55,6 @@ A broadcast is a set of equal messages from one server to different receivers.
 """
 LOOK_BACK = 12
 """The number of recent lines searched for a broadcast into which a message can be merged."""
-_FOLLOWING = re.compile(
-    r"(?P<servers>S\d+(?: S\d+)*) (?P<verb>append|commit|vote|use)s? (?P<rest>.*)"
-)
-"""The pattern of a line about a step that several servers take at once."""
 
 
 class Tone(enum.Enum):
@@ -126,11 +121,19 @@ class FeedLine:
     """The event's sequence number in the stream."""
     running_total: ServerId | None = None
     """The leader whose commitIndex the line reports under load. Its next such line replaces it."""
+    actors: tuple[ServerId, ...] = ()
+    """The servers that begin the text, if it reports a step that several can take at once."""
 
     def numbered(self, sequence: int) -> FeedLine:
         """Return a copy with this ``sequence``. ``replace`` is too slow to call for each event."""
         fields = self.at, self.tone, self.term, self.text, self.weight
-        return FeedLine(sequence, *fields, self.round, self.event, self.running_total)
+        return FeedLine(sequence, *fields, self.round, self.event, self.running_total, self.actors)
+
+    @property
+    def step(self) -> str:
+        """The text after the actors, with its verb in the plural: ``commit up to 7``."""
+        verb, _, rest = self.text.split(" ", len(self.actors))[-1].partition(" ")
+        return f"{verb.removesuffix('s')} {rest}"
 
     def with_receiver_of(self, other: FeedLine) -> FeedLine | None:
         """Return this line with the receiver of ``other`` added, or None if they do not merge."""
@@ -168,7 +171,8 @@ class History:
         term = getattr(what, "term", None) or (server.term if server else 0)
         text, weight = describe(event, view), weight_of(event, view)
         tone, sent = tone_of(what), _round(what, view)
-        line = FeedLine(0, event.virtual_time, tone, term, text, weight, sent, event.sequence)
+        at, actors = event.virtual_time, (event.source,) if _is_common_step(what) else ()
+        line = FeedLine(0, at, tone, term, text, weight, sent, event.sequence, actors=actors)
         if isinstance(what, LabStarted):
             self._start_sequence = event.sequence
         elif self._is_old(event) or (weight and self._is_repeated(what, line)):
@@ -261,18 +265,25 @@ def _add(lines: deque[FeedLine], line: FeedLine) -> None:
     lines.append(line)
 
 
+def _is_common_step(what: Payload) -> bool:
+    """Return whether several servers often take this step at once."""
+    if isinstance(what, VoteCast):
+        return isinstance(what.outcome, Granted)
+    return isinstance(what, EntriesAppended | CommitAdvanced | ConfigurationChanged)
+
+
 def _join_followers(lines: deque[FeedLine], line: FeedLine) -> bool:
     """Merge "S3 appends …" into a recent, otherwise equal line; return whether there was one."""
-    if (new := _FOLLOWING.fullmatch(line.text)) is None:
+    if not line.actors:
         return False
     for back in range(1, min(LOOK_BACK, len(lines)) + 1):
         earlier = lines[-back]
         if line.at - earlier.at > TOGETHER:
             break
-        old = _FOLLOWING.fullmatch(earlier.text)
-        if old is not None and old.group("verb", "rest") == new.group("verb", "rest"):
-            text = f"{old['servers']} {new['servers']} {new['verb']} {new['rest']}"
-            lines[-back] = replace(earlier, text=text)
+        if earlier.actors and earlier.step == line.step:
+            actors = (*earlier.actors, *line.actors)
+            names = " ".join(f"S{actor}" for actor in actors)
+            lines[-back] = replace(earlier, text=f"{names} {line.step}", actors=actors)
             return True
     return False
 

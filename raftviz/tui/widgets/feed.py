@@ -31,7 +31,7 @@ REWORDINGS = (
     (re.compile(r"^(S\d+) is dead;"), r"\1 is down;"),
 )
 """Replacements for the wording of ``raftviz run`` where the rest of the screen uses another."""
-NEVER_CLIPPED = frozenset({Tone.BAD, Tone.QUOTED, Tone.GIVEN, Tone.LEADS})
+NEVER_CLIPPED = frozenset({Tone.BAD, Tone.QUOTED, Tone.GIVEN})
 """The tones of the lines that are wrapped even when they are no longer the newest."""
 DETAILS = re.compile(r"(?<=.:) | (?=with the votes of )")
 """The pattern of the blank after which a line gives reasons or details."""
@@ -40,7 +40,7 @@ DETAILS = re.compile(r"(?<=.:) | (?=with the votes of )")
 class Feed(Panel):
     """The panel that lists events as text. It follows the newest until the user scrolls back.
 
-    While it follows, older events of little weight are clipped to one row each.
+    While it follows, older events of little weight get one row each, if need be without details.
     """
 
     BORDER_TITLE = "Events"
@@ -184,9 +184,10 @@ def _parts(text: str, width: int, is_whole: bool) -> list[_Part]:
     details = DETAILS.search(text)
     lead, start = details.start() if details else len(text), 0
     if not is_whole:
-        return [_Part(clip(text, width), lead, is_first=True)]
+        short = text if width_of(text) <= width else text[:lead].removesuffix(":")
+        return [_Part(clip(short, width), lead, is_first=True)]
     parts: list[_Part] = []
-    for row in wrap(text, width) or [""]:
+    for row in wrap(text, width, break_on_hyphens=False) or [""]:
         start = max(text.find(row, start), start)
         parts.append(_Part(row, max(lead - start, 0), not parts))
         start += len(row)

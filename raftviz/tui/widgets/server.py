@@ -29,7 +29,7 @@ COLUMN = 20
 """The least width of one of two columns."""
 BAR = 12
 MAX_PAIR = 24
-ROOMY = 12
+ROOMY = 10
 """The rows from which sections are kept apart even if the last must then be scrolled to."""
 
 Span = tuple[str, Style]
@@ -68,19 +68,22 @@ class ServerPanel(Panel):
         if server is None:
             canvas.text(1, 0, "no server yet", palette.dim)
             return
-        x = 1
-        for text, style in self._headline(server):
-            x = canvas.text(x, 0, text, style, width=max(canvas.width - x, 0))
         room = canvas.height - 1
         rows = _spaced([rows for rows in self._sections(server, canvas.width - 1) if rows], room)
         self._top = min(self._top, max(len(rows) - room, 0))
         for y, row in enumerate(rows[self._top : self._top + room], 1):
             for x, text, style in row:
                 canvas.text(x + 1, y, text, style, width=max(canvas.width - x - 1, 0))
-        if below := max(len(rows) - self._top - room, 0):
-            draw_note(canvas, 0, f"▼ {below} more", palette.fill_key)
-        elif self._top:
-            draw_note(canvas, 0, f"▲ {self._top} more", palette.fill_key)
+        below = max(len(rows) - self._top - room, 0)
+        note = f"▼ {below} more" if below else f"▲ {self._top} more" if self._top else ""
+        headline = self._headline(server)
+        if note and _width(headline) + len(note) + 4 > canvas.width:
+            headline = headline[:1]
+        x = 1
+        for text, style in headline:
+            x = canvas.text(x, 0, text, style, width=max(canvas.width - x, 0))
+        if note:
+            draw_note(canvas, 0, note, palette.dim)
 
     def _headline(self, server: ServerView) -> list[Span]:
         palette = self.state.palette
@@ -106,13 +109,16 @@ class ServerPanel(Panel):
         yield [
             *self._labelled("votes", self._votes(server, width - LABEL), width),
             *self._labelled("denied", self._denial(server, width - LABEL), width),
-            *self._progress(server, width),
         ]
         pairs = self._pairs(server)
-        if not half or any(_width(pair) >= half for pair in pairs):
+        if not half or any(_width(pair) > half - 2 for pair in pairs):
             half = 0
-        machine = [[(0, "state machine", palette.dim)], *_flow(pairs, 0, (half or width + 1) - 1)]
+        machine = [
+            [(0, "state machine", palette.dim)],
+            *_flow(pairs, 0, half - 2 if half else width),
+        ]
         yield _beside(machine, self._configuration(server, half or width), half)
+        yield list(self._progress(server, width))
 
     def _faults(self, server: ServerView) -> Iterator[str]:
         """Yield how the server exited, its broken rules, and its disk and clock faults."""

@@ -33,10 +33,17 @@ def draw_notes(canvas: Canvas, state: ScreenState, table: LogTable, *, is_main: 
         if section.free and (is_asked or (is_main and not is_crowded)):
             servers = [state.view.servers[server] for server in side]
             remark = remark_on(state.shown, servers, state.subject)
-            if remark is not None and (is_asked or remark.status != "committed"):
+            if remark is not None and (is_asked or _is_telling(remark, state.view.term)):
                 _draw_remark(canvas, state, table, section, remark)
     if rows.sections:
         _draw_legend(canvas, state, table, rows.sections[-1].free)
+
+
+def _is_telling(remark: Remark, term: int) -> bool:
+    """Return whether the entry is neither committed nor merely waiting for replies in flight."""
+    return remark.status == "on a minority" or (
+        remark.status == "on a majority" and remark.term < term
+    )
 
 
 def _draw_side_labels(canvas: Canvas, state: ScreenState, table: LogTable) -> None:
@@ -79,7 +86,9 @@ def _draw_legend(canvas: Canvas, state: ScreenState, table: LogTable, free: Sequ
     """Draw as much of the legend as fits on a free line that does not touch a row."""
     palette, term = state.palette, state.view.term
     bracket = palette.term(term, bold=True)
-    fill = palette.style("foreground", on=palette.colours(term).committed)
+    fill = palette.style(
+        "foreground", on=palette.colours(state.shown.committed.last_term or term).committed
+    )
     pending = [(" [", bracket), ("not yet", palette.text), ("]", bracket)]
     if table.rows.pitch == TALL:
         pending = [("  outlined: not yet", palette.dim)]

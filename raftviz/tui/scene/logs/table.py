@@ -71,7 +71,7 @@ def arrange(
     """Lay out the table. It follows the newest entries, unless it is ``scrolled_to`` an index."""
     view, subject = state.view, state.subject
     prominent = {*subject.servers, *(server for server, _ in subject.entries), state.chosen}
-    is_roomy = width >= TALL_CELLS_WIDTH and height >= TALL * len(view.servers) + 2
+    is_roomy = width >= TALL_CELLS_WIDTH and height >= TALL * len(view.servers) + 1
     rows = arrange_rows(
         view,
         groups_of(view),
