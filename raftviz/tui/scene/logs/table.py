@@ -103,7 +103,8 @@ def _with_majority(choice: Choice, logs: Logs, rows: Rows, room: int) -> Choice:
         for end in [row.server.last_index] * len(row.servers)
     ]
     last = median_low(ends or [0])
-    return choice if last < logs.oldest or last in choice.indexes else logs.ending_at(last, room)
+    is_shown = last in choice.indexes and last not in choice.shrunk
+    return choice if is_shown or last < logs.oldest else logs.ending_at(last, room)
 
 
 def _span(numbers: Sequence[tuple[str, int]]) -> int:

@@ -65,7 +65,7 @@ def test_next_index_is_marked_during_repair_if_it_has_no_column():
 
 
 def test_entry_is_bracketed_until_its_own_server_knows_it_committed():
-    lines = lines_of(state_of([writes(2)] * 2, commits=[2, 1], leader=1), 41, 7)
+    lines = lines_of(state_of([writes(2)] * 2, commits=[2, 1], leader=1), 41, 6)
     assert line(lines, "S1").split() == ["S1", "★", "t1", "x=1", "t1", "x=2", "2"]
     assert line(lines, "S2").split() == ["S2", "t1", "x=1", "[t1", "x=2]", "1"]
 
@@ -73,7 +73,7 @@ def test_entry_is_bracketed_until_its_own_server_knows_it_committed():
 def test_crashed_server_has_no_commit_index_and_keeps_committed_entries():
     state = state_of([writes(2)] * 2, commits=[1, 1])
     crash(state.view.servers[2])
-    shown = line(lines_of(state, 41, 7), "S2")
+    shown = line(lines_of(state, 41, 6), "S2")
     assert shown.split() == ["S2", "×", "t1", "x=1", "[t1", "x=2]", "–"]
 
 
