@@ -18,7 +18,7 @@ from tests.docs.animated_svg import encode
 
 FILE = Path(__file__).parents[2] / "docs" / "images" / "election.svg"
 TITLE = "raftviz: the leader of five Raft servers is killed, and the others elect a new one"
-SIZE = (120, 36)
+SIZE = (120, 30)
 FRAME = 0.1
 """Seconds for which the animation shows a frame."""
 RATE, ELECTION_RATE = 1 / 20, 1 / 100

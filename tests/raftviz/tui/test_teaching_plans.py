@@ -17,7 +17,7 @@ from tests.raftviz.tui.harness import show, text_of
 pytestmark = [pytest.mark.slow, pytest.mark.processes]
 
 PAGE = Path(__file__).parents[3] / "docs" / "teaching.md"
-SIZE = (120, 36)
+SIZE = (120, 30)
 WITHIN = 60.0
 KEY_NAMES = {"Space": "space", "Enter": "enter", "Esc": "escape"}
 TASK = "goal: not yet"
