@@ -282,6 +282,8 @@ def _place_band(
         rows = CLIENT.height + 1
         area = area.shrink((rows, 0, 0, 0) if is_first else (0, 0, rows, 0))
     seats = _ring_seats(band.card, band.shape, area)
+    if len(band.shape) == 1 and not is_first:
+        seats.reverse()  # like the bottom of a ring, so that gliding cards do not cross
     if band.shape[0] == 1 and band.card.height >= CLIENT.height:
         client, _ = _corners(seats[0], area)
     return seats, client, label

@@ -122,10 +122,10 @@ def tally_spans(face: Face, inks: Inks, width: int) -> Spans:
     brief = fractions(face.tally)
     forms: list[Spans]
     if len(dots) == 1:
-        have, needed = face.tally[0].have, face.tally[0].needed
+        have = face.tally[0].have
         votes = f"{have} vote{'' if have == 1 else 's'}"
         forms = [[(f"{text} ", inks.name), (dots[0], inks.accent)] for text in (votes, brief)]
-        forms += [[(f"{votes} of {needed}", inks.name)], [(f"{have} of {needed}", inks.name)]]
+        forms += [[(f"{brief} votes", inks.name)]]
     else:
         old, new = ((half, inks.accent) for half in dots)
         forms = [

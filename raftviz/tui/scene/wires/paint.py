@@ -38,8 +38,9 @@ def draw_wires(canvas: Canvas, frame: Frame) -> None:
     for loss in traffic.losses:
         _draw(canvas, loss.route, loss.step, _wire_styles(loss.look, palette)[1])
     for chip in traffic.chips:
-        faint = _wire_styles(chip.look, palette)[1]
-        _draw(canvas, chip.route, len(chip.route.cells), faint, _stroke(frame, chip))
+        if chip.lit < len(chip.route.cells):
+            faint = _wire_styles(chip.look, palette)[1]
+            _draw(canvas, chip.route, len(chip.route.cells), faint, _stroke(frame, chip))
     for chip in reversed(traffic.chips):
         bright = _wire_styles(chip.look, palette)[0]
         _draw(canvas, chip.route, chip.lit, bright, _stroke(frame, chip))

@@ -100,6 +100,12 @@ def test_a_partition_keeps_the_size_of_cards_the_wires_and_the_clients(groups, s
     assert all(wiring(seats).route(*link) for link in permutations(range(1, 6), 2))
 
 
+def test_a_row_below_a_boundary_keeps_the_order_of_the_ring():
+    for groups in (FIVE, ((1, 2), (3, 4, 5))):
+        cards = seating(groups, 54, 13).cards
+        assert cards[5].x < cards[4].x < cards[3].x
+
+
 def test_the_ring_runs_clockwise_from_the_top():
     one, two, three, four, five = seating(FIVE, 77, 25).cards.values()
     assert one.y < two.y == five.y < three.y == four.y
