@@ -15,7 +15,7 @@ PLAIN = Style(color="#ffffff", bgcolor="#000000")
 def assert_shows_a_failover(svg):
     assert len(svg.encode()) < 300_000
     assert not re.search(r"<script|@font-face|@import|href|url\(", svg)
-    for text in ("S4 is dead", "CANDIDATE", "wins term"):
+    for text in ("S4 crashed", "CANDIDATE", "wins term"):
         assert text in svg
 
 
