@@ -118,10 +118,11 @@ def run(
 @lab_options
 @click.pass_context
 def play(context: click.Context, /, file: str | None, **given: Any) -> None:
-    """Step through a script in the explorer, one line per key press.
+    """Step through a script in the explorer.
 
     FILE is a script or the name of a built-in scenario, as for `raftviz run`. Its comments are
-    shown as captions.
+    shown as captions. The key m plays one command. The key n plays a whole scene if the script
+    names its scenes, as the figures do, and otherwise one command.
     """
     if file is None:
         _list_scenarios()

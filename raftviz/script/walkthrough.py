@@ -79,8 +79,11 @@ class Walkthrough:
     @property
     def stops(self) -> list[int]:
         """The positions at which playback waits for the user. It never waits at an assertion."""
-        if self.is_staged:
-            return [0, *self.ends]
+        return [0, *self.ends] if self.is_staged else self.command_stops
+
+    @property
+    def command_stops(self) -> list[int]:
+        """The positions before each command, and at the end of each scene."""
         commands = (at for at, line in enumerate(self.lines) if not is_assertion(line))
         return sorted({0, *commands, *self.ends})
 
@@ -194,10 +197,10 @@ class WalkthroughRun:
         """Whether all lines have been played."""
         return self.position == len(self.walkthrough.lines) and not self.is_playing
 
-    async def next(self, pause: float = 0.0) -> None:
+    async def next(self, pause: float = 0.0, *, one_command: bool = False) -> None:
         """Play up to the next stop, with ``pause`` real seconds before each further command.
 
-        If lines are still playing, skip to their end instead.
+        ``one_command`` stops inside a scene too. If lines are still playing, skip to their end.
         """
         if self.is_playing:
             await self.seek(self._target)
@@ -205,7 +208,8 @@ class WalkthroughRun:
         if self.over:
             return
         first = self.position
-        self._target = next(stop for stop in self.walkthrough.stops if stop > first)
+        stops = self.walkthrough.command_stops if one_command else self.walkthrough.stops
+        self._target = next(stop for stop in stops if stop > first)
         playback = self._start()
         for line in self.walkthrough.lines[first : self._target]:
             if pause and self.position > first and not is_assertion(line):

@@ -405,8 +405,11 @@ class Explorer(ObservedApp):
     def on_panel_server_clicked(self, event: Panel.ServerClicked) -> None:
         self.actions.point_at(event.server)
 
-    def on_panel_pressed(self, event: Panel.Pressed) -> None:
-        self.actions.press(event.name)
+    async def on_panel_pressed(self, event: Panel.Pressed) -> None:
+        if self.state.typing and event.name in TYPING_KEYS:
+            await self.action_type(event.name)
+        else:
+            self.actions.press(event.name)
 
     def on_panel_explain_requested(self, event: Panel.ExplainRequested) -> None:
         self.actions.explain(event.event)

@@ -81,19 +81,25 @@ class FileActions:
         svg = svg_of(self._app, None if panel is None else panel.content_region)
         try:
             path = self._deliver(save(self._state.virtual, svg))
-            self._state.notice = f"saved as {path.name}, in {path.parent}"
-            self._app.run_worker(self._save_png(path, svg), group="save")
+            self._state.notice = _saved(path.name, path.parent, part)
+            self._app.run_worker(self._save_png(path, svg, part), group="save")
         except OSError as error:
             self._state.notice = f"cannot save the screenshot: {error.strerror}"
 
-    async def _save_png(self, path: Path, svg: str) -> None:
+    async def _save_png(self, path: Path, svg: str, part: str | None) -> None:
         from raftviz.tui.output.screenshot import ScreenshotError, png_of
 
         with suppress(ScreenshotError, OSError):  # the SVG is already saved
             data = await asyncio.to_thread(png_of, svg)
             with path.with_suffix(".png").open("xb") as stream:
                 stream.write(data)
-            self._state.notice = f"saved as {path.name} and .png, in {path.parent}"
+            self._state.notice = _saved(f"{path.name} and .png", path.parent, part)
+
+
+def _saved(files: str, directory: Path, part: str | None) -> str:
+    """Return the notice for a screenshot. The directory comes last, since it may be truncated."""
+    tip = " · for slides, :screenshot cluster or logs" if part is None else ""
+    return f"saved {files}{tip} · in {directory}"
 
 
 def _write_new(file: str, text: str) -> Path:

@@ -126,10 +126,10 @@ def _spawned(what: ev.ServerSpawned, at: _Context) -> Statement | None:
 
 def _paused(what: ev.ServerPaused | ev.ServerResumed, at: _Context) -> Statement | None:
     if isinstance(what, ev.ServerPaused) and at.server.paused:
-        reason = "it answers nothing, and its timer stands still"
+        reason = "it handles no messages, and its timers are suspended"
         return at.says("is paused", reason, Weight.TURN, is_bad=True)
     if isinstance(what, ev.ServerResumed) and at.server.is_running:
-        return at.says("runs again", "it does not know that time has passed", Weight.NEWS)
+        return at.says("has resumed", "it does not know that time has passed", Weight.NEWS)
     return None
 
 
@@ -148,7 +148,7 @@ def _clock_changed(what: ev.ServerClockChanged, at: _Context) -> Statement | Non
     if at.server.clock != what.factor:
         return None
     pace = "sooner" if what.factor > 1 else "later"
-    reason = "" if what.factor == 1 else f"its timers run out {pace}"
+    reason = "" if what.factor == 1 else f"its timeouts elapse {pace}"
     return Statement(f"{at.me}'s clock runs at ×{what.factor:g}", reason, Weight.NEWS)
 
 
@@ -172,8 +172,8 @@ def _forgotten(what: core.PromisesForgotten, at: _Context) -> Statement | None:
 # --- Elections ---------------------------------------------------------------------------------
 
 _ROLE_REASONS = {
-    RoleReason.ELECTION_TIMEOUT: "it heard no heartbeat, so its timer ran out",
-    RoleReason.ASKED: "a command made its timer run out",
+    RoleReason.ELECTION_TIMEOUT: "its election timeout elapsed without a heartbeat",
+    RoleReason.ASKED: "a command forced an election timeout",
     RoleReason.PRE_VOTES_WON: "a majority granted it a pre-vote",
     RoleReason.TRANSFER: "the leader sent it TimeoutNow",
     RoleReason.HIGHER_TERM: "a message carried a higher term (§5.1)",
@@ -189,7 +189,7 @@ def _role_changed(what: core.RoleChanged, at: _Context) -> Statement | None:
     if not server.is_running:
         return None
     if what.reason is RoleReason.ELECTION_TIMEOUT and at.role_before is not Role.FOLLOWER:
-        reason = "its timer ran out before it got a majority"
+        reason = "its election timeout elapsed without a majority"
     if (server.role, server.term) != (what.role, what.term):
         return _past_role(what, at, reason)
     if what.role is Role.LEADER:
@@ -210,6 +210,8 @@ def _past_role(what: core.RoleChanged, at: _Context, reason: str) -> Statement |
     """Put a short-lived role into the past tense, so that its caption can be read to the end."""
     if what.role is Role.CANDIDATE:
         headline = f"{at.me} started an election"
+        if (at.server.role, at.server.term) == (Role.LEADER, what.term):
+            reason = f"it won, and now leads term {what.term}"
     elif (at.role_before, what.role) == (Role.LEADER, Role.FOLLOWER):
         headline = f"{at.me} stepped down"
     else:

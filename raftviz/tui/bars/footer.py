@@ -33,12 +33,20 @@ class _Button(NamedTuple):
 
 LESSONS, HELP = _Button("lessons", "L", "lessons"), _Button("help", "?", "help")
 QUIT = _Button("quit", "q", "quit")
+PALETTE = _Button("palette", "^P", "more")
+"""Lets the mouse reach every key that has no button of its own."""
+TYPING = (
+    _Button("enter", "Enter", "run"),
+    _Button("tab", "Tab", "complete"),
+    _Button("escape", "Esc", "close"),
+)
+"""The keys of the command line. While it is open, the other keys only type text."""
 EXPLORING = (("why", "why"), ("diagram", "diagram"), ("tab", "panel"), ("find", "find"))
 """The keys that only look at the cluster, as (name, label)."""
 
 
 class KeysLine(Panel):
-    """The row at the bottom of the screen. The way to the lessons and to help is always in it."""
+    """The row at the bottom of the screen. The palette, lessons and help fit at any width."""
 
     ALLOW_SELECT = False
     MOVES = True  # the keys of a lesson change without an event
@@ -55,11 +63,12 @@ class KeysLine(Panel):
         palette, gap = self.state.palette, GAP - (canvas.width < NARROW)
         has_quit = canvas.width >= WIDE or self.state.ended is not None
         self._buttons, right = [], canvas.width - 1
-        for button in (QUIT, HELP, LESSONS)[not has_quit :]:
+        fixed = () if self.state.typing else (QUIT, HELP, LESSONS, PALETTE)[not has_quit :]
+        for button in fixed:
             self._buttons.append((right - button.width, button))
             right -= button.width + gap
         x = 1
-        for button in self._suggested():
+        for button in TYPING if self.state.typing else self._suggested():
             if x + button.width > right:
                 break
             self._buttons.append((x, button))

@@ -67,7 +67,7 @@ class Header(Panel):
         paused = sum(one.paused for one in view.servers.values())
         detailed = f"{up}, {paused} paused" if paused else up
         decimals = 3 if state.frozen or state.past is not None else 2
-        is_late = state.lag > 0 and state.ended is None
+        is_late = state.lag > 0 and state.ended is None and not state.frozen
         about_the_cluster: dict[str, Item] = {
             **self._leadership(),
             "up": self._texts(up, f"last known: {up}" if state.ended is not None else detailed),
@@ -109,7 +109,8 @@ class Header(Panel):
             texts = ["no leader"]
             for its_term, server in leaders:
                 old = f" (term {its_term})" if its_term != view.term else ""
-                texts = [f"★ S{server}{old}", f"★ leader S{server}{old}"]
+                role = "stale leader" if old else "leader"
+                texts = [f"★ S{server}{old}", f"★ {role} S{server}{old}"]
             return {"term": term, "leader": self._texts(*texts, ink="foreground", bold=True)}
         strong, blank = self._style("foreground", bold=True), (" ", self._style())
         count = "two leaders" if len(leaders) == 2 else f"{len(leaders)} leaders"

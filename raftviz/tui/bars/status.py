@@ -55,7 +55,9 @@ class Status(Panel):
         if state.typing:
             canvas.text(0, 0, ":", palette.key)
             return
-        right = self._next_due() if state.frozen and not state.ended else []
+        # The audience of a walkthrough follows its script, until the presenter gives a command.
+        is_scripted = state.in_walkthrough and state.last_command is None
+        right = self._next_due() if state.frozen and not state.ended and not is_scripted else []
         width = sum(width_of(text) for text, _ in right)
         status = self._status()
         if width + min(sum(width_of(text) for text, _ in status), MIN_STATUS) + 3 > canvas.width:

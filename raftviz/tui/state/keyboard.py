@@ -44,6 +44,7 @@ _NAMES = {
     "?": "question_mark",
     "[": "left_square_bracket",
     "]": "right_square_bracket",
+    "*": "asterisk",
     "+": "plus",
     "-": "minus",
     "=": "equals_sign",

@@ -75,6 +75,10 @@ def _selected(verb: str) -> Callable[[ScreenState], str | None]:
     return lambda state: f"{verb} {state.selected}" if state.selected else None
 
 
+def _restart(state: ScreenState) -> str | None:
+    return f"restart {state.to_restart}" if state.to_restart else None
+
+
 def _pause(state: ScreenState) -> str | None:
     server = state.selected_server
     if server is None:
@@ -101,7 +105,7 @@ KEYS: tuple[Key, ...] = (
     Key("select", (), "1-9", "select", "select a server; or click on it"),
     Key("leader", ("0",), "0", "leader", "select the leader, and follow it across elections"),
     Key("kill", ("k",), "k", "kill", "kill the selected server", _selected("kill")),
-    Key("restart", ("r",), "r", "restart", "restart the selected server", _selected("restart")),
+    Key("restart", ("r",), "r", "restart", "restart the selected server", _restart),
     Key("pause", ("p",), "p", "pause", "pause or resume the selected server", _pause),
     Key(
         "cut",
@@ -177,7 +181,7 @@ KEYS: tuple[Key, ...] = (
     Key("find", ("slash",), "/", "find", "filter the events by the words you type"),
     Key("lessons", ("L",), "L", "lessons", "open or close a lesson"),
     Key("tab", ("tab",), "Tab", "panel", "switch panels when they do not all fit"),
-    Key("layout", ("V",), "V", "layout", "switch to the next layout"),
+    Key("layout", ("u",), "u", "layout", "switch to the next layout"),
     Key("enlarge", ("z",), "z", "enlarge", "enlarge a panel, or restore the layout"),
     Key("older", ("left",), "Left", "older", "scroll to older log entries"),
     Key("newer", ("right",), "Right", "newer", "scroll to newer log entries"),
@@ -195,7 +199,7 @@ KEYS: tuple[Key, ...] = (
     ),
     Key("noise", ("v",), "v", "every message", "show or hide routine messages"),
     Key("light", ("l",), "l", "light", "switch between the light and the dark theme"),
-    Key("theme", ("T",), "T", "theme", "switch to the next theme"),
+    Key("theme", ("asterisk",), "*", "theme", "switch to the next theme"),
     Key(
         "picture",
         ("P",),
@@ -226,7 +230,7 @@ KEYS: tuple[Key, ...] = (
 LESSON_KEYS: tuple[Key, ...] = (
     Key("back", ("N", "pageup"), "N", "back", "previous step; also Page Up"),
     Key("next", ("n", "pagedown"), "n", "next", "next page or step; also Page Down"),
-    Key("hint", ("m",), "m", "hint", "show a hint; press again for the next"),
+    Key("hint", ("m",), "m", "hint", "show the next hint; in a walkthrough, play one command"),
     Key("steps", ("j",), "j", "jump", "jump to any step"),
     Key("again", ("s",), "s", "again", "restart this step"),
     Key("answer", (), "a-e", "answer", "answer a question; or click on the answer"),

@@ -95,6 +95,8 @@ class ScreenState:
     """Whether the lab plays a recording, which refuses commands but can be forked."""
     in_class: bool = False
     """Whether lessons are presented as slides to a class."""
+    in_walkthrough: bool = False
+    """Whether a walkthrough is open."""
     guests: int | None = None
     """The number of connected guests, or None if the screen is not shared."""
     guests_command: bool = False
@@ -245,6 +247,14 @@ class ScreenState:
     @property
     def selected_server(self) -> ServerView | None:
         return self.view.servers.get(self.selected) if self.selected else None
+
+    @property
+    def to_restart(self) -> ServerId | None:
+        """The selected server or, if that is alive and the user chose none, a crashed one."""
+        selected = self.selected_server
+        if selected is None or not selected.alive or selected.id == self.chosen:
+            return self.selected
+        return next((one.id for one in self.view.servers.values() if not one.alive), selected.id)
 
     def completions(self, text: str) -> list[str]:
         """Return the completions of a partial command, given the current servers and messages."""

@@ -168,12 +168,13 @@ def draw_page(
     box = Box(canvas.width, canvas.height)
     for y in range(box.height):
         canvas.paint(y, 0, box.width, palette.style("foreground", on=GROUND))
-    _draw_title(canvas, palette, sheet, page.left_width)
-    gap = box.first_row == 1 and len(page.left) < box.rows
-    columns = [(MARGIN, box.first_row + gap, page.left_width, page.left)]
+    spare = box.rows - len(page.left) if box.height < ROOMY else 0
+    gap, padding = spare >= 1, spare >= 2 and len(page.right) < box.height
+    _draw_title(canvas, palette, sheet, page.left_width, box.title_row + padding)
+    columns = [(MARGIN, box.first_row + gap + padding, page.left_width, page.left)]
     if page.right:
         x = MARGIN + page.left_width + GUTTER
-        columns.append((x, box.title_row, box.width - x, page.right))
+        columns.append((x, box.title_row + padding, box.width - x, page.right))
         for y in range(box.title_row, box.height):
             canvas.text(x - 2, y, "│", palette.style("rv-line", on=GROUND))
     targets = []
@@ -206,10 +207,10 @@ def _draw_buttons(
     return targets
 
 
-def _draw_title(canvas: Canvas, palette: Palette, sheet: LessonSheet, width: int) -> None:
+def _draw_title(canvas: Canvas, palette: Palette, sheet: LessonSheet, width: int, y: int) -> None:
     """Draw the step's title and its number, and a dot for each step if there is room."""
-    y, dim = Box(canvas.width, canvas.height).title_row, palette.style("rv-dim", on=GROUND)
-    if y:
+    dim = palette.style("rv-dim", on=GROUND)
+    if canvas.height >= ROOMY:
         canvas.text(MARGIN, 0, sheet.lesson, dim, width=canvas.width - 2 * MARGIN)
     count = f"{sheet.step}/{sheet.steps}" if sheet.step else ""
     x = MARGIN + width - len(count)

@@ -72,8 +72,11 @@ class WalkthroughPanel(Panel):
             if self.opens_at:
                 self._do(self._run.seek(min(self.opens_at, len(self._walkthrough.lines))))
 
+    def on_mount(self) -> None:
+        self.state.in_walkthrough = True
+
     def on_unmount(self) -> None:
-        self.state.subject = NO_SUBJECT
+        self.state.subject, self.state.in_walkthrough = NO_SUBJECT, False
 
     @property
     def position(self) -> tuple[str, int]:
@@ -104,7 +107,10 @@ class WalkthroughPanel(Panel):
     @property
     def footer_keys(self) -> list[tuple[str, str, str]]:
         """The name, key and label of each action for the footer, the most important first."""
-        return [(one.name, one.key, one.label) for one in reversed(self._buttons)]
+        keys = [(one.name, one.key, one.label) for one in reversed(self._buttons)]
+        if self._walkthrough.is_staged and not (self._run and self._run.over):
+            keys.append(("hint", "m", "one command"))
+        return keys
 
     def rows_wanted(self, width: int) -> int:
         """Return the number of rows for the longest caption and its note."""
@@ -127,6 +133,13 @@ class WalkthroughPanel(Panel):
 
     def next(self) -> None:
         """Play the next scene or command. If one is being played, end it at once."""
+        self._advance(one_command=False)
+
+    def hint(self) -> None:
+        """Play one command of a scene. A walkthrough has no hints, so their key is free."""
+        self._advance(one_command=True)
+
+    def _advance(self, *, one_command: bool) -> None:
         if self._run is None or self._run.over:
             return
         if self._has_left_script(self.state.live.view):
@@ -134,7 +147,8 @@ class WalkthroughPanel(Panel):
             return
         scene = self._walkthrough.scenes[bisect_left(self._ends, self._run.position + 1)]
         is_paced = self.state.animated and self.state.frozen
-        self._do(self._run.next(min(PAUSE, SCENE_TIME / len(scene.lines)) if is_paced else 0.0))
+        pause = min(PAUSE, SCENE_TIME / len(scene.lines)) if is_paced else 0.0
+        self._do(self._run.next(pause, one_command=one_command))
 
     def back(self) -> None:
         """Undo the last scene or command."""
@@ -163,10 +177,6 @@ class WalkthroughPanel(Panel):
         self._described, self._scrolled, self.state.subject = None, 0, NO_SUBJECT
         await work
         self.view_changed()
-
-    def hint(self) -> None:
-        """Show a reminder of the keys, since a walkthrough has no hints."""
-        self.state.notice = "no hints here: n plays on, j jumps to the end of a scene"
 
     def answer(self, choice: int) -> None:
         """Do nothing: a walkthrough has no questions."""

@@ -57,7 +57,7 @@ async def test_keys_and_commands_change_the_appearance_and_save_it():
     store = MemoryStore(SAVED)
     async with started(store) as pilot:
         app = pilot.app
-        await pilot.press("T", "V", "z")
+        await pilot.press("asterisk", "u", "z")
         assert (app.theme, app.state.layout) == ("raftviz-high-contrast", "projector")
         assert store.load()[0] == Preferences("high-contrast", "projector")
         assert app.state.enlarged == "cluster"

@@ -160,11 +160,11 @@ def test_the_package_starts_without_textual() -> None:
 async def test_a_stale_leader_is_shown_with_its_term() -> None:
     lab = FakeLab(*cluster(5, leader=5, term=4))
     async with explorer(lab) as pilot:
-        assert "★ leader S5 (term" not in text_of(pilot)
+        assert "★ stale leader S5 (term" not in text_of(pilot)
         lab.feed((1, TermChanged(Term(9))))
         await show(pilot)
         assert "term 9" in text_of(pilot)
-        assert "★ leader S5 (term 4)" in text_of(pilot)
+        assert "★ stale leader S5 (term 4)" in text_of(pilot)
 
 
 async def test_all_leaders_of_one_term_are_named() -> None:

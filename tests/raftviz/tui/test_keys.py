@@ -14,6 +14,7 @@ from raft.core.messages import ServerId
 from raftviz.commands import language
 from raftviz.model.events import ClockChanged, MessageSent, ServerExited, ServerPaused
 from raftviz.tui.explorer import Explorer
+from raftviz.tui.screens.palette import PaletteScreen
 from raftviz.tui.state.keys import KEYS
 from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
@@ -280,7 +281,8 @@ async def test_a_screenshot_is_saved_as_svg(
     monkeypatch.setitem(sys.modules, "resvg_py", None)
     async with explorer(lab_of(replication())) as pilot:
         await press(pilot, "P")
-        assert f"saved as raftviz-{AT:.3f}s.svg, in {tmp_path}"[:60] in text_of(pilot)
+        assert f"saved raftviz-{AT:.3f}s.svg · for slides, :screenshot cluster" in text_of(pilot)
+        assert pilot.app.state.notice.endswith(f"in {tmp_path}")
         await press(pilot, "P")
         gone = tmp_path / "gone"
         gone.mkdir()
@@ -314,3 +316,32 @@ async def test_keys_work_with_caps_lock_and_other_layouts_but_typed_text_stays()
         await press(pilot, "K", "к", "Р", "ц", "Л", "space", "K", "enter")
         assert "Latin" not in text_of(pilot)
         assert lab.commands == ["kill 2", "restart 2", "heal all", "put Л K"]
+        await press(pilot, "T", "V")
+        assert (lab.commands[-1], pilot.app.state.verbose) == ("timeout 2", True)
+
+
+async def test_restart_takes_a_crashed_server_unless_the_user_chose_one() -> None:
+    lab = lab_of(replication())
+    async with explorer(lab) as pilot:
+        lab.feed(ServerExited(ServerId(1), 85, "killed (SIGKILL)", True))
+        await show(pilot)
+        await press(pilot, "r", "2", "r")
+        assert lab.commands == ["restart 1", "restart 2"]
+
+
+async def test_the_footer_offers_the_keys_of_an_open_command_line() -> None:
+    async with explorer(lab_of(replication()), NARROW) as pilot:
+        await press(pilot, "w")
+        rows = text_of(pilot).splitlines()
+        assert rows[-1].split() == ["Enter", "run", "Tab", "complete", "Esc", "close"]
+        await pilot.click(offset=(rows[-1].index("Esc"), len(rows) - 1))
+        await show(pilot)
+        assert not pilot.app.state.typing
+
+
+async def test_a_click_on_the_footer_opens_the_palette() -> None:
+    async with explorer(lab_of(replication()), NARROW) as pilot:
+        rows = text_of(pilot).splitlines()
+        await pilot.click(offset=(rows[-1].index("more"), len(rows) - 1))
+        await show(pilot)
+        assert isinstance(pilot.app.screen, PaletteScreen)

@@ -26,7 +26,7 @@ async def press(pilot, *keys):
 async def test_one_key_visits_every_layout_and_names_it():
     async with explorer(lab_of(replication()), (120, 30)) as pilot:
         for name in ("cluster", "logs", "projector", "everything", "auto"):
-            await press(pilot, "V")
+            await press(pilot, "u")
             assert f"layout {name}:" in text_of(pilot)
             assert pilot.app.panels.logs.is_main == (name == "logs")
             assert ("timeline" in visible(pilot)) == (name == "everything")

@@ -39,7 +39,7 @@ SIZES = [
 async def test_no_size_makes_the_screen_fail(size: tuple[int, int]) -> None:
     async with explorer(lab_of(replication()), size) as pilot:
         await pilot.press(
-            "z", "tab", "z", "V", "tab", "colon", "k", "escape", "question_mark", "escape"
+            "z", "tab", "z", "u", "tab", "colon", "k", "escape", "question_mark", "escape"
         )
         await show(pilot)
 

@@ -88,7 +88,7 @@ def follows(view, server):
     return server.alive and server.role is Role.FOLLOWER
 
 
-@claim(r"^(S\d+)(?:, the leader,)? (is paused|runs again)")
+@claim(r"^(S\d+)(?:, the leader,)? (is paused|has resumed)")
 def paused(view, server, words):
     return server.alive and server.paused == (words == "is paused")
 

@@ -86,6 +86,13 @@ def test_every_kind_of_claim_is_true_in_the_past_and_in_frozen_time():
     assert kinds >= {"appends", "stores", "commits", "truncates", "snapshot", "configuration"}
 
 
+def test_the_caption_of_an_election_gives_the_result_once_the_candidate_leads():
+    script = "rate 1/10; timeout 1; wait 100ms"
+    after = [text for _, text, view in frames(events_of(script)) if view.leader]
+    about_the_start = {text for text in after if "an election" in text}
+    assert about_the_start == {"S1 started an election: it won, and now leads term 1."}
+
+
 def test_every_frame_of_a_tour_is_true():
     for _, text, view in frames(events_of(TOUR, snapshot_entries=4)):
         check_caption(text, view)
@@ -118,7 +125,9 @@ def test_a_failover_in_slow_motion_is_told_in_order():
     told = story(f"{ELECTED}; rate 1/10; wait 400ms; kill 1; wait 1200ms")
     crash = told.index("S1 crashed: it was the leader, so its heartbeats have stopped.")
     assert told[crash - 1] == "S1 sends heartbeats: each one resets a follower's election timer."
-    assert told[crash + 1].endswith("an election: it heard no heartbeat, so its timer ran out.")
+    assert told[crash + 1].endswith(
+        "an election: its election timeout elapsed without a heartbeat."
+    )
     assert any(text.endswith("wins term 2: it got 3 of 5 votes, a majority.") for text in told)
     assert told[-1].endswith("leads with 4 of 5 voters: a majority is enough to commit entries.")
 

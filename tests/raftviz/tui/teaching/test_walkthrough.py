@@ -38,11 +38,11 @@ def story(script):
 
 
 async def press(pilot, *keys):
-    for key in keys:
-        await pilot.press(key)
-        while any(worker.group == "walkthrough" for worker in pilot.app.workers):
-            await show(pilot)
+    await pilot.press(*keys)
+    await show(pilot)
+    while any(worker.group == "walkthrough" for worker in pilot.app.workers):
         await show(pilot)
+    await show(pilot)
     return text_of(pilot)
 
 
@@ -77,7 +77,18 @@ async def test_the_caption_describes_the_scene_that_was_played_last():
             assert "S1 is down" not in await press(pilot, "s")
             assert not state.subject
         await pilot.click(offset=(text_of(pilot).splitlines()[1].index("Return"), 1))
-        assert "S1 is back." in await press(pilot, "m")
+        assert "S1 is back." in await press(pilot)
+
+
+async def test_a_scene_can_be_played_a_command_at_a_time():
+    lab = FakeLab(*cluster(5, leader=1, term=1), ClockChanged(0.0, 0.0, 0.0))
+    async with explorer(lab, NARROW, story(STAGED)) as pilot:
+        shown = await press(pilot, "m")
+        assert lab.commands == ["kill 1", "expect !s1.alive"]
+        assert "S1 is down" not in shown
+        assert "m one command" in shown
+        assert "S1 is down" in await press(pilot, "m")
+        assert lab.commands[2:] == ["kill 2"]
 
 
 async def test_a_caption_is_withdrawn_when_the_cluster_leaves_the_script():
