@@ -33,8 +33,7 @@ def _complete_lab(context: click.Context, parameter: click.Parameter, prefix: st
 _lab_option = click.option(
     "--lab",
     metavar="NAME",
-    help="The lab to use if several are running. Its explorer shows the name in the header and in "
-    "the help (?).",
+    help="The lab to use if several are running. Its explorer shows the name in the help (?).",
     shell_complete=_complete_lab,
 )
 

@@ -13,8 +13,9 @@ from textual.widget import Widget
 from raft.process.streams import PLAIN_CELLS
 
 _SHAPES = str.maketrans(
-    {"✓": "+", "×": "x", "●": "#", "◇": "?", "◄": "<", "►": ">", "■": "=", "–": "-", "…": "~"}
+    {"✓": "+", "×": "x", "●": "#", "◇": "^", "◄": "<", "►": ">", "■": "=", "–": "-", "…": "~"}
     | dict.fromkeys("▀▔▝▘", "-")
+    | dict.fromkeys("▛▜▙▟", "+")
     | dict.fromkeys("▄▗▖", "-")
     | dict.fromkeys("▁▂", "_")
     | dict.fromkeys("▏▎▍▌▐▕", "|")

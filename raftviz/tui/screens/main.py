@@ -10,7 +10,7 @@ from textual.widget import Widget
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
-MARKED = "the selected text is paused · Ctrl-C copies it · Esc deselects"
+MARKED = "the screen is held while text is selected · Ctrl-C copies it · Esc deselects"
 COPIED = "✓ copied · Esc deselects"
 
 

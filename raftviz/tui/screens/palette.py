@@ -144,6 +144,15 @@ class PaletteScreen(CommandPalette):
         await _caught_up(self)
         self.set_focus(self.query_one(CommandInput))
 
+    def on_input_changed(self, event: CommandInput.Changed) -> None:
+        """Start no search once closed: it would finish after the list has been removed."""
+        if not self.is_active:
+            event.prevent_default().stop()
+
+    def on_screen_suspend(self) -> None:
+        """Cancel the search in progress, for the same reason."""
+        self.workers.cancel_node(self)
+
     def hits(self, query: str) -> list[Hit]:
         """Return the rows for a query, the best first."""
         self._listed_query = query

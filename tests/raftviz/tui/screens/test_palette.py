@@ -2,7 +2,7 @@
 
 import pytest
 from textual import events
-from textual.command import CommandList
+from textual.command import CommandInput, CommandList
 
 from raftviz.commands import language
 from raftviz.commands.groups import COMMAND_GROUPS
@@ -25,6 +25,17 @@ async def burst(pilot, text, *more):
     for key, character in keys:
         pilot.app.post_message(events.Key("space" if key == " " else key, character))
     await show(pilot)
+
+
+async def test_text_that_arrives_after_closing_starts_no_search():
+    async with explorer(lab_of(replication()), NARROW) as pilot:
+        await burst(pilot, "")
+        palette = pilot.app.screen
+        late = CommandInput.Changed(palette.query_one(CommandInput), "settings")
+        before = set(pilot.app.workers)
+        palette.dismiss()
+        await palette._dispatch_message(late)
+        assert set(pilot.app.workers) <= before
 
 
 def test_every_key_and_command_has_exactly_one_topic():

@@ -87,7 +87,7 @@ def test_every_kind_of_claim_is_true_in_the_past_and_in_frozen_time():
 
 
 def test_the_caption_of_an_election_gives_the_result_once_the_candidate_leads():
-    script = "rate 1/10; timeout 1; wait 100ms"
+    script = "rate 1; wait 50ms; timeout 1; wait 100ms"
     after = [text for _, text, view in frames(events_of(script)) if view.leader]
     about_the_start = {text for text in after if "an election" in text}
     assert about_the_start == {"S1 started an election: it won, and now leads term 1."}
