@@ -65,7 +65,7 @@ READABLE_RATE = 1 / 5
 TEXTS_PER_FRAME = 3
 """The most text panels redrawn per animation frame.
 
-They take turns, so each is redrawn about ten times a second.
+They take turns, so in slow motion each is redrawn about ten times a second.
 """
 
 

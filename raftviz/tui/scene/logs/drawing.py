@@ -105,13 +105,16 @@ class _Painter:
         for column in self._table.columns:
             if (entry := server.entry(column.log_index)) is None:
                 continue
+            filled = is_filled(state.shown, server, column.log_index, entry.term)
+            # An outline means "not yet", so the caption never puts one around a committed entry.
+            marked = state.subject if filled else self._marked
             cell = Cell(
                 entry.term,
                 f"t{entry.term}",
                 "" if column.is_shrunk else self._labels[entry],
-                is_filled=is_filled(state.shown, server, column.log_index, entry.term),
+                is_filled=filled,
                 is_faded=not server.alive,
-                is_subject=self._marked.has_entry(server.id, column.log_index),
+                is_subject=marked.has_entry(server.id, column.log_index),
             )
             draw_cell(self._canvas, self._palette, self._slot(row, column), cell)
         for index, x in elisions(self._table.columns):
