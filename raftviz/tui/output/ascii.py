@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from rich.cells import cell_len
 from rich.segment import Segment
 from textual.app import App
 from textual.color import Color
@@ -27,7 +28,12 @@ _SHAPES = str.maketrans(
 
 def to_ascii(text: str) -> str:
     """Return ASCII text of the same width. A letter that ASCII lacks becomes a question mark."""
-    return text.translate(_SHAPES).encode("ascii", PLAIN_CELLS).decode()
+    text = text.translate(_SHAPES)
+    if text.isascii():
+        return text
+    # Rich gives no cell to spacing marks either, whereas the error handler would give them one.
+    spacing = "".join(one for one in text if one.isascii() or cell_len(one))
+    return spacing.encode("ascii", PLAIN_CELLS).decode()
 
 
 class _AsciiFilter(LineFilter):

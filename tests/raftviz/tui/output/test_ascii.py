@@ -1,6 +1,6 @@
 """ASCII mode keeps the layout and all text, and sends no other character."""
 
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
@@ -11,11 +11,12 @@ SYMBOLS = "★✓×●○◇■▲▼◄►…–·─│╭┼━┃╌▀▄�
 
 
 def test_every_symbol_of_the_picture_has_a_replacement():
-    assert "?" not in to_ascii(SYMBOLS.replace("◇", ""))
+    assert "?" not in to_ascii(SYMBOLS + "▛▜")
     assert len({*to_ascii("★✓×●○◇")}) == 6
 
 
 @given(st.text())
+@example("\u1b35")
 def test_the_width_of_any_drawn_text_is_kept(text):
     drawn = "".join(glyph for glyph, _ in glyphs(text))
     assert to_ascii(drawn).isascii()
