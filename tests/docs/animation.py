@@ -9,6 +9,7 @@ import asyncio
 import sys
 from pathlib import Path
 
+from raft.core.events import Role
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.tui.explorer import Explorer
@@ -23,6 +24,8 @@ FRAME = 0.1
 """Seconds for which the animation shows a frame."""
 RATE, ELECTION_RATE = 1 / 20, 1 / 100
 """Time slows down for the election, so that each message can be followed."""
+LEAD = 0.015
+"""Simulated seconds before the first election timeout at which time slows down."""
 BEFORE, AFTER = 20, 15
 """Frames before the leader is killed, and after all survivors have committed in the new term."""
 WITHIN = 120.0
@@ -46,6 +49,10 @@ async def record() -> tuple[list[Rows], int]:
         alive = [server for server in app.state.view.servers.values() if server.alive]
         return bool(alive) and all(server.commit_index >= index for server in alive)
 
+    def time_to_election() -> float:
+        followers = [one for one in app.state.view.servers.values() if one.role is Role.FOLLOWER]
+        return min(one.timer_deadline for one in followers if one.alive) - app.state.virtual
+
     try:
         async with asyncio.timeout(WITHIN), app.run_test(size=SIZE):
             while not has_committed(1):
@@ -57,7 +64,7 @@ async def record() -> tuple[list[Rows], int]:
             for _ in range(BEFORE):
                 await capture()
             await app.actions.perform("kill leader")
-            while all(server.term == 1 for server in app.state.view.servers.values()):
+            while app.state.view.term == 1 and time_to_election() > LEAD:
                 await capture()
             await app.actions.perform(f"rate {ELECTION_RATE}")
             while app.state.view.leader is None:
