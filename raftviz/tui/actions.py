@@ -224,7 +224,7 @@ class Actions:
     def _run_on_screen(self, command: ScreenCommand) -> None:
         if isinstance(command, Screenshot):
             # A dialog or the command line that has just closed must not be in the screenshot.
-            self._app.call_after_refresh(self._files.screenshot, command.part)
+            self._app.call_after_refresh(self._screenshot, command.part)
             return
         self._report(str(command), Answer(True, ""))
         match command:
@@ -250,7 +250,11 @@ class Actions:
         self._run_on_screen(SetTheme("dark" if self._appearance.theme == "light" else "light"))
 
     def _press_picture(self) -> None:
-        self._files.screenshot(None)
+        self._screenshot(None)
+
+    def _screenshot(self, part: str | None) -> None:
+        self._panels.repaint()  # while time runs, some panels are a few frames old
+        self._files.screenshot(part)
 
     # --- Lessons -----------------------------------------------------------------------------
 

@@ -190,7 +190,7 @@ class ScreenState:
 
     @property
     def user_state(self) -> object:
-        """Everything the screen depends on besides events and time, for detecting changes."""
+        """Everything whose change redraws the whole screen at once."""
         user = (
             self.chosen,
             self.pending_cut,
@@ -206,6 +206,8 @@ class ScreenState:
         )
         return (
             user,
+            # A new headline redraws every panel in the same frame, so that none contradicts it.
+            self.caption.line and self.caption.line.headline,
             self.verbose,
             self.guests,
             id(self.past),

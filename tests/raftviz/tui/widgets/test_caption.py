@@ -11,7 +11,7 @@ from raft.core.events import (
     VoteReceived,
 )
 from raft.core.messages import Granted, Index, ServerId, Term
-from raftviz.model.events import ClockChanged
+from raftviz.model.events import ClockChanged, ServerExited
 from tests.raftviz.tui.harness import NARROW, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, noop, replication
 
@@ -30,3 +30,16 @@ async def test_the_caption_says_who_leads_and_why() -> None:
         )
         await show(pilot)
         assert "▌ S3 wins term 4: it got 3 of 5 votes, a majority." in text_of(pilot)
+
+
+async def test_a_new_headline_is_not_deferred_like_other_text(monkeypatch) -> None:
+    lab = lab_of(replication())
+    async with explorer(lab, NARROW) as pilot:
+        monkeypatch.setattr(pilot.app, "_pace", object())
+        monkeypatch.setattr(pilot.app.panels, "animate", lambda **_: None)
+        lab.feed(*(ServerExited(ServerId(n), 85, "killed", True) for n in (1, 2, 3)), at=AT)
+        before = pilot.app.state.caption.line
+        await show(pilot)
+        after = pilot.app.state.caption.line
+        assert after.headline != before.headline
+        assert after.headline in text_of(pilot)
