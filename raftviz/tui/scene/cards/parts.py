@@ -177,7 +177,7 @@ class Timer:
     def spans(self, share: float, term: int, palette: Palette) -> Spans:
         """Return the timer with ``share`` of its time left. It drains from right to left."""
         colours, width = palette.colours(term), self.region.width
-        left = palette.style(colours.bar, on=self.on)
+        left = palette.style(_timer_colour(term, palette), on=self.on)
         if self.levels == GAUGE:
             return [(GAUGE[round(share * (len(GAUGE) - 1))], left)]
         if palette.ascii:
@@ -191,7 +191,13 @@ class Timer:
 
 def timer_sample(term: int, palette: Palette, width: int) -> tuple[str, Style]:
     """Return a timer for a legend."""
-    return ("=" if palette.ascii else "■") * width, palette.style(palette.colours(term).bar)
+    return ("=" if palette.ascii else LOW_BAR) * width, palette.style(_timer_colour(term, palette))
+
+
+def _timer_colour(term: int, palette: Palette) -> str:
+    """Return the colour of the time left. Thin ASCII characters need the contrast of text."""
+    colours = palette.colours(term)
+    return colours.full if palette.ascii else colours.bar
 
 
 def draw_brackets(canvas: Canvas, region: Region, palette: Palette) -> None:
