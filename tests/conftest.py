@@ -12,6 +12,7 @@ import sys
 import threading
 from collections.abc import Iterator
 from contextlib import suppress
+from itertools import count
 from time import monotonic, sleep
 
 import psutil
@@ -42,6 +43,19 @@ def _own_data(tmp_path_factory: pytest.TempPathFactory) -> None:
     """Let no test see, or change, what whoever runs it has done of the lessons."""
     os.environ["XDG_DATA_HOME"] = str(tmp_path_factory.mktemp("data"))
     os.environ["XDG_CONFIG_HOME"] = str(tmp_path_factory.mktemp("settings"))
+
+
+_test_numbers = count()
+
+
+@pytest.fixture(autouse=True)
+def _own_settings(_own_data: None, tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Keep a theme or a dismissed invitation from reaching the next test.
+
+    The folder is created only when a test saves its settings.
+    """
+    folder = tmp_path_factory.getbasetemp() / "settings" / str(next(_test_numbers))
+    os.environ["XDG_CONFIG_HOME"] = str(folder)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

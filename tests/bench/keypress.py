@@ -34,7 +34,7 @@ def once(explorer: Explorer, server: int) -> tuple[float, float]:
     explorer.idle(0.5)
     pressed = explorer.press("k")
     dead = explorer.until(lambda: is_dead(process))
-    state = explorer.until(lambda: "4/5 alive" in explorer.shown)
+    state = explorer.until(lambda: "4 of 5 up" in explorer.shown)
     explorer.press("r")
     explorer.until(lambda: len(explorer.processes()["servers"]) == 5)
     explorer.idle(1.0)

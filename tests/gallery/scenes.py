@@ -80,7 +80,7 @@ SCENES = {
     "help": Run(ELECTED, keys="question_mark"),
     "figure-7": Taught("figure-7", "j j j j j j j", is_lesson=False),
     "figure-8": Taught("figure-8", "j j j j", is_lesson=False),
-    "lesson": Taught("replication"),
+    "lesson": Taught("replication", "n"),
     "lesson-logs": Taught("figure-8", "a"),
     "class": Taught("elections", "j 2 enter n n", in_class=True),
 }

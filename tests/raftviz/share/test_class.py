@@ -143,7 +143,7 @@ async def test_the_cluster_keeps_running_under_a_flood_of_garbage() -> None:
             explorer.press("q")
             for _ in range(100_000 // len(GARBAGE) + 1):
                 await asyncio.gather(*(send(place, garbage) for garbage in GARBAGE))
-            assert re.search("5/5 alive +term 1 ", watching.text)
+            assert re.search("term 1 +★.*5 of 5 up", watching.text)
             explorer.press("k")
-            await until(lambda: re.search("4/5 alive +term [2-9] +★", watching.text))
+            await until(lambda: re.search("term [2-9] +★.*4 of 5 up", watching.text))
             listening.cancel()

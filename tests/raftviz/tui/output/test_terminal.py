@@ -88,10 +88,10 @@ def test_a_leader_is_killed_with_a_key_and_another_takes_over(terminal: Terminal
     running = terminal.processes()
     assert len(running) >= 7, "an explorer, a lab and five servers"
     terminal.press("k")
-    terminal.until(lambda screen: f": kill {leader}" in screen and "4/5 alive" in screen)
+    terminal.until(lambda screen: ": kill leader" in screen and "4 of 5 up" in screen)
     assert terminal.until_leader(above=term)[1] != leader
     terminal.press(str(leader), "r")
-    terminal.until(lambda screen: "5/5 alive" in screen)
+    terminal.until(lambda screen: "5 of 5 up" in screen)
     terminal.press("q")
     terminal.until(lambda screen: "status 0" in screen)
     _, alive = psutil.wait_procs(running, timeout=10)
@@ -101,7 +101,7 @@ def test_a_leader_is_killed_with_a_key_and_another_takes_over(terminal: Terminal
 def test_its_size_is_that_of_its_terminal_whatever_a_shell_exports() -> None:
     terminal = Terminal(NARROW, "--servers", "1", COLUMNS="300", LINES="10")
     try:
-        terminal.until(lambda screen: "1/1 alive" in screen)
+        terminal.until(lambda screen: "1 of 1 up" in screen)
         for size in (NARROW, WIDE):
             terminal.resize(size)
             terminal.until(partial(is_filled, size))
@@ -120,15 +120,15 @@ def test_ctrl_z_suspends_the_whole_job_and_fg_resumes_it() -> None:
     try:
         wrapped = f"{sys.executable} -m raftviz {' '.join(ONE_SERVER)}; echo status $?"
         terminal.press(f"sh -c '{wrapped}'", "Enter")
-        terminal.until(lambda screen: "1/1 alive" in screen)
+        terminal.until(lambda screen: "1 of 1 up" in screen)
         terminal.press("C-z")
-        terminal.until(lambda screen: "Stopped" in screen and "alive" not in screen)
+        terminal.until(lambda screen: "Stopped" in screen and "1 of 1 up" not in screen)
         modes = "#{alternate_on} #{mouse_any_flag} #{cursor_flag}"
         assert terminal._tmux("display", "-p", modes) == "0 0 1\n"
         terminal.press("fg", "Enter")
-        terminal.until(lambda screen: "1/1 alive" in screen)
+        terminal.until(lambda screen: "1 of 1 up" in screen)
         terminal.press("1", "k")
-        terminal.until(lambda screen: "0/1 alive" in screen)
+        terminal.until(lambda screen: "0 of 1 up" in screen)
         terminal.press("q")
         terminal.until(lambda screen: "status 0" in screen)
     finally:
