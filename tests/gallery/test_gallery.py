@@ -1,0 +1,61 @@
+"""The gallery command works, and its scenes show what their names say."""
+
+import pytest
+
+from tests.cases import only
+from tests.gallery.__main__ import arguments, main
+from tests.gallery.scenes import SCENES
+
+EXPECTED = {
+    "first-screen": "Kill the leader",
+    "steady": "★ LEADER",
+    "write": "y=2",
+    "election": "CANDIDATE",
+    "election-start": "RequestVote",
+    "split-vote": "CANDIDATE",
+    "split-result": "no leader",
+    "two-leaders": "minority 2 of 5",
+    "isolated": "majority 4 of 5",
+    "faults": "PAUSED",
+    "held": "held",
+    "joint": "joint",
+    "snapshot": "InstallSnapshot",
+    "seven": "7 of 7 up",
+    "nine-in-three": "majority 5 of 9",
+    "fifteen-loaded": "14 of 15 up",
+    "five-loaded": "4 of 5 up",
+    "twenty-five": "24 of 25 up",
+    "hundred-and-one": "99 of 101 up",
+    "why": "Why",
+    "diagram": "Diagram",
+    "help": "Help",
+    "figure-7": "Figure 7",
+    "figure-8": "on 3 of 5, yet not committed",
+    "lesson": " A  ",
+    "lesson-logs": "S5 become the next leader?",
+    "class": "n reveal",
+}
+"""A text that each scene shows at 80×24."""
+
+
+@pytest.mark.parametrize("scene", only(SCENES, "steady"))
+async def test_a_scene_is_printed_as_text(scene, tmp_path, capfd):
+    await main(arguments().parse_args([f"{tmp_path}", "--text", "--size=80x24", "--scene", scene]))
+    name, *lines = capfd.readouterr().out.splitlines()
+    assert name == f"{scene}-80x24-dark"
+    assert len(lines) == 24
+    picture = "\n".join(lines)
+    assert EXPECTED[scene] in picture, picture
+
+
+@pytest.mark.slow
+async def test_a_picture_is_written_for_each_frame_and_theme(tmp_path):
+    await main(
+        arguments().parse_args([f"{tmp_path}", "--size=80x24", "--scene=write", "--frames=2"])
+    )
+    pictures = {path.name: path.read_bytes() for path in tmp_path.iterdir()}
+    assert set(pictures) == {
+        f"write-80x24-{theme}-{frame}.png" for theme in ("dark", "light") for frame in ("00", "01")
+    }
+    assert all(picture.startswith(b"\x89PNG") for picture in pictures.values())
+    assert len(set(pictures.values())) == 4
