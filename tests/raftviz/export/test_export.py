@@ -114,7 +114,7 @@ def test_a_screenshot_shows_a_moment_as_the_explorer_does(recording):
 
     assert "x=2" in text()
     early = text("--at", "50ms")
-    assert "0.050 s" in early
+    assert "0.05 s" in early
     assert "LEADER" not in early
 
 

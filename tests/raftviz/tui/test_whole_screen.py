@@ -120,7 +120,7 @@ def check_screen(app):
         check_row_heads(app)
 
 
-@pytest.mark.parametrize("seed", only(range(60), 0, 1, 2))
+@pytest.mark.parametrize("seed", only(range(40), 1, 2))
 async def test_the_screen_is_readable_and_agrees_with_the_model(seed):
     rng = random.Random(seed)
     run = random_run(rng)

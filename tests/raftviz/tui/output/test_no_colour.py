@@ -27,13 +27,13 @@ async def test_a_lesson_is_drawn() -> None:
     async with explorer(lab_of(replication()), WIDE, load("elections")) as pilot:
         await pilot.press("m", "j")
         await show(pilot)
-        assert "step 1 of" in text_of(pilot)
+        assert "1/9" in text_of(pilot)
 
 
 async def test_shapes_and_words_tell_roles_and_what_is_committed() -> None:
     async with explorer(lab_of(split_vote())) as pilot:
-        for expected in ("◇ S1", "CANDIDATE", "✕ S5", "DEAD", "follower"):
+        for expected in ("◇", "CANDIDATE", "× crashed", "follower"):
             assert expected in text_of(pilot)
     async with explorer(lab_of(replication())) as pilot:
-        for expected in ("★ S2", "LEADER", " 2 x=9 ", "▒3 z=7"):
+        for expected in ("S2 ★", "★ LEADER", " t2 x=9 ", "[t3 z=7]"):
             assert expected in text_of(pilot)

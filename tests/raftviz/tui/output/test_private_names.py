@@ -16,10 +16,13 @@ from textual.widget import Widget
 from tests.test_borders import MODULES, imports, name, nodes
 
 OUTPUT = "raftviz.tui.output"
+NAMED_TUPLE = {"_asdict", "_fields", "_make", "_replace"}
+"""Public, despite their underscores."""
 
 
 def is_private(identifier):
-    return identifier.startswith("_") and not identifier.endswith("__")
+    is_special = identifier.endswith("__") or identifier in NAMED_TUPLE
+    return identifier.startswith("_") and not is_special
 
 
 def is_textual(module):

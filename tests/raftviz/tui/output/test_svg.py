@@ -48,5 +48,5 @@ async def test_a_screenshot_of_one_panel_has_nothing_else(part, tmp_path, monkey
     assert int(picture.get("width")) == size.width * WIDTH + 2 * MARGIN
     assert int(picture.get("height")) == size.height * HEIGHT + 2 * MARGIN
     text = " ".join(one.text for one in picture.iter(TEXT))
-    assert ("LEADER" in text, "x=1" in text) == (part == "cluster", part == "logs")
+    assert ("LEADER" in text, "x=9" in text) == (part == "cluster", part == "logs")
     assert "help" not in text

@@ -346,7 +346,7 @@ def test_the_caption_of_a_past_moment_describes_that_moment():
     stream = Stream()
     events = stream.events(*cluster(3), (1, RoleChanged(Role.LEADER, 1, RoleReason.WON_ELECTION)))
     events += stream.events(ClockChanged(0.0, 0.0, 1.0), ServerExited(1, 81, "killed", True))
-    assert Moment.after(events).caption.line.text.startswith("S1 is dead")
+    assert Moment.after(events).caption.line.text.startswith("S1 crashed")
 
 
 async def test_a_fork_waits_for_the_recording_to_load():
