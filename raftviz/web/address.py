@@ -3,7 +3,8 @@
 Every lab setting is a parameter with the name and syntax of its flag. ``do`` holds commands, one
 per line, that run before the page opens. ``?replay=run.raftviz`` opens a recording in the page's
 folder. ``step=3`` opens a lesson at its third step, a walkthrough after three lines, and a
-recording at its third event. Unknown parameters are ignored, because sites add their own to links.
+recording at its third event. A step past the end opens the last one. Unknown parameters are
+ignored, because sites add their own to links.
 """
 
 from __future__ import annotations
@@ -75,15 +76,7 @@ def parse_link(address: str) -> PageRequest:
     commands = query.pop("do", "")
     unknown = tuple(name for name in query if not _is_known(name))
     options, guide = _resolve({name: query[name] for name in query if name not in unknown})
-    if guide is not None and int(step) > (last := _last_step(guide)):
-        raise AddressError(f"there is no step {int(step)}; the last one is {last}")
     return PageRequest(options, guide, commands, step=int(step), unknown=unknown)
-
-
-def _last_step(guide: Lesson | Walkthrough) -> int:
-    from raftviz.lesson import Lesson
-
-    return len(guide.steps if isinstance(guide, Lesson) else guide.lines)
 
 
 def corrected_link(address: str) -> str | None:
@@ -91,11 +84,9 @@ def corrected_link(address: str) -> str | None:
     try:
         given = _parameters(address)
         query = _corrected(given)
-        guide = parse_link(_link(query | {"step": "0"})).guide
+        parse_link(_link(query))
     except AddressError:
         return None
-    if guide is not None and int(query.get("step", 0)) > _last_step(guide):
-        query["step"] = str(_last_step(guide))
     return _link(query) if query and query != given else None
 
 

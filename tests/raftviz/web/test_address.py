@@ -4,7 +4,7 @@ import pytest
 
 from raftviz.api.options import LabOptions
 from raftviz.commands.syntax.reader import MAX_SCRIPT
-from raftviz.lesson import Lesson, load
+from raftviz.lesson import Lesson
 from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView
 from raftviz.script.walkthrough import Walkthrough
@@ -41,7 +41,6 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
         ("?play=split-vote&servers=2", ": there is no S3 in a cluster of 2"),
         ("?seed=x", "Invalid value for '--seed'"),
         ("?lesson=figure-8&step=last", "'last' is not a step"),
-        ("?play=split-vote&step=999", "there is no step 999; the last one is"),
         ("?record=x", "--record needs a computer of your own"),
         ("?program=1=sh", "--program needs a computer of your own"),
         ("?lesson=%1b]0;x", r"\x1b]0;x"),
@@ -52,6 +51,12 @@ def test_an_invalid_link_is_reported(address: str, why: str) -> None:
         parse_link(address)
     assert why in str(caught.value)
     assert "\x1b" not in str(caught.value)
+
+
+@pytest.mark.parametrize("address", ["?lesson=elections", "?play=split-vote"])
+def test_a_step_past_the_end_is_valid(address: str) -> None:
+    request = parse_link(f"{address}&step=999")
+    assert (request.guide is not None, request.step) == (True, 999)
 
 
 @pytest.mark.parametrize(
@@ -65,7 +70,7 @@ def test_an_invalid_link_is_reported(address: str, why: str) -> None:
         ("?lesson=elections&step=3.", "?lesson=elections&step=3"),
         ("?lesson=elections&step=last", "?lesson=elections"),
         ("?lesson=elections&steps=3", "?lesson=elections&step=3"),
-        ("?lesson=elections&step=99", f"?lesson=elections&step={len(load('elections').steps)}"),
+        ("?lesson=elections&step=99", None),
         ("?lesson=zzzzzz", None),
         ("?lesson=election&seed=x", None),
         ("?session=1&utm_source=course", None),
