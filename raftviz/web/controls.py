@@ -32,6 +32,8 @@ PAST_KEYS = ("leave", "before", "step", "fork", "why")
 PREFIXES = {"command": "", "put": "put ", "get": "get "}
 """The keys that open the page's own command field, and the text with which each fills it."""
 SPACE_BAR = "space bar"
+VARIABLE = re.compile(r"(?<![Pp]ress )`x`")
+"""Matches `x` where it names the lessons' usual key of the store, and not the key that cuts."""
 
 
 class Control(NamedTuple):
@@ -148,7 +150,7 @@ def task_controls(sheet: LessonSheet, freeze_label: str) -> Iterable[Control]:
     text = " ".join(block.text for block in sheet.prompt if block.kind in ("task", "hint"))
     keys = {key.shown: key for key in (*KEYS, *LESSON_KEYS)}
     found = []
-    for code, space in re.findall(f"`([^`]+)`|({SPACE_BAR})", text):
+    for code, space in re.findall(f"`([^`]+)`|({SPACE_BAR})", VARIABLE.sub("", text)):
         if space:
             found.append(Control(freeze_label, "press", "freeze"))
         elif code in keys:

@@ -19,6 +19,8 @@ from raftviz.web.controls import task_controls
         ),
         ("Press `w` or `:`.", ["edit put ", "edit "]),
         ("Watch `x=1`.", []),
+        ("Press `r`, and read `x`.", ["press restart"]),
+        ("Press `x`.", ["press cut"]),
     ],
 )
 def test_each_key_and_command_of_a_task_gets_a_button(task, buttons):
