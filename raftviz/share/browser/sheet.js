@@ -8,6 +8,7 @@ class SheetView {
 
   #root;
   #choose;
+  #shown;
   #step;
   #blocks = new Set();
 
@@ -18,7 +19,11 @@ class SheetView {
   }
 
   // Show a sheet. A new step starts at the top; within a step, the first new block scrolls into view.
-  show({ title, step, steps, folded, premise, prompt }) {
+  show(sheet) {
+    const json = JSON.stringify(sheet);
+    if (json === this.#shown) return; // Replacing the elements would clear the reader's selection.
+    this.#shown = json;
+    const { title, step, steps, folded, premise, prompt } = sheet;
     const isOpen = ({ kind, mark }) => kind === "choice" && (mark === "open" || mark === "guessed");
     const isAsking = prompt.some(isOpen);
     const blocks = [...premise, ...(isAsking && !this.#choose ? [] : prompt)];

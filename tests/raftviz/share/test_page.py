@@ -18,6 +18,7 @@ from tests.raftviz.web.browser import CHROMIUM, browser
 
 POLL = Poll("Who leads then?", ("nobody", "another", "the same"))
 HOSTILE = "<img src=x onerror=alert(1)>"
+SHEET = encode_sheet(LessonSheet("A step", premise=(Block(Kind.TEXT, HOSTILE),)))
 RED = json.dumps(
     {
         "size": [4, 2],
@@ -73,6 +74,9 @@ def attend(link: str, profile: Path, end_class: Callable[[], object]) -> list[st
         page.until(f"document.body?.innerText.includes({HOSTILE!r})")
         assert page.evaluate("document.querySelectorAll('#lesson :is(img, script)').length") == 0
         assert page.evaluate("$('command').checkVisibility()")
+        page.evaluate("getSelection().selectAllChildren($('lesson'))")
+        page.evaluate(f"onStatus({json.dumps({'commands': True, 'ask': None, 'sheet': SHEET})})")
+        assert HOSTILE in page.evaluate("String(getSelection())")
         end_class()
         page.until("document.body.innerText.includes('The class has ended')")
         assert not page.evaluate("$('command').checkVisibility()")
@@ -85,7 +89,7 @@ async def test_a_phone_shows_the_lesson_as_text_and_then_the_end_of_the_class(
     room: ShareServer, tmp_path: Path
 ) -> None:
     room.commands.handler = AsyncMock()
-    room.sheet = encode_sheet(LessonSheet("A step", premise=(Block(Kind.TEXT, HOSTILE),)))
+    room.sheet = SHEET
     frame = json.dumps(json.loads(RED) | {"parts": [["cluster", 0, 0, 4, 2]]})
     is_over = threading.Event()
     visiting = asyncio.create_task(
