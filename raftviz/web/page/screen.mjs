@@ -11,6 +11,8 @@ const PICTURE = { columns: 54, rows: 17 }; // the least that the picture alone n
 const PICTURE_CELL = 10; // the largest width of its cells, in CSS pixels
 const WHEEL_STEP = 40; // CSS pixels of scrolling per wheel report
 const CURSOR_MODE = 25;
+const COMMAND_C = "\x1b[99;9u"; // in the kitty keyboard protocol; xterm.js has no encoding for it
+const RIGHT_BUTTON = 2;
 
 // Return the width and height of a cell, in device pixels, for an area of that many device pixels.
 function cellSize(width, height, isPictureOnly) {
@@ -31,7 +33,6 @@ export class Screen {
   #canvas;
   #send;
   #painter;
-  #cellSize = [];
   #painted = []; // for each cell, a key of what the canvas shows there
   #isDue = false;
   #hasCursor = true;
@@ -44,8 +45,7 @@ export class Screen {
     terminal.open(area.querySelector("div"));
     terminal.textarea.setAttribute("aria-label", "Keys for the cluster");
     terminal.onData(send);
-    // The terminal captures every key except Shift+Tab, so that keyboard users can leave it.
-    terminal.attachCustomKeyEventHandler(({ key, shiftKey }) => key !== "Tab" || !shiftKey);
+    terminal.attachCustomKeyEventHandler((event) => this.#filterKey(event));
     terminal.parser.registerOscHandler(52, copy);
     for (const final of "hl") {
       terminal.parser.registerCsiHandler({ prefix: "?", final }, (modes) => {
@@ -65,7 +65,6 @@ export class Screen {
     const size = [Math.max(2, Math.floor(width / cell[0])), Math.max(1, Math.floor(height / cell[1]))];
     this.terminal.resize(...size);
     this.#painter = new CellPainter(this.#canvas, ...size, ...cell);
-    this.#cellSize = cell;
     this.#repaint();
     return size;
   }
@@ -116,15 +115,29 @@ export class Screen {
     }
   }
 
+  // Return whether xterm.js handles a key. Shift+Tab leaves the terminal, and Ctrl+V pastes.
+  #filterKey({ type, key, shiftKey, ctrlKey, metaKey }) {
+    if (type === "keydown" && metaKey && key === "c") this.#send(COMMAND_C);
+    return !(shiftKey && key === "Tab") && !(ctrlKey && key === "v");
+  }
+
+  // Put the keyboard's text area under the pointer until it moves, so that the context menu can paste.
+  #offerPaste({ clientX, clientY }) {
+    const { style, classList } = this.#area;
+    style.setProperty("--pointer", `${clientY}px auto auto ${clientX}px`);
+    classList.add("pasting");
+    addEventListener("mousemove", () => classList.remove("pasting"), { once: true });
+  }
+
   // Send the mouse's buttons, movements and wheel as SGR reports.
   #reportMouse() {
     const canvas = this.#canvas;
-    let last = "", scrolled = 0;
+    let last = "", scrolled = 0, isPressed = false;
     const report = (event, button, final = "M") => {
       const box = canvas.getBoundingClientRect();
-      const cellAt = (offset, size, count) => Math.min(count, Math.max(1, Math.floor((offset * devicePixelRatio) / size) + 1));
-      const x = cellAt(event.clientX - box.x, this.#cellSize[0], this.terminal.cols);
-      const y = cellAt(event.clientY - box.y, this.#cellSize[1], this.terminal.rows);
+      const cellAt = (offset, length, count) => Math.min(count, Math.max(1, Math.floor((offset / length) * count) + 1));
+      const x = cellAt(event.clientX - box.x, box.width, this.terminal.cols);
+      const y = cellAt(event.clientY - box.y, box.height, this.terminal.rows);
       const text = `\x1b[<${button + 4 * event.shiftKey + 8 * event.altKey + 16 * event.ctrlKey};${x};${y}${final}`;
       if (event.type !== "mousemove" || text !== last) this.#send((last = text));
     };
@@ -132,9 +145,18 @@ export class Screen {
       event.preventDefault(); // or the keyboard would lose the focus
       this.terminal.focus();
       report(event, event.button);
-      addEventListener("mouseup", (up) => report(up, up.button, "m"), { once: true });
+      isPressed = true;
+      if (event.button === RIGHT_BUTTON) this.#offerPaste(event);
     };
-    canvas.onmousemove = (event) => report(event, event.buttons & 1 ? 32 : 35);
+    // A drag continues, and may end, outside the canvas.
+    addEventListener("mouseup", (event) => {
+      if (isPressed) report(event, event.button, "m");
+      isPressed &&= event.buttons !== 0;
+    });
+    addEventListener("mousemove", (event) => {
+      isPressed &&= event.buttons !== 0; // A context menu swallows the release.
+      if (isPressed || event.target === canvas) report(event, event.buttons & 1 ? 32 : 35);
+    });
     canvas.addEventListener("wheel", (event) => {
       if (event.ctrlKey) return; // zooms the page
       event.preventDefault();

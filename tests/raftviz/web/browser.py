@@ -19,6 +19,9 @@ QUIET = (
 )
 TIMEOUT = 120.0
 """The seconds for which ``Page.until`` waits. The page loads in a few, unless the host is busy."""
+CTRL, META = 2, 4
+"""Modifier keys, as the DevTools protocol encodes them."""
+Point = tuple[float, float]
 KEY_CODES = {"Enter": 13, "Escape": 27}
 ROWS = """Array.from({ length: globalThis.terminal?.rows ?? 0 },
     (_, row) => terminal.buffer.active.getLine(row).translateToString())"""
@@ -142,6 +145,24 @@ class ChromiumPage(Page):
         size = {"width": width, "height": height, "deviceScaleFactor": scale, "mobile": touch}
         self.ask("Emulation.setDeviceMetricsOverride", **size)
         self.ask("Emulation.setTouchEmulationEnabled", enabled=touch)
+
+    def shortcut(self, letter: str, modifier: int) -> None:
+        """Press a letter while ``CTRL`` or ``META`` is held."""
+        key = {"key": letter, "windowsVirtualKeyCode": ord(letter.upper()), "modifiers": modifier}
+        self.ask("Input.dispatchKeyEvent", type="rawKeyDown", **key)
+        self.ask("Input.dispatchKeyEvent", type="keyUp", **key)
+
+    def mouse(self, event: str, point: Point, **details: Any) -> None:
+        """Send a mouse event: "Pressed", "Moved", "Released" or "Wheel"."""
+        x, y = point
+        self.ask("Input.dispatchMouseEvent", type=f"mouse{event}", x=x, y=y, **details)
+
+    def drag(self, start: Point, end: Point) -> None:
+        """Drag with the left button."""
+        self.mouse("Pressed", start, button="left", buttons=1, clickCount=1)
+        self.mouse("Moved", ((start[0] + end[0]) / 2, end[1]), button="left", buttons=1)
+        self.mouse("Moved", end, button="left", buttons=1)
+        self.mouse("Released", end, button="left", clickCount=1)
 
     def tap(self, x: float, y: float) -> None:
         """Touch a point of the viewport."""

@@ -22,7 +22,17 @@ from raftviz.share.poll import Poll
 from raftviz.share.server import ShareServer
 from raftviz.web.build import build
 from tests.fake_lab import Stream, cluster
-from tests.raftviz.web.browser import CHROMIUM, ROWS, ChromiumPage, Page, browser, drawn
+from tests.raftviz.web.browser import (
+    CHROMIUM,
+    CTRL,
+    META,
+    ROWS,
+    ChromiumPage,
+    Page,
+    Point,
+    browser,
+    drawn,
+)
 from tests.raftviz.web.firefox import FIREFOX, firefox
 from tests.raftviz.web.host import served
 from tests.raftviz.web.test_program import record
@@ -55,19 +65,29 @@ def said(words: str) -> str:
     return f"document.getElementById('words')?.textContent.includes({words!r})"
 
 
-def touch(page: ChromiumPage, words: str) -> None:
-    """Touch the first of these words on the screen."""
+def locate(page: ChromiumPage, words: str, offset: int = 0) -> Point:
+    """Return the centre of the cell that is ``offset`` columns after the start of these words."""
     page.until(drawn(words))
     x, y = page.evaluate(
         f"""(() => {{
             const rows = {ROWS}, columns = Math.max(...rows.map((row) => row.length));
             const at = rows.findIndex((row) => row.includes({words!r}));
             const box = document.querySelector("#screen canvas").getBoundingClientRect();
-            const x = (rows[at].indexOf({words!r}) + 0.5) / columns;
+            const x = (rows[at].indexOf({words!r}) + {offset} + 0.5) / columns;
             return [box.x + x * box.width, box.y + ((at + 0.5) / rows.length) * box.height];
         }})()"""
     )
-    page.tap(x, y)
+    return x, y
+
+
+def touch(page: ChromiumPage, words: str) -> None:
+    page.tap(*locate(page, words))
+
+
+def clipboard(page: ChromiumPage) -> str:
+    """Wait for the explorer to copy, and return the browser's clipboard."""
+    page.until(drawn("✓ copied"))
+    return page.evaluate("navigator.clipboard.readText()")
 
 
 MARK = """caches.open("raftviz").then(async (kept) => {
@@ -108,6 +128,54 @@ def test_the_page_loads_and_a_phone_takes_a_lesson(address: str, tmp_path: Path)
         page.until("document.querySelector('#sheet .choice.right')")
         assert not page.evaluate(drawn(first.title))
         assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_the_mouse_selects_and_scrolls_and_the_clipboard_works(
+    address: str, tmp_path: Path
+) -> None:
+    with browser(tmp_path) as page:
+        page.resize(1366, 768)
+        page.open(f"{address}?seed=7&do=wait until 1s%0Afreeze")
+        page.ask("Emulation.setFocusEmulationEnabled", enabled=True)
+        allowed = ["clipboardReadWrite", "clipboardSanitizedWrite"]
+        page.ask("Browser.grantPermissions", permissions=allowed)
+        page.until(drawn("frozen"))
+        for words, modifier in (("time is", CTRL), ("sends heartbeats", META)):
+            page.drag(locate(page, words), locate(page, words, len(words) - 1))
+            page.until(drawn("Ctrl-C copies it"))
+            page.shortcut("c", modifier)
+            assert clipboard(page) == words
+            page.press("Escape")
+            page.until(f"!{drawn('✓ copied')}")
+
+        page.evaluate("navigator.clipboard.writeText('put pasted 1')")
+        page.press(":")
+        page.shortcut("v", CTRL)
+        page.until(drawn("put pasted 1"))
+        page.press("Escape")
+        page.until(f"!{drawn('put pasted 1')}")
+
+        page.ask("Input.insertText", text=":help")
+        page.press("Enter")
+        page.until(said("Help: "))
+        page.until(f"!{drawn('k kill')}")
+        top = page.evaluate(f"{ROWS}[8]").strip()
+        for _ in range(3):
+            page.mouse("Wheel", (683, 400), deltaX=0, deltaY=120)
+        page.until(f"{ROWS}[8].trim() !== {top!r}")
+
+        page.mouse("Pressed", (683, 400), button="right", buttons=2, clickCount=1)
+        assert page.evaluate("document.elementFromPoint(683, 400) === terminal.textarea")
+        assert page.errors == []
+
+
+@pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
+def test_a_step_past_the_end_opens_the_last_step(address: str, tmp_path: Path) -> None:
+    with browser(tmp_path) as page:
+        page.open(f"{address}?lesson=majorities&step=99")
+        page.until(said(lesson.load("majorities").steps[-1].title))
+        assert not page.evaluate("document.getElementById('list').open")
 
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
