@@ -280,7 +280,6 @@ _SUGGESTED: dict[Takes, tuple[str, ...]] = {
     Takes.CHAOS: ("on", "off", "seed", "kinds", "every", *chaos.CHAOS_KINDS),
     Takes.LINKS: (*ROLES, "client", *MESSAGE_KINDS),
     Takes.MESSAGES: MESSAGE_KINDS,
-    Takes.KEY: ("@leader",),
     Takes.DURATION: ("10ms", "20ms", "50ms", "100ms", "200ms"),
     Takes.RATE: ("0", "1/100", "1/50", "1/20", "1/10", "1/5", "1/2", "1", "2", "5", "10"),
     Takes.TOPIC: (*(spec.name for spec in TABLE), "conditions", "rules"),
@@ -325,7 +324,10 @@ def complete(
     elif spec.takes is Takes.RULE:
         words = [*rules.rule_names(), "in", *map(str, servers)]
     elif spec.takes is Takes.KEY:
-        words += [f"@{server}" for server in servers]
+        typed = len(text.split()) - (not text[-1].isspace())
+        if typed < (3 if spec.name == "put" else 2):
+            return []  # the key and the value are the user's to choose
+        words = ["@leader", *words, *(f"@{server}" for server in servers)]
     match = _LAST_WORD.search(text)
     assert match is not None
     return _continued(text, match[0], words)

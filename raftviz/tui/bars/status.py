@@ -17,7 +17,7 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 Span = tuple[str, Style]
-MORE = "Enter all"
+MORE = "Enter shows all"
 MIN_STATUS = 30
 """The cells that a long status keeps when the next step is shown beside it."""
 BAR = 20
@@ -100,7 +100,7 @@ class Status(Panel):
             ]
         if state.notice:
             return [(state.notice, palette.text)]
-        if state.last_command is None:
+        if state.last_command is None or state.past is not None:  # its answer lies in the future
             return [(state.refusal, palette.dim)]
         return self._last_command()
 

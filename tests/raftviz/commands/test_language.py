@@ -586,3 +586,9 @@ def test_a_completion_extends_the_typed_text(text: str, length: int) -> None:
 def test_blank_lines() -> None:
     assert all(map(is_blank, ["", "  ", "\t", "# x", "  #x"]))
     assert not is_blank("put #1 x")
+
+
+def test_a_server_is_suggested_only_after_the_key_and_the_value():
+    assert complete("put ") == complete("put x ") == complete("get ") == []
+    assert complete("put x 1 ")[0] == "put x 1 @leader"
+    assert complete("get x @l") == ["get x @leader"]

@@ -46,7 +46,7 @@ async def test_an_answer_that_is_too_long_for_its_line_can_be_read(
     async with explorer(lab, size) as pilot:
         await type_in(pilot, "get x", "enter")
         line = text_of(pilot).splitlines()[-2]
-        assert "… Enter all" in line
+        assert "… Enter shows all" in line
         assert "word59" not in line
         for opened in (pilot.press("enter"), pilot.click("#status")):
             await opened
@@ -60,7 +60,7 @@ async def test_an_answer_that_fits_needs_no_key() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:
         await type_in(pilot, "get x", "enter")
-        assert "Enter all" not in text_of(pilot)
+        assert "Enter shows all" not in text_of(pilot)
         await pilot.press("enter")
         await pilot.press("k")
         assert lab.commands == ["get x", "kill 2"], "nothing lies over the panels"
