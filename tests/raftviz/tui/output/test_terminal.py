@@ -136,8 +136,7 @@ def test_ctrl_z_suspends_the_whole_job_and_fg_resumes_it() -> None:
 
 
 def is_filled(size: tuple[int, int], screen: str) -> bool:
-    """Whether a panel's border goes from edge to edge, and the keys stand on the last line."""
+    """Return whether the header ends at the right margin, and the keys are on the last line."""
     columns, rows = size
     lines = screen.removesuffix("\n").split("\n")
-    border = next((line for line in lines if "cluster" in line), "")
-    return len(border) == columns and len(lines) == rows and "quit" in lines[-1]
+    return len(lines[0].rstrip()) == columns - 1 and len(lines) == rows and "help" in lines[-1]
