@@ -86,7 +86,7 @@ async def test_scrolling_lets_go_of_marked_text() -> None:
     lab = lab_of(replication())
     lab.feed(*(ServerPaused(ServerId(1 + n % 5)) for n in range(60)))
     async with explorer(lab) as pilot:
-        await drag(pilot, "its connections")
+        await drag(pilot, "is paused")
         feed = pilot.app.query_one("#feed").region
         pilot.app.post_message(
             MouseScrollUp(None, feed.x + 5, feed.y + 5, 0, 0, 0, False, False, False)
