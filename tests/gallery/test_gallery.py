@@ -27,7 +27,7 @@ EXPECTED = {
     "twenty-five": "24 of 25 up",
     "hundred-and-one": "99 of 101 up",
     "why": "Why",
-    "diagram": "Diagram",
+    "diagram": "Messages over time",
     "help": "Help",
     "figure-7": "Figure 7",
     "figure-8": "on 3 of 5, yet not committed",
