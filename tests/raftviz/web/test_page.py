@@ -287,7 +287,7 @@ def test_a_screenshot_is_downloaded_and_a_link_opens_the_same_moment(
     address: str, tmp_path: Path
 ) -> None:
     def header() -> str:
-        page.until(f"{drawn('frozen')} && {drawn('4 of 5 up')}")
+        page.until(f"/4 of 5 up.*frozen/.test({ROWS}[0])")
         return page.evaluate(ROWS)[0]
 
     with browser(tmp_path / "profile") as page:
