@@ -178,14 +178,16 @@ class Panels:
 
         ``new_events`` is whether events arrived since the last frame, and ``moved`` whether time
         advanced. Text cannot be read at thirty frames a second, so the text panels are redrawn in
-        rotation. The cluster, the diagram and the lesson are never deferred.
+        rotation. The cluster, the diagram and the lesson are never deferred, nor are the logs in
+        slow motion, where they would be seen to trail the cluster.
         """
         due = [panel for panel in self._panels if new_events or (moved and panel.MOVES)]
-        followed = (self.cluster, self.diagram, self.lesson)
+        is_slow = self.state.view.clock.rate <= READABLE_RATE
+        followed: list[Panel | None] = [self.cluster, self.diagram, self.lesson]
+        if is_slow:
+            followed.append(self.logs)
         self._stale |= {panel: None for panel in due if panel.display and panel not in followed}
-        texts = list(self._stale)[
-            : 1 if self.state.view.clock.rate > READABLE_RATE else TEXTS_PER_FRAME
-        ]
+        texts = list(self._stale)[: TEXTS_PER_FRAME if is_slow else 1]
         for panel in texts:
             del self._stale[panel]
         if due or texts:

@@ -328,7 +328,7 @@ def _of_process(
         case ev.ServerExited(how=how, expected=expected):
             how = exit_text(how, simulated=simulated)
             return (
-                f"{me} {'is dead' if expected else 'exited unexpectedly'}: {printable(how, LONG)}"
+                f"{me} {'crashed' if expected else 'exited unexpectedly'}: {printable(how, LONG)}"
             )
         case ev.ServerPaused():
             signal = "" if simulated else " (SIGSTOP)"
@@ -343,7 +343,7 @@ def _of_message(
 ) -> str:
     match what:
         case ev.MessageSent(message=message):
-            return message_line(message)
+            return _message_line(message)
         case ev.MessageDelivered(message_id):
             return f"arrived: {_message_line_of(message_id, view)}"
         case ev.MessageDropped(message_id, reason):
@@ -372,12 +372,25 @@ _LOST = {
 }
 
 
+def _position(index: int, term: int) -> str:
+    """Name an entry by its index, and by its term as the logs panel writes it: ``4 (t3)``."""
+    return f"{index} (t{term})"
+
+
+def _message_line(message: Message) -> str:
+    line = message_line(message)
+    if not isinstance(message, AppendEntries):
+        return line
+    index, term = message.prev_log_index, message.prev_log_term
+    return line.replace(f"{index}/{term}", _position(index, term), 1)
+
+
 def _message_line_of(message_id: int, view: ClusterView) -> str:
     if (request := view.requests.get(message_id)) is not None:
         ends = f"{end_text(request.src)} → {end_text(request.dst)}"
         return f"{ends}  {printable(request.kind, SHORT)}"
     flight = view.flight(message_id)
-    return message_line(flight.message) if flight else f"message {message_id}"
+    return _message_line(flight.message) if flight else f"message {message_id}"
 
 
 # --- Clients -----------------------------------------------------------------------------------
@@ -455,7 +468,7 @@ def _of_server(
             entry_count = entries_text(len(what.entries))
             place = f" from {what.first_index} on" if what.first_index > 1 else ""
             if (known := view.servers.get(source)) is not None and not known.alive:
-                return f"{me} is dead; its disk has term {what.term}, {entry_count}{place}"
+                return f"{me} crashed; its disk has term {what.term}, {entry_count}{place}"
             role = role_name(what.role)
             return f"{me} reports its state: {role} in term {what.term}, {entry_count}{place}"
         case ObservationsLost(count):
@@ -494,10 +507,10 @@ def _count_votes(
 def _entries(first_index: int, entries: Sequence[Entry]) -> str:
     last = first_index + len(entries) - 1
     if len(entries) > ENTRIES_NAMED:
-        ends = f"{first_index}/{entries[0].term} to {last}/{entries[-1].term}"
+        ends = f"{_position(first_index, entries[0].term)} to {_position(last, entries[-1].term)}"
         return f"{len(entries)} entries, {ends}"
     named = (
-        f"{index}/{entry.term} {printable(command_text(entry), SHORT)}"
+        f"{_position(index, entry.term)} {printable(command_text(entry), SHORT)}"
         for index, entry in enumerate(entries, first_index)
     )
     return ", ".join(named)

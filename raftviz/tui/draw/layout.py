@@ -52,7 +52,7 @@ TALL_CELLS_WIDTH = 34
 """The fewest columns in which the logs beside the cluster have cells of three rows."""
 BIG_CLUSTER_ROWS = 23
 """The rows, with a border, in which the cluster has its biggest cards."""
-SERVER_ROWS, FEED_ROWS, GRAPHS_ROWS = 19, 9, 15
+SERVER_ROWS, FEED_ROWS, GRAPHS_ROWS = 19, 7, 15
 TIMELINE_SERVERS = 9
 """The most servers for which the timeline has a row each."""
 
@@ -206,7 +206,8 @@ class _Arranger:
             area = self._bottom(TIMELINE, area, 1)
         has_graphs = situation.enlarged == GRAPHS or self._has_graphs_beside(area)
         if situation.is_loaded and not has_graphs and area.height > 8:
-            area = self._bottom(GRAPHS, area, 1)
+            # A second row stays blank, and keeps the bars off the text below them.
+            area = self._bottom(GRAPHS, area, 1 + (area.height > CLUSTER_ROWS + 2))
         return area
 
     def _has_graphs_beside(self, area: Region) -> bool:
@@ -288,6 +289,8 @@ class _Arranger:
         situation = self._situation
         if situation.tab == DIAGRAM:
             self._put(DIAGRAM, area, RULE)
+        elif self._layout == "projector" and not situation.has_lesson:
+            self._alone(self._invite_below(area))
         elif area.width < SIDE_BY_SIDE_WIDTH:
             self._stacked(self._invite_below(area))
         elif self._situation.main == LOGS:
@@ -301,6 +304,12 @@ class _Arranger:
         rows = min(self._wanted(INVITATION, area.width), max(area.height // 3, 3))
         return self._bottom(INVITATION, area, rows)
 
+    def _alone(self, area: Region) -> None:
+        """Give the whole area to the main picture. The other panels are its tabs."""
+        main = self._situation.main
+        tab = self._tab(main, LOGS if main == CLUSTER else CLUSTER, FEED, SERVER)
+        self._put(tab, area, None if tab in (CLUSTER, LOGS) else RULE)
+
     def _stacked(self, area: Region) -> None:
         """Place one panel under the main picture. If that does not fit, they are all tabs."""
         main = self._situation.main
@@ -309,8 +318,7 @@ class _Arranger:
         if self._situation.tab == DIAGRAM:
             self._put(DIAGRAM, area, RULE)
         elif spare < 6:
-            tab = self._tab(main, other, FEED, SERVER)
-            self._put(tab, area, None if tab in (CLUSTER, LOGS) else RULE)
+            self._alone(area)
         else:
             tab = self._tab(other, FEED, SERVER)
             rows = spare if main == LOGS else min(spare, max(area.height * 2 // 5, WHY_ROWS))

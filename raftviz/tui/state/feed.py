@@ -28,6 +28,7 @@ from raft.core.events import (
 from raft.core.messages import AppendEntries, Granted, Message, ServerId
 from raft.core.value import value
 from raftviz.model.events import (
+    CommandBegun,
     CommandGiven,
     Event,
     LabStarted,
@@ -55,6 +56,13 @@ A broadcast is a set of equal messages from one server to different receivers.
 """
 LOOK_BACK = 12
 """The number of recent lines searched for a broadcast into which a message can be merged."""
+ARROWS = str.maketrans({"→": "►", "↔": "◄►", "»": ":"})
+"""Replacements for the symbols of ``raftviz run`` that many terminal fonts lack."""
+
+
+def on_screen(text: str) -> str:
+    """Return a line in the symbols that the panel draws, and that a search therefore matches."""
+    return text.removeprefix("» ").translate(ARROWS)
 
 
 class Tone(enum.Enum):
@@ -164,6 +172,8 @@ class History:
 
     It is kept to recognize a message that is sent or dropped repeatedly.
     """
+    _outcome_at: float | None = None
+    """The time of the last crash or client result that was listed since a command began."""
 
     def apply(self, event: Event, view: ClusterView) -> str:
         """Add an event to the batch and return its text. Call this before ``view`` applies it."""
@@ -179,11 +189,23 @@ class History:
             line = replace(line, weight=Weight.ROUTINE)
         elif weight and view.load:
             line = _under_load(line, event)
+        if self._repeats_outcome(what, line):
+            line = replace(line, weight=Weight.ROUTINE)
         self._batch.append(line)
         if isinstance(what, Verdict):
             quoted = replace(line, tone=Tone.QUOTED, weight=Weight.DETAIL)
             self._batch += (replace(quoted, text=one) for one in proof_lines(what))
         return text
+
+    def _repeats_outcome(self, what: Payload, line: FeedLine) -> bool:
+        """Return whether a command's answer only repeats the crash or result that it caused."""
+        if isinstance(what, ServerExited | OperationReturned) and line.weight:
+            self._outcome_at = line.at
+        elif isinstance(what, CommandBegun | CommandGiven):
+            at, self._outcome_at = self._outcome_at, None
+            is_answer = isinstance(what, CommandGiven) and what.ok
+            return is_answer and at is not None and line.at - at <= TOGETHER
+        return False
 
     def _is_old(self, event: Event) -> bool:
         """Return whether the event only restates earlier state. A verdict always counts as new."""
@@ -224,7 +246,7 @@ class History:
         If no notable line matches, the routine lines are searched too.
         """
         lines = self.everything if verbose else self.notable
-        if not (words := search.casefold().split()):
+        if not (words := search.translate(ARROWS).casefold().split()):
             return lines
         return _matching(words, lines) or _matching(words, self.everything)
 
@@ -242,7 +264,8 @@ def _under_load(line: FeedLine, event: Event) -> FeedLine:
 
 
 def _matching(words: list[str], lines: Iterable[FeedLine]) -> list[FeedLine]:
-    return [line for line in lines if all(word in line.text.casefold() for word in words)]
+    texts = ((line, on_screen(line.text).casefold()) for line in lines)
+    return [line for line, text in texts if all(word in text for word in words)]
 
 
 def _round(what: Payload, view: ClusterView) -> Round | None:

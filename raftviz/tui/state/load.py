@@ -27,7 +27,7 @@ class Sample(NamedTuple):
     p99: float
     """The 99th percentile of their latencies, in simulated seconds; 0 if there were none."""
     lag: int
-    """The most entries by which a follower is behind the leader; 0 without a leader."""
+    """The most entries by which a follower is behind the leader; 0 without a leader or load."""
 
 
 class LoadHistory:
@@ -62,7 +62,7 @@ class LoadHistory:
         latencies = sorted(self._latencies)
         p99 = latencies[math.ceil(len(latencies) * 0.99) - 1] if latencies else 0.0
         term = view.term if view.leader is None else view.servers[view.leader].term
-        sample = Sample(term, self._ok, p99, lag_of(view)[0] or 0)
+        sample = Sample(term, self._ok, p99, (lag_of(view)[0] or 0) if view.load else 0)
         idle = min(interval - self._open - 1, SAMPLES_KEPT)
         self._samples.append(sample)
         self._samples.extend([sample._replace(ok=0, p99=0.0)] * idle)

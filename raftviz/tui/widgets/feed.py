@@ -15,7 +15,7 @@ from textual.geometry import Offset
 
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.state.feed import FeedLine, Tone
+from raftviz.tui.state.feed import FeedLine, Tone, on_screen
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
@@ -23,14 +23,6 @@ MARK = 3
 """The cells for a line's glyph and the blanks around it."""
 TIMED_WIDTH = 34
 """The width from which there is room for the time of each line."""
-ARROWS = str.maketrans({"→": "►", "↔": "◄►", "»": ":"})
-"""Replacements for the symbols of ``raftviz run`` that many terminal fonts lack."""
-REWORDINGS = (
-    (re.compile(r"(\bafter |\bappends? |entries, |(?<=\d) to )(\d+)/(\d+)\b"), r"\1\2 (t\3)"),
-    (re.compile(r"^(S\d+) is dead:"), r"\1 crashes:"),
-    (re.compile(r"^(S\d+) is dead;"), r"\1 is down;"),
-)
-"""Replacements for the wording of ``raftviz run`` where the rest of the screen uses another."""
 NEVER_CLIPPED = frozenset({Tone.BAD, Tone.QUOTED, Tone.GIVEN})
 """The tones of the lines that are wrapped even when they are no longer the newest."""
 DETAILS = re.compile(r"(?<=.:) | (?=with the votes of )")
@@ -177,9 +169,7 @@ def _mark_style(line: FeedLine, palette: Palette) -> Style:
 @lru_cache(maxsize=1024)
 def _parts(text: str, width: int, is_whole: bool) -> list[_Part]:
     """Wrap or clip a text. Cached, since the same lines are drawn in every frame."""
-    text = text.removeprefix("» ").translate(ARROWS)
-    for pattern, replacement in REWORDINGS:
-        text = pattern.sub(replacement, text)
+    text = on_screen(text)
     width = max(width, 10)
     details = DETAILS.search(text)
     lead, start = details.start() if details else len(text), 0

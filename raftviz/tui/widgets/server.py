@@ -111,6 +111,8 @@ class ServerPanel(Panel):
             *self._labelled("denied", self._denial(server, width - LABEL), width),
         ]
         pairs = self._pairs(server)
+        if self.state.view.load and len(server.kv) > 1 and not server.unknown_through:
+            pairs = [[(f"{len(server.kv)} keys", palette.text)]]  # values change too fast to read
         if not half or any(_width(pair) > half - 2 for pair in pairs):
             half = 0
         machine = [
@@ -287,5 +289,6 @@ def _beside(left: list[Row], right: list[Row], x: int) -> list[Row]:
 def _spaced(sections: list[list[Row]], room: int) -> list[Row]:
     """Return the rows of all sections, with a blank row between them if there is room."""
     needed = sum(len(rows) + 1 for rows in sections) - 1
-    gap: list[Row] = [[]] if room >= min(needed, ROOMY) else []
+    must_scroll = sum(map(len, sections)) > room
+    gap: list[Row] = [[]] if room >= needed or (must_scroll and room >= ROOMY) else []
     return [row for rows in sections for row in (*gap, *rows)][len(gap) :]

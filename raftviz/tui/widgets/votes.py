@@ -27,12 +27,15 @@ MAX_VOTERS = 9
 """The most voters that get a row each. The ballots of more voters are counted by kind."""
 MIN_COLUMN = 10
 """The width that one of several candidates needs for a mark and a short text."""
+SHORT_TEXT = len("granted")
+"""The width that the short text of a counted ballot needs."""
+OWN_VOTE = "own vote"
 WAITING = {
     BallotStage.REQUEST_IN_FLIGHT: ("○", "request in flight", "asked"),
     BallotStage.CRASHED: ("×", "crashed", "crashed"),
     BallotStage.PAUSED: ("○", "paused", "paused"),
     BallotStage.CUT_OFF: ("×", "unreachable", "cut off"),
-    BallotStage.SILENT: ("○", "no reply", "no reply"),
+    BallotStage.SILENT: ("○", "no reply", "silent"),
 }
 """The mark, the text and the short text for a voter that has not replied."""
 
@@ -66,7 +69,9 @@ class VotesPanel(Panel):
         top = 1 + (len(candidates) > 1)
         is_listed = len(voters) <= min(canvas.height - top, MAX_VOTERS)
         left = len(f"S{voters[-1]} ") if is_listed else 0
-        shown = candidates[: max((canvas.width - left + 1) // (MIN_COLUMN + 1), 1)]
+        margin = 2 if is_listed else len(f"● {len(voters)}× ")
+        least = MIN_COLUMN if is_listed else margin + SHORT_TEXT
+        shown = candidates[: max((canvas.width - left + 1) // (least + 1), 1)]
         self._draw_title(canvas, candidates, len(shown))
         if is_listed:
             for y, voter in enumerate(voters, top):
@@ -76,7 +81,7 @@ class VotesPanel(Panel):
         for column, candidate in enumerate(shown):
             x, width = left + column * pitch, pitch - 1
             looks = {
-                ballot.voter: self._look(ballot, candidate, width - (2 if is_listed else 5))
+                ballot.voter: self._look(ballot, candidate, width - margin)
                 for ballot in ballots_of(candidate, view)
             }
             if top > 1:
@@ -127,11 +132,11 @@ class VotesPanel(Panel):
         if ballot.outcome is None:
             (mark, text, short), style = WAITING[ballot.stage], palette.dim
         elif ballot.stage is BallotStage.OWN:
-            mark, text, short = "●", "own vote", "own vote"
+            mark, text, short = "●", OWN_VOTE, OWN_VOTE
         elif ballot.is_counted:
             mark, text, short = "●", "granted", "granted"
         elif isinstance(ballot.outcome, Granted):
-            mark, text, short = "○", "granted, in flight", "en route"
+            mark, text, short = "○", "granted, in flight", "coming"
         else:
             short = short_vote_refusal(ballot.outcome)
             mark, text = "×", f"denied: {short}"
@@ -145,7 +150,10 @@ class VotesPanel(Panel):
         kinds = sorted(
             Counter(looks).items(), key=lambda kind: ("●○×".index(kind[0].mark), -kind[1])
         )
-        counted = [look._replace(text=f"{count} {look.text}") for look, count in kinds]
+        counted = [
+            look if look.text == OWN_VOTE else look._replace(text=f"{count}× {look.text}")
+            for look, count in kinds
+        ]
         if len(counted) <= rows or rows < 1:
             return counted
         others, dim = sum(count for _, count in kinds[rows - 1 :]), self.state.palette.dim

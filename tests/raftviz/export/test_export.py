@@ -234,7 +234,7 @@ def test_a_recorded_run_is_compared_with_what_it_would_have_been(recording, tmp_
         "compare", str(recording), "--if", "without kill leader", "--record", str(kept)
     )
     assert (result.exit_code, result.stderr) == (1, "")
-    assert "is dead: killed" in result.stdout
+    assert "crashed: killed" in result.stdout
     assert "leaders" in result.stdout
     again = raftviz("compare", str(recording), str(kept))
     assert again.stdout.splitlines()[0] == result.stdout.splitlines()[0]

@@ -112,7 +112,7 @@ def test_a_what_if_is_not_blamed_for_a_diverging_replay(diverging, change, tmp_p
 def test_a_what_if_on_another_release_differs_only_by_its_change(faithful):
     result = raftviz("compare", str(faithful), "--if", "without kill leader")
     assert result.exit_code == 1
-    assert re.search(r"old.raftviz: \S+  S\d is dead: killed", result.stdout)
+    assert re.search(r"old.raftviz: \S+  S\d crashed: killed", result.stdout)
     assert "0.0.1" not in result.stdout
 
 

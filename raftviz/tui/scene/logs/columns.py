@@ -88,6 +88,7 @@ class Logs:
         """The first index worth a column. If every log is compacted, it shows their snapshots."""
         self.conflict = first_conflict(servers)
         pointed = sorted(index for index in subject if self.oldest <= index <= self.newest)
+        self._subject = frozenset(pointed)
         anchors = (*pointed[:1], self.conflict, self.newest, *pointed[1:][-1:])
         self.anchors = [index for index in dict.fromkeys(anchors) if index]
         """The indexes that stay in view, the most important first."""
@@ -162,9 +163,7 @@ class Logs:
         if is_tall:
             yield Choice(self.everything, SPACIOUS)
         yield Choice(self.everything, NORMAL)
-        if self.conflict is not None and self.newest - self.conflict >= _LONG_CONFLICT:
-            for density in _WHOLE:
-                yield from self._shrinking(self.everything, density, room, before=self.conflict)
+        yield from self.overviews(room)
         span = self.anchored
         if len(span) == 1 and span[0] > self.oldest:  # one column alone does not look like a log
             pair = range(span[0] - 1, span.stop)
@@ -175,6 +174,26 @@ class Logs:
         if len(span) > 1:
             for density in (BRIEF, _READABLE):
                 yield from self._shrinking(span, density, room, before=self.newest)
+
+    def overviews(self, room: int) -> Iterator[Choice]:
+        """Yield all indexes of a long conflict, with more and more of the oldest shrunk.
+
+        Terms alone show how logs diverge, as in the paper's Figure 7. The subject keeps its value,
+        and so do different entries of one term.
+        """
+        span = self.everything
+        if self.conflict is None or self.newest - self.conflict < _LONG_CONFLICT:
+            return
+        if len(span) * _NARROWEST > room:
+            return
+        plain = [
+            index
+            for index in span
+            if index not in self._subject
+            and len({entry.term for entry in self.entries_at(index)}) == len(self.entries_at(index))
+        ]
+        for shrunk in range(len(plain) + 1):
+            yield Choice(span, NORMAL, frozenset(plain[:shrunk]))
 
     def _shrinking(self, span: range, density: Density, room: int, before: int) -> Iterator[Choice]:
         """Yield ``span`` with more and more columns shrunk, of those in which the logs agree."""

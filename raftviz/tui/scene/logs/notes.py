@@ -86,9 +86,7 @@ def _draw_legend(canvas: Canvas, state: ScreenState, table: LogTable, free: Sequ
     """Draw as much of the legend as fits on a free line that does not touch a row."""
     palette, term = state.palette, state.view.term
     bracket = palette.term(term, bold=True)
-    fill = palette.style(
-        "foreground", on=palette.colours(state.shown.committed.last_term or term).committed
-    )
+    fill = palette.style("background", on="rv-dim")  # a term's colour would single out that term
     pending = [(" [", bracket), ("not yet", palette.text), ("]", bracket)]
     if table.rows.pitch == TALL:
         pending = [("  outlined: not yet", palette.dim)]

@@ -141,6 +141,8 @@ def _margins(
     needs = [Choice((), BRIEF)]
     if logs.conflict is not None:
         needs[:0] = Choice(logs.anchored, NORMAL), Choice(logs.anchored, BRIEF)
+    if overviews := list(logs.overviews(width)):  # every index matters more than wide margins
+        needs[:0] = overviews[len(overviews) // 3], overviews[len(overviews) // 2], overviews[-1]
     for need in needs:
         for option, room in zip(options, rooms, strict=True):
             is_whole = logs.fits(Choice(logs.everything, NORMAL), room)

@@ -227,5 +227,5 @@ async def test_a_step_to_the_next_event_passes_over_heartbeats(start_lab, backen
     assert (await lab.refused("step event")).startswith("nothing but heartbeats up to")
     await lab.do("put x 1")
     follower = next(server for server in lab.view.servers if server != lab.view.leader)
-    assert await lab.do("step event") == f"S{follower} appends 2/1 x=1"
+    assert await lab.do("step event") == f"S{follower} appends 2 (t1) x=1"
     assert await lab.do(f"step server {follower} event") == f"S{follower} commits up to 2"

@@ -23,7 +23,7 @@ def test_narration_keeps_the_pace_of_speech_under_load():
     asyncio.run(run_batch(LabOptions(servers=3, seed=1, in_process=True), main))
     sentences = [text for _, text in said]
     assert sentences[0].startswith("3 of 3 servers are alive, and there is no leader")
-    assert "S1 is dead: killed" in sentences
+    assert "S1 crashed: killed" in sentences
     assert "more skipped. Now 2 of 3 servers are alive" in sentences[-1]
     assert len(sentences) < 10
     for (then, text), (now, _) in pairwise(said):

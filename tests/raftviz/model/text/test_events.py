@@ -212,10 +212,10 @@ NOTABLE: list[tuple[Emitted, str]] = [
         (1, VoteCast(T4, S3, StaleTerm())),
         "S1 denies its vote to S3 in term 4: the request has a stale term",
     ),
-    ((2, EntriesAppended(Index(4), (X,))), "S2 appends 4/3 x=9"),
-    ((2, EntriesAppended(Index(4), entries(3))), "S2 appends 4/3 no-op"),
-    ((2, EntriesAppended(Index(4), (X, DEL))), "S2 appends 4/3 x=9, 5/3 del x"),
-    ((2, EntriesAppended(Index(4), (X,) * 9)), "S2 appends 9 entries, 4/3 to 12/3"),
+    ((2, EntriesAppended(Index(4), (X,))), "S2 appends 4 (t3) x=9"),
+    ((2, EntriesAppended(Index(4), entries(3))), "S2 appends 4 (t3) no-op"),
+    ((2, EntriesAppended(Index(4), (X, DEL))), "S2 appends 4 (t3) x=9, 5 (t3) del x"),
+    ((2, EntriesAppended(Index(4), (X,) * 9)), "S2 appends 9 entries, 4 (t3) to 12 (t3)"),
     (
         (5, EntriesTruncated(Index(4))),
         "S5 deletes its entries from index 4: they conflict with the leader's",
@@ -226,7 +226,7 @@ NOTABLE: list[tuple[Emitted, str]] = [
     (CommandGiven("kill 9", False, "there is no S9"), "» kill 9: refused: there is no S9"),
     (Warned("it is late"), "warning: it is late"),
     (spawned(2), "S2 starts as process 82 at 127.0.0.1:4002"),
-    (ServerExited(S2, 82, "killed (SIGKILL)", True), "S2 is dead: killed (SIGKILL)"),
+    (ServerExited(S2, 82, "killed (SIGKILL)", True), "S2 crashed: killed (SIGKILL)"),
     (ServerExited(S2, 82, "exit status 3", False), "S2 exited unexpectedly: exit status 3"),
     (ServerPaused(S2), "S2 is paused (SIGSTOP): its connections stay open"),
     (ServerResumed(S2), "S2 resumes (SIGCONT): its clock did not advance"),
@@ -235,7 +235,7 @@ NOTABLE: list[tuple[Emitted, str]] = [
         (2, ObservationsLost(7)),
         "7 events of S2 were lost: the lab could not read them fast enough",
     ),
-    (MessageSent(1, APPEND, 1.0), "S2 → S3  AppendEntries  term 3, after 4/3, +1 entry"),
+    (MessageSent(1, APPEND, 1.0), "S2 → S3  AppendEntries  term 3, after 4 (t3), +1 entry"),
 ]
 ROUTINE: list[tuple[Emitted, str]] = [
     ((4, TermChanged(T4)), "S4 enters term 4"),
@@ -312,7 +312,7 @@ ROUTINE: list[tuple[Emitted, str]] = [
     (PUTS, "a client asks S2: put x=1"),
     (GETS, "a client asks the leader: get x"),
     (MachineKnown(S2, Index(9), T3, b""), "S2's state machine at index 9 is known"),
-    (MessageSent(1, BEAT, 1.0), "S2 → S3  AppendEntries  term 3, after 4/3, heartbeat"),
+    (MessageSent(1, BEAT, 1.0), "S2 → S3  AppendEntries  term 3, after 4 (t3), heartbeat"),
     (MessageDelivered(7), "arrived: message 7"),
     (MessageDropped(7, DropReason.SERVER_DOWN), "lost, the receiver is down: message 7"),
 ]
@@ -395,7 +395,7 @@ FIVE = cluster(5, leader=2, term=3)
         (
             [*FIVE, MessageSent(7, APPEND, 1.0)],
             MessageHeld(7),
-            "held: S2 → S3  AppendEntries  term 3, after 4/3, +1 entry",
+            "held: S2 → S3  AppendEntries  term 3, after 4 (t3), +1 entry",
         ),
         (
             FIVE,
@@ -433,12 +433,12 @@ FIVE = cluster(5, leader=2, term=3)
         (
             [*FIVE, MessageSent(1, BEAT, 1.0)],
             MessageDropped(1, DropReason.LINK_CUT),
-            "lost, the link is cut: S2 → S3  AppendEntries  term 3, after 4/3, heartbeat",
+            "lost, the link is cut: S2 → S3  AppendEntries  term 3, after 4 (t3), heartbeat",
         ),
         (
             [*FIVE, MessageSent(1, APPEND, 1.0), MessageDelivered(1)],
             MessageDelivered(1),
-            "arrived: S2 → S3  AppendEntries  term 3, after 4/3, +1 entry",
+            "arrived: S2 → S3  AppendEntries  term 3, after 4 (t3), +1 entry",
         ),
         (FIVE, ClockChanged(1.0, 0.0, 0.0), "time is frozen"),
         (

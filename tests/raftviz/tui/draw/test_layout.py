@@ -162,9 +162,19 @@ def test_auto_follows_size_and_activity():
     assert resolve(80, 24, Situation(layout="lesson")) == "cluster"
 
 
-def test_the_projector_shows_nothing_but_the_pictures():
+def test_the_projector_shows_nothing_but_the_picture():
     placed = regions((160, 48), needs(votes=6), layout="projector")
-    assert placed.keys() == {"header", "cluster", "logs", "caption", "status", "keys"}
+    assert placed.keys() == {"header", "cluster", "caption", "status", "keys"}
+
+
+@pytest.mark.parametrize("size", USUAL)
+def test_the_projector_has_the_biggest_picture(size):
+    assert regions(size, layout="projector")["cluster"].area > regions(size)["cluster"].area
+
+
+def test_sparklines_do_not_touch_the_caption():
+    placed = regions((80, 24), is_loaded=True, servers=15, rows=needs(logs=33))
+    assert placed["caption"].y - placed["graphs"].y == 2
 
 
 def test_a_phone_shows_the_picture_without_the_lesson():

@@ -6,9 +6,10 @@ from itertools import count
 
 import pytest
 
-from raft.core.events import Role
+from raft.core.events import FollowerProgress, Role
 from raftviz.model.events import (
     Event,
+    LoadChanged,
     OperationInvoked,
     OperationKind,
     OperationReturned,
@@ -97,3 +98,12 @@ def test_memory_is_bounded():
 )
 def test_a_figure_has_at_most_four_characters(number, text):
     assert figure(number) == text
+
+
+def test_lag_is_sampled_only_under_load():
+    moment = running()
+    moment.view.servers[1].log += entries(2, 2)
+    moment.view.servers[1].progress[2] = FollowerProgress(2, 1, 0)
+    fold(moment, (0.21, LoadChanged("load 9/s")), (0.41, TICK))
+    before, during = moment.load.until(0.41, 2)
+    assert before.lag == 0 < during.lag

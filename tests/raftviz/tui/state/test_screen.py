@@ -223,7 +223,7 @@ async def test_a_resent_message_is_listed_once_unless_verbose() -> None:
             lab.feed(MessageDropped(70 + number, DropReason.LINK_CUT), at=at)
         await show(pilot)
         state = pilot.app.state  # type: ignore[attr-defined]
-        told = "S3 → S5  AppendEntries  term 3, after 6/3, "
+        told = "S3 → S5  AppendEntries  term 3, after 6 (t3), "
         once = [f"{told}+1 entry", f"{told}+2 entries"]
         notable = state.history.notable
         noted = [line.text.removeprefix("lost, the link is cut: ") for line in notable]

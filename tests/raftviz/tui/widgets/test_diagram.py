@@ -86,7 +86,7 @@ async def test_a_message_goes_back_to_the_request_or_the_death_that_led_to_it(
         await pilot.press("up")
         shown = text_of(pilot)
         assert "◄ 1.310 s  S2 votes for S3 in term 4" in shown
-        assert "◄ 1.100 s  S1 is dead: killed (SIGKILL)" in shown
+        assert "◄ 1.100 s  S1 crashed: killed (SIGKILL)" in shown
         assert "► 1.320 s  S3 wins term 4" in shown
         await pilot.press("escape")
         assert "over time · " not in text_of(pilot)

@@ -5,7 +5,7 @@ import re
 import pytest
 
 from raft.core.events import CommitAdvanced, EntriesAppended
-from raftviz.model.events import LoadChanged
+from raftviz.model.events import CommandBegun, CommandGiven, LoadChanged, ServerExited
 from raftviz.tui.bars.footer import KeysLine
 from raftviz.tui.bars.header import Header
 from raftviz.tui.bars.status import Status
@@ -53,3 +53,22 @@ def test_the_feed_never_begins_in_the_middle_of_an_event(height):
 def test_entries_are_named_as_in_the_logs():
     state = state_of(replication(), (1, EntriesAppended(7, (put(3, "x", "1/2"),))))
     assert "S1 appends 7 (t3) x=1/2" in words(drawn(Feed, state, 100, 30))
+
+
+def test_a_search_finds_the_words_that_are_shown():
+    appended = (1, EntriesAppended(7, (put(3, "x", "1"),)))
+    state = state_of(replication(), appended, ServerExited(2, 82, "killed", True))
+    for search in ("S2 crashed", "appends 7 (t3)", "S2 ►"):
+        assert state.history.lines(verbose=False, search=search)
+
+
+def test_a_kill_is_one_line_and_the_next_command_is_listed():
+    state = state_of(
+        replication(),
+        CommandBegun(7, "kill 2"),
+        ServerExited(2, 82, "killed", True),
+        CommandGiven("kill 2", True, "S2 killed", 7),
+        CommandGiven("heal", True, "healed", 8),
+    )
+    texts = [line.text for line in state.history.notable]
+    assert texts[-2:] == ["S2 crashed: killed", "» heal: healed"]

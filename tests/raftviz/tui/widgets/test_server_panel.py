@@ -6,7 +6,7 @@ import re
 
 from raft.core.events import MessageIgnored
 from raft.core.messages import Granted, RequestVoteReply, ServerId, Term
-from raftviz.model.events import MessageDelivered, MessageSent
+from raftviz.model.events import LoadChanged, MessageDelivered, MessageSent
 from raftviz.tui.widgets.server import ServerPanel
 from tests.raftviz.tui.bars.drawing import drawn, state_of
 from tests.raftviz.tui.harness import explorer, lab_of, show, text_of
@@ -49,3 +49,11 @@ async def test_what_does_not_fit_is_announced_and_can_be_scrolled_to() -> None:
         assert all(fact in seen + text_of(pilot) for fact in FACTS)
         assert re.search(r"▲ \d+ more", text_of(pilot))
         assert "S2 ★ leader" in text_of(pilot), "the headline stays"
+
+
+def test_a_leader_of_five_under_load_needs_no_scrolling():
+    state = state_of(replication(), LoadChanged("load 9/s"))
+    state.selected_server.kv.update({b"key%d" % number: b"1234" for number in range(20)})
+    text = " ".join(drawn(ServerPanel, state, 50, 12))
+    assert "nextIndex" in text
+    assert "more" not in text

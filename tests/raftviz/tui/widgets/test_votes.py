@@ -35,7 +35,15 @@ def test_each_voter_has_a_row_and_a_vote_of_an_older_term_is_no_reply():
 
 def test_too_few_rows_count_the_voters_and_leave_none_out():
     rows = drawn(VotesPanel, state_of(replication(), *ELECTION), 24, 4)[1:]
-    assert sum(int(row.split()[1]) for row in rows) == 5
+    assert rows[0] == "● own vote"
+    assert sum(int(row.split()[1].rstrip("×")) for row in rows[1:]) == 4
+
+
+def test_counted_ballots_are_never_truncated():
+    for width in range(20, 40):
+        rows = drawn(VotesPanel, state_of(split_vote()), width, 6)
+        assert "own vote" in "".join(rows)
+        assert not any("…" in word[1:] for row in rows for word in row.split())
 
 
 def test_two_candidates_stand_side_by_side_or_the_title_counts_them():

@@ -44,10 +44,11 @@ def test_figure_7_fits_in_100_columns(is_main):
 
 
 @pytest.mark.parametrize("is_main", [False, True])
-def test_figure_7_shows_every_conflict_in_80_columns(is_main):
+def test_figure_7_shows_every_index_apart_in_80_columns(is_main):
     lines = lines_of(figure_7(), 80, 17, is_main=is_main)
-    assert lines[0].split()[-9:] == [*map(str, range(4, 13))]
-    assert line(lines, "S7").count("t2 x=2") == 2
+    assert lines[0].split()[:13] == ["index", *map(str, range(1, 13))]
+    assert line(lines, "S7").count("[t2") == 3
+    assert "][" not in "".join(lines)
 
 
 def test_narrow_panel_shows_first_conflict_and_newest_entry():
