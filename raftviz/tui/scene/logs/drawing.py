@@ -189,6 +189,6 @@ class _Painter:
             return
         for column in table.columns:
             if column.log_index == known.next_index:
-                text = fitting(("▲ next", "▲"), column.width - 2)
+                text = fitting(("▲ next", "▲"), 2 * (table.right - column.middle) - 2)
                 style = self._palette.style("rv-dim", on=self._slot(row, column).ground)
                 self._canvas.text(column.middle - (len(text) - 1) // 2, row.y + 1, text, style)

@@ -22,6 +22,8 @@ class Remark(NamedTuple):
     counts: tuple[Count, ...]
     """One count, or those of the old and the new voters of a joint configuration."""
     status: Status
+    reason: str = ""
+    """Why an entry on a majority is not committed."""
 
     @property
     def wordings(self) -> tuple[str, ...]:
@@ -30,7 +32,9 @@ class Remark(NamedTuple):
         copies = f"on {new}" if len(self.counts) == 1 else f"on {old} old, {new} new"
         verdict = "committed" if self.status == "committed" else "not committed"
         link = ", yet" if self.status == "on a majority" else ":"
-        return f"{copies}{link} {verdict}", f"{copies}: {verdict}", copies
+        whole = f"{copies}{link} {verdict}"
+        explained = f"{whole} ({self.reason})" if self.reason else whole
+        return explained, whole, f"{copies}: {verdict}", copies
 
 
 def is_filled(moment: Moment, server: ServerView, index: int, term: Term) -> bool:
@@ -84,5 +88,7 @@ def _remark(moment: Moment, author: ServerView, index: int) -> Remark:
     counts = count(holders, own if own.voters else cluster_configuration(moment.view))
     if is_committed:
         return Remark(index, term, counts, "committed")
-    on_majority = all(half.is_majority for half in counts)
-    return Remark(index, term, counts, "on a majority" if on_majority else "on a minority")
+    if not all(half.is_majority for half in counts):
+        return Remark(index, term, counts, "on a minority")
+    reason = "from an older term" if term < moment.view.term else "replies are missing"
+    return Remark(index, term, counts, "on a majority", reason)

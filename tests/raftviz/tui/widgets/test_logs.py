@@ -40,3 +40,12 @@ async def test_scrolling_and_clicking():
         panel.clicked(Offset(9, next(y for y, line in enumerate(lines(panel)) if "S3" in line)))
         await show(pilot)
         assert pilot.app.state.chosen == 3
+
+
+async def test_in_slow_motion_the_logs_are_drawn_in_the_frame_of_the_cluster(monkeypatch):
+    async with explorer(lab_of(frozen())) as pilot:
+        panels, redrawn = pilot.app.explorer.panels, []
+        monkeypatch.setattr(panels, "_draw", redrawn.append)
+        for _ in range(4):
+            panels.animate(new_events=True, moved=True)
+        assert [panels.logs in frame for frame in redrawn] == [True] * 4

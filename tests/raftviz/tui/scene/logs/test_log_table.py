@@ -62,7 +62,7 @@ def test_next_index_is_marked_during_repair_if_it_has_no_column():
     state.view.servers[1].term = 8
     table, canvas = drawn(state, 100, 20, is_main=True)
     column = next(one for one in table.columns if one.log_index == 6)
-    assert canvas.read(table.rows.shown[-1].y + 1, column.x, column.right).strip() == "▲ next"
+    assert canvas.read(table.rows.shown[-1].y + 1, column.x - 1, column.right + 1).strip() == "▲ next"
 
 
 def test_entry_is_bracketed_until_its_own_server_knows_it_committed():
@@ -126,7 +126,7 @@ def test_remark_of_figure_8():
     first, second = [noop(1)], [noop(1), noop(2)]
     logs = [[*second, noop(4)], second, second, first, [*first, noop(3)]]
     state = state_of(logs, commits=[0, 1, 1, 1, 1], leader=1)
-    assert "on 3 of 5, yet not committed" in "".join(lines_of(state, 100, 20, is_main=True))
+    assert "on 3 of 5, yet not committed (from an older term)" in "".join(lines_of(state, 100, 20, is_main=True))
     state.subject = Subject(entries=frozenset({(5, 2)}))
     lines = lines_of(state, 100, 20, is_main=True)
     assert "on 1 of 5: not committed" in "".join(lines)
