@@ -28,7 +28,8 @@ def draw_notes(canvas: Canvas, state: ScreenState, table: LogTable, *, is_main: 
     if is_main and rows.boundaries:
         _draw_side_labels(canvas, state, table)
     is_asked = bool(rows.boundaries or state.subject.entries)
-    is_crowded = rows.pitch != TALL and not table.density.gap
+    is_tight = not table.density.gap or any(column.is_shrunk for column in table.columns)
+    is_crowded = rows.pitch != TALL and is_tight
     for section, side in zip(rows.sections, groups_of(state.view), strict=False):
         if section.free and (is_asked or (is_main and not is_crowded)):
             servers = [state.view.servers[server] for server in side]

@@ -4,7 +4,7 @@ from textual.geometry import Offset
 
 from tests.fake_lab import cluster, server_state
 from tests.raftviz.tui.harness import explorer, lab_of, show
-from tests.raftviz.tui.scenes import put
+from tests.raftviz.tui.scenes import frozen, put
 
 LOG = [put(1, "x", str(number)) for number in range(1, 21)]
 
@@ -44,7 +44,7 @@ async def test_scrolling_and_clicking():
 
 async def test_in_slow_motion_the_logs_are_drawn_in_the_frame_of_the_cluster(monkeypatch):
     async with explorer(lab_of(frozen())) as pilot:
-        panels, redrawn = pilot.app.explorer.panels, []
+        panels, redrawn = pilot.app.panels, []
         monkeypatch.setattr(panels, "_draw", redrawn.append)
         for _ in range(4):
             panels.animate(new_events=True, moved=True)

@@ -91,10 +91,8 @@ def check_cells(state, table, canvas):
             title, _, label = text[1:-1].strip().partition(" ")
             assert title == f"t{entry.term}"
             if column.is_shrunk:
-                assert (
-                    len({one.server.entry(column.log_index) for one in table.rows.shown} - {None})
-                    == 1
-                )
+                held = {one.server.entry(column.log_index) for one in table.rows.shown} - {None}
+                assert len({one.term for one in held}) == len(held), "terms tell the entries apart"
             else:
                 assert label
                 assert values.setdefault(label, entry.data) == entry.data

@@ -49,6 +49,7 @@ def test_figure_7_shows_every_index_apart_in_80_columns(is_main):
     assert lines[0].split()[:13] == ["index", *map(str, range(1, 13))]
     assert line(lines, "S7").count("[t2") == 3
     assert "][" not in "".join(lines)
+    assert "not committed" not in "".join(lines)
 
 
 def test_narrow_panel_shows_first_conflict_and_newest_entry():
@@ -62,7 +63,9 @@ def test_next_index_is_marked_during_repair_if_it_has_no_column():
     state.view.servers[1].term = 8
     table, canvas = drawn(state, 100, 20, is_main=True)
     column = next(one for one in table.columns if one.log_index == 6)
-    assert canvas.read(table.rows.shown[-1].y + 1, column.x - 1, column.right + 1).strip() == "▲ next"
+    assert (
+        canvas.read(table.rows.shown[-1].y + 1, column.x - 1, column.right + 1).strip() == "▲ next"
+    )
 
 
 def test_entry_is_bracketed_until_its_own_server_knows_it_committed():
@@ -126,7 +129,9 @@ def test_remark_of_figure_8():
     first, second = [noop(1)], [noop(1), noop(2)]
     logs = [[*second, noop(4)], second, second, first, [*first, noop(3)]]
     state = state_of(logs, commits=[0, 1, 1, 1, 1], leader=1)
-    assert "on 3 of 5, yet not committed (from an older term)" in "".join(lines_of(state, 100, 20, is_main=True))
+    assert "on 3 of 5, yet not committed (from an older term)" in "".join(
+        lines_of(state, 100, 20, is_main=True)
+    )
     state.subject = Subject(entries=frozenset({(5, 2)}))
     lines = lines_of(state, 100, 20, is_main=True)
     assert "on 1 of 5: not committed" in "".join(lines)
