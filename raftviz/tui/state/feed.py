@@ -45,6 +45,7 @@ from raftviz.model.events import (
     Verdict,
     Warned,
 )
+from raftviz.model.faults import ServerFault
 from raftviz.model.text.events import Weight, describe, proof_lines, weight_of
 from raftviz.model.view import ClusterView
 
@@ -56,6 +57,10 @@ A broadcast is a set of equal messages from one server to different receivers.
 """
 LOOK_BACK = 12
 """The number of recent lines searched for a broadcast into which a message can be merged."""
+_OUTCOMES = (
+    ServerExited | ServerSpawned | ServerPaused | ServerResumed | ServerFault | OperationReturned
+)
+"""The events whose lines already say what the command that caused them answers."""
 ARROWS = str.maketrans({"→": "►", "↔": "◄►", "»": ":"})
 """Replacements for the symbols of ``raftviz run`` that many terminal fonts lack."""
 
@@ -173,7 +178,7 @@ class History:
     It is kept to recognize a message that is sent or dropped repeatedly.
     """
     _outcome_at: float | None = None
-    """The time of the last crash or client result that was listed since a command began."""
+    """The time of the last outcome that was listed since a command began."""
 
     def apply(self, event: Event, view: ClusterView) -> str:
         """Add an event to the batch and return its text. Call this before ``view`` applies it."""
@@ -198,8 +203,8 @@ class History:
         return text
 
     def _repeats_outcome(self, what: Payload, line: FeedLine) -> bool:
-        """Return whether a command's answer only repeats the crash or result that it caused."""
-        if isinstance(what, ServerExited | OperationReturned) and line.weight:
+        """Return whether a command's answer only repeats the outcome that it caused."""
+        if isinstance(what, _OUTCOMES) and line.weight:
             self._outcome_at = line.at
         elif isinstance(what, CommandBegun | CommandGiven):
             at, self._outcome_at = self._outcome_at, None
