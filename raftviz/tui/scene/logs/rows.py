@@ -17,7 +17,7 @@ from raftviz.model.view import ClusterView, ServerView
 
 TALL, SPACED, DENSE = 3, 2, 1
 """The pitches of rows: cells of three lines, one line with a gap after it, and one line."""
-_FEW = 7
+_FEW = 9
 """The most servers that keep a row each at the cost of the gaps between the rows."""
 _LAG = 100
 """The entries by which a log under load can trail the longest and still share its row."""

@@ -190,3 +190,8 @@ def test_remark_says_committed_if_any_server_has_committed_the_entry():
 
 def test_short_logs_beside_the_cluster_show_only_commit_index():
     assert lines_of(state_of([writes(1)] * 5), 41, 11)[0].split() == ["index", "1", "commitIndex"]
+
+
+def test_nine_servers_keep_a_row_each():
+    table, _ = drawn(state_of([writes(2)] * 9, leader=1), 100, 14, is_main=True)
+    assert len(table.rows.shown) == 9
