@@ -1,0 +1,86 @@
+"""Plays a lesson to its end by keys and prints it: ``python -m tests.gallery.lessons NAME``."""
+
+import argparse
+import asyncio
+import sys
+from pathlib import Path
+
+from raftviz.lesson import LessonError, load
+from raftviz.tui.output.screenshot import png_of, svg_of
+from tests.gallery.student import student_of
+
+
+def arguments():
+    parser = argparse.ArgumentParser(prog="python -m tests.gallery.lessons")
+    add = parser.add_argument
+    add("name", help="a built-in lesson, or a file that ends in .md")
+    add("--size", default="80x24", help="default: 80x24")
+    add("--step", type=int, action="append", help="play only this step; may be repeated")
+    add("--png", type=Path, metavar="DIR", help="also save each whole screen as a picture")
+    add("--full", action="store_true", help="print the whole screen on every page")
+    add("--wrong", action="store_true", help="give wrong answers, which take more room")
+    return parser
+
+
+class Transcript:
+    """Prints what the student sees, and collects the problems."""
+
+    def __init__(self, student, given):
+        self.student, self.given = student, given
+        self.problems = []
+
+    async def play_step(self, number):
+        student = self.student
+        step = student.run.step
+        print(f"\n{'=' * 12} step {number}: {step.title}")
+        if (question := step.question) is not None:
+            await self.read(f"{number}-question", whole=-1)
+            await student.answer(int(not question.answer) if self.given.wrong else question.answer)
+            if student.run.asks:
+                self.problems.append(f"step {number}: its letter did not answer the question")
+        if step.goal is not None:
+            await self.read(f"{number}-task", whole=None if question else -1)
+            print(f"--- typed: {' · '.join(step.solution)}")
+            if not await student.solve():
+                self.problems.append(f"step {number}: the solution did not reach the goal")
+                await self.read(f"{number}-STUCK", whole=-1)
+                await student.press("n")
+        await self.read(f"{number}-explanation", whole=0)
+
+    async def read(self, name, whole):
+        """Print each page of the box. The page with index ``whole`` has the whole screen."""
+        student, pages = self.student, []
+        async for box in student.pages():
+            pages.append((box, student.text(), self.given.png and svg_of(student.app)))
+        for index, (box, screen, svg) in enumerate(pages):
+            is_whole = self.given.full or whole in (index, index - len(pages))
+            print(f"--- {name}, page {index + 1} of {len(pages)}")
+            print(screen if is_whole else box)
+            if svg and is_whole:
+                stem = f"{Path(self.given.name).stem}-{self.given.size}-{name}-{index + 1}"
+                (self.given.png / f"{stem}.png").write_bytes(png_of(svg, 1))
+
+
+async def play(given):
+    """Play the lesson, and return its problems."""
+    lesson = load(given.name)
+    if given.png:
+        given.png.mkdir(parents=True, exist_ok=True)
+    async with student_of(lesson, tuple(map(int, given.size.split("x")))) as student:
+        transcript = Transcript(student, given)
+        for number in given.step or range(1, len(lesson.steps) + 1):
+            if given.step:
+                await student.press("j", *str(number), "enter")
+            assert student.run.index + 1 == number, f"step {number} did not open:\n{student.text()}"
+            await transcript.play_step(number)
+            await student.press("n")
+        if not given.step:
+            await transcript.read("end", whole=None)
+        return transcript.problems
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit("\n".join(asyncio.run(play(arguments().parse_args()))) or None)
+    except LessonError as error:
+        sys.exit(str(error))

@@ -1,0 +1,130 @@
+"""A student who plays a lesson by keys, in an explorer on a real in-process lab."""
+
+import asyncio
+import time
+from contextlib import asynccontextmanager
+from string import ascii_lowercase
+
+import pytest
+from textual.events import Paste
+
+from raftviz.api.options import LabOptions
+from raftviz.lab.launch.embedded import EmbeddedLab
+from raftviz.tui.explorer import Explorer
+from raftviz.tui.output.screenshot import rows_of
+from raftviz.tui.teaching.lesson import MORE
+from tests.gallery.stage import WITHIN, settle
+from tests.raftviz.tui.fast_textual import speed_up
+from tests.raftviz.tui.harness import promise, show
+
+PATIENCE = 12.0
+"""The simulated seconds that the student waits for an answer or a goal."""
+SCRIPT_ONLY = ("wait", "expect", "until")
+"""The commands of a solution that stand for watching. The command line refuses them."""
+
+
+@asynccontextmanager
+async def student_of(lesson, size, **how):
+    """Open the lesson in an explorer of this size. ``how`` goes to the explorer."""
+    options = LabOptions(servers=lesson.servers, seed=lesson.seed, rate=0.1, in_process=True)
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        speed_up(monkeypatch)
+        lab = await EmbeddedLab().start(options)
+        try:
+            async with Explorer(promise(lab), lesson, **how).run_test(size=size) as pilot:
+                await settle(pilot)
+                yield Student(pilot, lab)
+        finally:
+            await lab.close()
+
+
+class Student:
+    """Presses keys and reads the screen. Only waiting bypasses the explorer, to run faster."""
+
+    def __init__(self, pilot, lab):
+        self.pilot, self.app, self._lab = pilot, pilot.app, lab
+
+    @property
+    def panel(self):
+        return self.app.panels.lesson
+
+    @property
+    def run(self):
+        return self.panel._run
+
+    def text(self, region=None):
+        """Return the text of a region, by default of the whole screen."""
+        rows = rows_of(self.app, region)
+        return "\n".join("".join(segment.text for segment in row).rstrip() for row in rows)
+
+    @property
+    def box(self):
+        """The text of the lesson's box."""
+        return self.text(self.panel.region)
+
+    async def press(self, *keys):
+        for key in keys:
+            await self.pilot.press(key)
+            await self._until(lambda: not any(one.group == "scene" for one in self.app.workers))
+            await show(self.pilot)
+
+    async def pages(self):
+        """Turn to the last page, and yield the text of the box on each."""
+        yield self.box
+        while f"{MORE.key} {MORE.label}" in self.box:
+            await self.press("n")
+            yield self.box
+
+    async def answer(self, choice):
+        await self.press(ascii_lowercase[choice])
+
+    async def solve(self):
+        """Type the step's solution, and wait for the explanation. Return whether it appeared."""
+        for line in self.run.step.solution:
+            if self.run.explains:
+                break
+            if line.split()[0] in SCRIPT_ONLY:
+                await self._watch(line)
+            else:
+                await self.type(line)
+        await self.wait(lambda: self.run.explains)
+        return self.run.explains
+
+    async def type(self, line):
+        """Enter a command on the command line, and wait for its answer."""
+        state = self.app.state
+        await self.pilot.press("colon")
+        self.app.post_message(Paste(line))
+        await self.pilot.press("enter")
+        await self.wait(lambda: state.last_command is None or state.last_command.answer is not None)
+
+    async def wait(self, is_over):
+        """Let simulated time pass at full speed until ``is_over``, unless time is frozen."""
+        view = self.app.state.live.view
+        end = view.time + PATIENCE
+        await self._fold()
+        while not is_over() and view.clock.rate and view.time < end:
+            await self._lab.command("wait 10ms\n")
+            await self._fold()
+        await self.pilot.pause()
+        await self._fold()
+        await show(self.pilot)
+
+    async def _watch(self, line):
+        waiting = asyncio.create_task(self._lab.command(f"{line}\n"))
+        await self._until(lambda: waiting.done() or self.run.explains)
+        waiting.cancel()
+
+    async def _until(self, is_over):
+        deadline = time.monotonic() + WITHIN
+        await self._fold()
+        while not is_over():
+            assert time.monotonic() < deadline, f"the explorer hangs:\n{self.text()}"
+            await asyncio.sleep(0.002)
+            await self._fold()
+
+    async def _fold(self):
+        await asyncio.sleep(0)
+        while self.app._unread:
+            self.app._fold_batch()
+            await asyncio.sleep(0)
