@@ -12,6 +12,8 @@ from raftviz.model.simulation import SIMULATION_VERSION
 
 MAX_ERROR_PART = 300
 """The length limit for each part of an error message, which may quote the file."""
+FORMAT = 2
+"""The newest lesson format. A file that states no format has format 1."""
 LAYOUTS = ("cluster", "logs")
 """The pictures that a step can put in the foreground. The first is the default."""
 
@@ -36,6 +38,8 @@ class Question:
     choices: tuple[str, ...]
     answer: int
     why: str
+    quiz: bool = True
+    """Whether the question can stand alone in a quiz, with only its step's text and scene."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,6 +98,23 @@ class Step:
     """The line of the step's heading in the file, from 1."""
     layout: str = LAYOUTS[0]
     """The main picture of the step: one of ``LAYOUTS``."""
+    id: str = ""
+    """The step's name in saved progress and links. In format 1 it is derived from the title."""
+    subject: str = ""
+    """The servers, entries and messages to highlight, such as ``leader, S3 index 4-6``."""
+    moves: tuple[str, ...] | None = None
+    """Patterns of the actions that the task names. The goal counts only after each was made.
+
+    None stands for the commands of the solution that change the cluster.
+    """
+    allow: tuple[str, ...] = ()
+    """Patterns of further actions that do not disturb the step."""
+    holds: str | None = None
+    """The condition that the explanation describes. None stands for the goal."""
+    premise: str | None = None
+    """The condition that must stay true until the first move."""
+    conceal: bool = False
+    """Whether the screen hides injected faults until the goal is reached."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,3 +150,9 @@ class Lesson:
     """The random seed, which gives every reader the same run."""
     simulation: int = SIMULATION_VERSION
     """The simulation version for which the seed was chosen."""
+    format: int = 1
+    """The version of the lesson format. In format 1, any action may reach a goal."""
+    summary: tuple[str, ...] = ()
+    """The main points, shown after the last step."""
+    reading: str = ""
+    """The sections of the paper and the thesis that cover the lesson's topic."""

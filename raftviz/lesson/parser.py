@@ -18,7 +18,8 @@ from raftviz.commands import language
 from raftviz.commands.members import added
 from raftviz.commands.settings import MAX_SEED
 from raftviz.commands.targets import names, servers_named
-from raftviz.lesson.lesson import LAYOUTS, Advice, Lesson, Outline, Question, Step
+from raftviz.lesson.ids import ID, MAX_ID, derive_ids
+from raftviz.lesson.lesson import FORMAT, LAYOUTS, Advice, Lesson, Outline, Question, Step
 from raftviz.lesson.table import Source, Table
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import Event, LabStarted
@@ -26,6 +27,7 @@ from raftviz.model.link_rules import CLIENT
 from raftviz.model.simulation import MAX_SIMULATION_VERSION, UNSTATED_VERSION
 from raftviz.model.text.typography import normalize, visible
 from raftviz.model.view import ClusterView
+from raftviz.script import subject
 
 MAX_STEPS = 50
 MAX_COMMANDS = 100
@@ -44,6 +46,10 @@ Each is chosen with a letter key, and the letters after E are bound to other act
 MAX_SERVERS = 9
 MAX_MINUTES = 240
 MAX_PLACE = 999
+MAX_FORMAT = 999_999
+MAX_SUMMARY = 5
+MAX_SUMMARY_TEXT = 500
+"""The most characters in a line of the summary, and in the recommended reading."""
 FRONT = "+++"
 HEADING = re.compile(r"##\s")
 FENCE = "```"
@@ -59,8 +65,13 @@ SHARED = re.compile(r"\s*scene\s+(.*)", re.IGNORECASE | re.DOTALL)
 Several steps of a lesson can share such a list.
 """
 
-_SINCE_START = ("goal", "hints", "lost")
+_SINCE_START = ("goal", "hints", "lost", "holds", "premise")
 """The keys whose conditions can use ``start``, the state of the cluster when the step began."""
+_ADDED_IN_FORMAT_2 = {
+    "lesson": ("summary", "reading"),
+    "step": ("id", "subject", "moves", "allow", "holds", "premise", "conceal"),
+    "question": ("quiz",),
+}
 # Scenes can wait, as scripts do, but cannot use the commands of a viewer.
 _ALLOWED = (*typing.get_args(language.LabCommand), *typing.get_args(language.ScriptCommand))
 
@@ -84,6 +95,8 @@ def parse(name: str, text: str, file: str) -> Lesson:
     source = Source(file, tuple(text.split("\n")))
     _refuse_control_characters(source)
     front, end = _front(source)
+    version = _format(front)
+    _refuse_newer_keys(front, "lesson", version)
     title = visible(front.needed_text("title"))
     servers = front.number("servers", 5, 1, MAX_SERVERS)
     rate = _rate(front)
@@ -95,14 +108,68 @@ def parse(name: str, text: str, file: str) -> Lesson:
     simulation = front.number("simulation", UNSTATED_VERSION, 1, MAX_SIMULATION_VERSION)
     layout = front.choice("layout", LAYOUTS, LAYOUTS[0])
     scenes = _scenes(front.table("scenes"), servers)
+    summary, reading = _summary(front), _reading(front)
     front.finish()
     sections = _sections(source, end)
     if not 1 <= len(sections) <= MAX_STEPS:
         right = f"write 1 to {MAX_STEPS}, each under a line `## its title`"
         raise source.error(end, f"{len(sections)} steps", right)
     settings = f"servers {servers} {settings}".rstrip()
-    steps = tuple(_step(source, section, settings, scenes, layout) for section in sections)
-    return Lesson(name, title, servers, rate, steps, topic, minutes, place, seed, simulation)
+    steps = tuple(
+        _step(source, section, settings, scenes, layout, version, step_id)
+        for section, step_id in zip(sections, _ids(source, sections, version), strict=True)
+    )
+    return Lesson(
+        name,
+        title,
+        servers,
+        rate,
+        steps,
+        topic=topic,
+        minutes=minutes,
+        place=place,
+        seed=seed,
+        simulation=simulation,
+        format=version,
+        summary=summary,
+        reading=reading,
+    )
+
+
+# --- The front matter ------------------------------------------------------------------------
+
+
+def _format(front: Table) -> int:
+    version = front.number("format", 1, 1, MAX_FORMAT)
+    if version > FORMAT:
+        right = f"this release reads formats up to {FORMAT}, so upgrade raftviz"
+        raise front.error("format", f"{version} is a newer lesson format", right)
+    return version
+
+
+def _refuse_newer_keys(table: Table, part: str, version: int) -> None:
+    for key in _ADDED_IN_FORMAT_2[part]:
+        if version < 2 and table.has(key):
+            raise table.error(key, "needs lesson format 2", "add format = 2 to the front matter")
+
+
+def _summary(front: Table) -> tuple[str, ...]:
+    lines = tuple(visible(line).strip() for line in front.texts("summary"))
+    if len(lines) > MAX_SUMMARY:
+        raise front.error("summary", f"{len(lines)} lines", f"write at most {MAX_SUMMARY}")
+    for line in lines:
+        if not 1 <= len(line) <= MAX_SUMMARY_TEXT:
+            wrong = f"a line of {len(line)} characters"
+            raise front.error("summary", wrong, f"write 1 to {MAX_SUMMARY_TEXT}")
+    return lines
+
+
+def _reading(front: Table) -> str:
+    reading = front.prose("reading") or ""
+    if len(reading) > MAX_SUMMARY_TEXT:
+        right = f"write at most {MAX_SUMMARY_TEXT}"
+        raise front.error("reading", f"{len(reading)} characters", right)
+    return reading
 
 
 # --- The parts of the file -------------------------------------------------------------------
@@ -173,8 +240,40 @@ def _block(source: Source, section: _Section) -> tuple[Table, str]:
 # --- One step --------------------------------------------------------------------------------
 
 
-def _step(source: Source, section: _Section, settings: str, scenes: _Scenes, layout: str) -> Step:
+def _ids(source: Source, sections: list[_Section], version: int) -> list[str]:
+    """Return the id of each step: the stated one, or in format 1 one derived from its title."""
+    derived = derive_ids(section.title for section in sections)
+    if version == 1:
+        return derived
+    lines: dict[str, int] = {}
+    for section, proposal in zip(sections, derived, strict=True):
+        table, _ = _block(source, section)
+        example = f'id = "{proposal if ID.fullmatch(proposal) else "leader-crashes"}"'
+        stated = table.text("id")
+        if stated is None:
+            right = f"write {example} in a {FENCE}toml block below the heading"
+            raise source.error(section.line, "a step without an id", right)
+        if len(stated) > MAX_ID or not ID.fullmatch(stated):
+            right = f"write lower-case words with hyphens, up to {MAX_ID} characters: {example}"
+            raise table.error("id", f"`{stated}` is not a valid id", right)
+        if stated in lines:
+            wrong = f"the step on line {lines[stated]} is also `{stated}`"
+            raise table.error("id", wrong, "give each step its own id")
+        lines[stated] = section.line
+    return list(lines)
+
+
+def _step(
+    source: Source,
+    section: _Section,
+    settings: str,
+    scenes: _Scenes,
+    layout: str,
+    version: int,
+    step_id: str,
+) -> Step:
     table, text = _block(source, section)
+    _refuse_newer_keys(table, "step", version)
     _refuse_long_text(source, section, text)
     narrative, explanation = _split_at_rule(text)
     settings = _settings(table, settings)
@@ -191,19 +290,32 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes, lay
         explanation=explanation,
         settings=settings,
         scene=_commands(table, "scene", known, scenes),
-        goal=_goal(table, servers),
+        goal=_condition(table, "goal", servers),
         hints=_advice(table, "hints", servers),
         lost=_advice(table, "lost", servers),
         rule=_rule(table),
         notes=table.prose("notes") or "",
-        question=_question(table.table("question")),
+        question=_question(table.table("question"), version),
         solution=_commands(table, "solution", known),
         leader=None if leader == ANY_LEADER else ServerId(leader),
         task=table.prose("task"),
         line=section.line,
         layout=table.choice("layout", LAYOUTS, layout),
+        id=table.text("id") or step_id,
+        subject=_subject(table, known),
+        moves=_moves(table),
+        allow=_patterns(table, "allow"),
+        holds=_condition(table, "holds", servers),
+        premise=_condition(table, "premise", servers),
+        conceal=table.flag("conceal", default=False),
     )
     table.finish()
+    _refuse_incomplete(source, section, table, step)
+    return step
+
+
+def _refuse_incomplete(source: Source, section: _Section, table: Table, step: Step) -> None:
+    """Raise LessonError if a part of the step lacks the part that it depends on."""
     if step.goal is not None and not step.solution:
         raise table.error("goal", "has no solution", "add solution = […]: commands that reach it")
     if step.explanation and step.goal is None and step.question is None:
@@ -211,7 +323,9 @@ def _step(source: Source, section: _Section, settings: str, scenes: _Scenes, lay
         raise source.error(section.line, f"nothing leads to what stands below {RULE}", right)
     if step.goal is not None and step.task is None:
         raise table.error("goal", "has no task", 'add task = "…": what the reader should do')
-    return step
+    for key, value in (("moves", step.moves), ("conceal", step.conceal)):
+        if value and step.goal is None:
+            raise table.error(key, "has no effect without a goal", 'add goal = "…", or remove it')
 
 
 def _refuse_long_text(source: Source, section: _Section, text: str) -> None:
@@ -253,16 +367,43 @@ def _advice(table: Table, key: str, servers: int) -> tuple[Advice, ...]:
     return tuple(found)
 
 
-def _goal(table: Table, servers: int) -> str | None:
-    goal = table.text("goal")
-    if goal is not None:
-        _check_condition(table, "goal", goal, servers, near="goal")
-    return goal
+def _condition(table: Table, key: str, servers: int) -> str | None:
+    condition = table.text(key)
+    if condition is not None:
+        _check_condition(table, key, condition, servers, near="goal" if key == "goal" else "")
+    return condition
 
 
-def _question(table: Table | None) -> Question | None:
+def _subject(table: Table, known: set[ServerId]) -> str:
+    text = table.prose("subject") or ""
+    try:
+        highlights = subject.resolve_subject(text, leader=min(known))
+    except ValueError:
+        right = f"write a list such as leader, {subject.EXAMPLE}"
+        raise table.error("subject", f"`{text}` is not a subject", right) from None
+    if unknown := highlights.named_servers() - known:
+        right = f"this step has {names(sorted(known))}"
+        raise table.error("subject", f"`{text}` names server {min(unknown)}", right)
+    return text
+
+
+def _moves(table: Table) -> tuple[str, ...] | None:
+    moves = _patterns(table, "moves")
+    return moves if table.has("moves") else None
+
+
+def _patterns(table: Table, key: str) -> tuple[str, ...]:
+    patterns = table.texts(key)
+    if len(patterns) > MAX_COMMANDS:
+        raise table.error(key, f"{len(patterns)} patterns", f"write at most {MAX_COMMANDS}")
+    return patterns
+
+
+def _question(table: Table | None, version: int) -> Question | None:
     if table is None:
         return None
+    _refuse_newer_keys(table, "question", version)
+    quiz = table.flag("quiz", default=True)
     text = table.needed_text("text")
     why = table.needed_text("why")
     choices = table.texts("choices")
@@ -272,7 +413,7 @@ def _question(table: Table | None) -> Question | None:
     if answer == 0:
         raise table.error("answer", "is missing", "write the right choice's number, from 1")
     table.finish()
-    return Question(visible(text), tuple(map(visible, choices)), answer - 1, visible(why))
+    return Question(visible(text), tuple(map(visible, choices)), answer - 1, visible(why), quiz)
 
 
 # --- Commands and conditions -----------------------------------------------------------------

@@ -136,7 +136,7 @@ class Table:
         spelled = key if key in self._values else self._spelling(key)
         self._requested.append(spelled)
         value = self._values.get(spelled)
-        if value is not None and (isinstance(value, bool) or not isinstance(value, kinds)):
+        if value is not None and type(value) not in kinds:
             raise self.error(key, f"{_shown(value)} is of the wrong kind", f"write {right}")
         return value
 
@@ -151,6 +151,15 @@ class Table:
         """Return a string for display, without its invisible characters."""
         value = self.text(key)
         return None if value is None else visible(value)
+
+    def flag(self, key: str, *, default: bool) -> bool:
+        """Return a boolean."""
+        value: bool | None = self._take(key, (bool,), "true or false, without quotes")
+        return default if value is None else value
+
+    def has(self, key: str) -> bool:
+        """Return whether the table has this key."""
+        return self._spelling(key) in self._values
 
     def choice(self, key: str, choices: tuple[str, ...], default: str) -> str:
         """Return one of ``choices``, in lower case."""

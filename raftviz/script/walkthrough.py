@@ -25,17 +25,13 @@ from raftviz.api.lab import Answer, Lab
 from raftviz.commands.language import Begin, BeginCommand, Expect, is_blank
 from raftviz.model.text.typography import visible
 from raftviz.script.parser import Line
+from raftviz.script.subject import parse_subject
 
 COMMENT = "#"
 SHEBANG = "#!"
 LAYOUTS = ("cluster", "logs")
 
 _DIRECTIVE = re.compile(r"@(layout|scene|subject)(?:\s+(.*))?")
-_ENTRIES = re.compile(r"(?:s(\d{1,4}) )?index (\d{1,9})(?:-(\d{1,9}))?")
-_MESSAGES = re.compile(r"(?:s(\d{1,4})|all) ?-> ?(?:s(\d{1,4})|all)")
-_SERVER = re.compile(r"s(\d{1,4})")
-MAX_RANGE = 100
-"""The most log indexes that one range of a subject highlights."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,24 +144,13 @@ def _directed(scene: Scene, name: str, argument: str) -> Scene:
         if argument.lower() not in LAYOUTS:
             raise ValueError(f"expected {' or '.join(LAYOUTS)}")
         return replace(scene, layout=argument.lower())
-    for item in argument.split(","):
-        scene = _pointing_at(scene, " ".join(item.lower().split()))
-    return scene
-
-
-def _pointing_at(scene: Scene, item: str) -> Scene:
-    if found := _SERVER.fullmatch(item):
-        return replace(scene, servers=scene.servers | {ServerId(int(found[1]))})
-    if found := _MESSAGES.fullmatch(item):
-        return replace(scene, messages=scene.messages | {(_server(found[1]), _server(found[2]))})
-    if found := _ENTRIES.fullmatch(item):
-        indexes = range(int(found[2]), int(found[3] or found[2]) + 1)[:MAX_RANGE]
-        return replace(scene, entries=scene.entries | {(_server(found[1]), at) for at in indexes})
-    raise ValueError("expected a list such as S1, index 2, S3 index 4-6, S1 -> all")
-
-
-def _server(number: str | None) -> ServerId | None:
-    return None if number is None else ServerId(int(number))
+    servers, entries, messages = parse_subject(argument)
+    return replace(
+        scene,
+        servers=scene.servers | servers,
+        entries=scene.entries | entries,
+        messages=scene.messages | messages,
+    )
 
 
 class WalkthroughRun:
