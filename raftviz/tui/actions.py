@@ -371,8 +371,14 @@ class Actions:
             return
         state = self._state
         settings = "" if state.starting else settings_text(state.view.settings)
-        screen = HelpScreen(self._offered, state.palette, lab=state.lab, settings=settings)
-        self._app.push_screen(screen)
+        self._app.push_screen(HelpScreen(self._offered, state, settings=settings))
+
+    def _press_glossary(self) -> None:
+        from raftviz.tui.screens.glossary import GlossaryScreen  # imports the lessons, slowly
+
+        guide = self._panels.lesson
+        context = "" if guide is None else guide.sheet.text
+        self._app.push_screen(GlossaryScreen(self._state, context))
 
     @property
     def _offered(self) -> tuple[Key, ...]:

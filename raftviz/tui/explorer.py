@@ -36,7 +36,7 @@ from raftviz.tui.panels import Panels
 from raftviz.tui.screens.main import MainScreen
 from raftviz.tui.screens.messages import MessagesScreen
 from raftviz.tui.screens.palette import PaletteScreen
-from raftviz.tui.screens.text import AnswerScreen
+from raftviz.tui.screens.text import AnswerScreen, TextScreen
 from raftviz.tui.sharing import Sharing
 from raftviz.tui.state.keyboard import is_foreign, shortcut_of
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS
@@ -213,6 +213,9 @@ class Explorer(ObservedApp):
         use_ascii(self, is_ascii)
         has_256 = self.console.color_system == "256" and not self.is_headless
         self.state.palette = Palette.of(self.current_theme, ascii=is_ascii, has_256_colours=has_256)
+        for screen in self.screen_stack:
+            if isinstance(screen, TextScreen):
+                screen.fill()
         self.panels.repaint()
 
     def _restyle(self) -> None:

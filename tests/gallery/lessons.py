@@ -49,9 +49,11 @@ class Transcript:
 
     async def read(self, name, whole):
         """Print each page of the box. The page with index ``whole`` has the whole screen."""
-        student, pages = self.student, []
-        async for box in student.pages():
-            pages.append((box, student.text(), self.given.png and svg_of(student.app)))
+        student = self.student
+        pages = [
+            (box, student.text(), self.given.png and svg_of(student.app))
+            async for box in student.pages()
+        ]
         for index, (box, screen, svg) in enumerate(pages):
             is_whole = self.given.full or whole in (index, index - len(pages))
             print(f"--- {name}, page {index + 1} of {len(pages)}")

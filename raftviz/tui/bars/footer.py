@@ -144,3 +144,4 @@ def _in_the_present(state: ScreenState, *, is_guided: bool) -> Iterator[tuple[st
     yield from (("restart", "restart"), ("pause", "pause"), ("slower", "slower"))
     yield from (("faster", "faster"), ("isolate", "isolate"), ("timeout", "time out"))
     yield from (("get", "read"), *EXPLORING, ("layout", "layout"), ("enlarge", "enlarge"))
+    yield "glossary", "glossary"

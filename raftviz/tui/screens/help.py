@@ -7,20 +7,18 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import zip_longest
 
 from rich.text import Text
-from textual import events
 
 from raft.printable import printable
 from raftviz.commands import language
 from raftviz.commands.groups import COMMAND_GROUPS
-from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.legend import Symbol, symbols
-from raftviz.tui.screens.text import TextScreen
+from raftviz.tui.screens.text import SearchScreen, TextScreen
 from raftviz.tui.state.keys import Key, by_topic
+from raftviz.tui.state.screen import ScreenState
 
 KEY_WIDTH, SAMPLE_WIDTH, SYNTAX_WIDTH = 8, 12, 32
 INDENT = 4
 GUTTER = 2
-MAX_QUERY = 30
 FIRST_KEY_COUNT = 6
 FIRST_KEYS = {
     "kill": "kill the selected server",
@@ -38,52 +36,28 @@ FIRST_KEYS = {
 """The keys for the first page, which shows the first six that the viewer may use."""
 
 
-class HelpScreen(TextScreen):
+class HelpScreen(SearchScreen):
     """Explains the symbols, keys and commands. Typing filters them.
 
-    ``lab`` is the lab's name, and ``settings`` describes its cluster.
+    ``settings`` describes the lab's cluster.
     """
 
-    def __init__(
-        self, keys: Iterable[Key], palette: Palette, *, lab: str = "", settings: str = ""
-    ) -> None:
-        super().__init__(f"Help · lab {printable(lab)}" if lab else "Help", fills_screen=True)
+    CONTENT = "all keys and commands"
+
+    def __init__(self, keys: Iterable[Key], state: ScreenState, *, settings: str = "") -> None:
+        lab = state.lab
+        super().__init__(f"Help · lab {printable(lab)}" if lab else "Help", state)
         self._keys = tuple(keys)
-        self._palette = palette
         self._about = [f"from another terminal: raftviz do --lab {lab} COMMAND"] if lab else []
         self._about += [settings] if settings else []
-        self._query: str | None = None
-        """The search text, or None if the user is not searching."""
 
-    @property
-    def subtitle(self) -> str:
-        if self._query is None:
-            return "▼ all keys and commands · type to search · Esc closes"
-        return "Esc ends the search"
+    def everything(self, width: int) -> Iterator[Text]:
+        yield from self._first_page(width)
+        yield from self._reference(width, [])
 
-    def on_key(self, event: events.Key) -> None:
-        """Edit the search text. Before a search, ``q`` and ``?`` close the help."""
-        query = self._query
-        if query is not None and event.key in ("escape", "backspace"):
-            self._query = (query[:-1] or None) if event.key == "backspace" else None
-        elif query is None and event.character == "/":
-            self._query = ""
-        elif event.is_printable and (query is not None or event.character not in ("q", "?", " ")):
-            self._query = f"{query or ''}{event.character}"[:MAX_QUERY]
-        else:
-            return
-        event.stop()
-        event.prevent_default()
-        self.rewrite()
-
-    def lines(self, width: int) -> Iterator[Text]:
-        if self._query is None:
-            yield from self._first_page(width)
-            yield from self._reference(width, [])
-            return
-        yield Text.assemble(("Search: ", self._palette.key), self._query, "█")
-        found = list(self._reference(width, self._query.lower().split()))
-        yield from found or [Text("\nNo key, command or symbol matches.", self._palette.dim)]
+    def matches(self, query: str, width: int) -> list[Text]:
+        found = list(self._reference(width, query.lower().split()))
+        return found or [Text("\nNo key, command or symbol matches.", self._palette.dim)]
 
     def _first_page(self, width: int) -> Iterator[Text]:
         palette, shown = self._palette, {key.name: key.shown for key in self._keys}

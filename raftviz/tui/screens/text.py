@@ -1,4 +1,4 @@
-"""Scrollable text dialogs: the base of the help screen, and long answers."""
+"""Scrollable text dialogs: the bases of the help and the glossary, and long answers."""
 
 from __future__ import annotations
 
@@ -16,8 +16,11 @@ from textual.screen import ModalScreen
 from textual.widgets import Static
 
 from raft.printable import printable
+from raftviz.tui.draw.theme import Palette
+from raftviz.tui.state.screen import ScreenState
 
 WIDEST = 110
+MAX_QUERY = 30
 FRAME = 6
 """Columns taken by the border, the padding and the scroll bar."""
 
@@ -66,15 +69,16 @@ class TextScreen(ModalScreen[None]):
     def on_resize(self, event: events.Resize) -> None:
         """Rewrap the text."""
         self._width = max(min(event.size.width * self._percent // 100, WIDEST) - FRAME, 10)
-        self._fill()
+        self.fill()
 
     def rewrite(self) -> None:
         """Show the text from its beginning, after it has changed."""
-        self._fill()
+        self.fill()
         self._body.border_subtitle = self.subtitle
         self._body.scroll_home(animate=False)
 
-    def _fill(self) -> None:
+    def fill(self) -> None:
+        """Typeset the text again, in the current width and colours."""
         self._text.update(Text("\n").join(self.lines(self._width)))
 
     def action_scroll(self, lines: int) -> None:
@@ -84,6 +88,63 @@ class TextScreen(ModalScreen[None]):
         """Close the dialog, unless the click ends a text selection."""
         if not self.selections:
             self.dismiss()
+
+
+class SearchScreen(TextScreen):
+    """A dialog that fills the screen, and in which typing starts a search."""
+
+    CLOSING = "q?"
+    """The characters that close the dialog, unless a search has begun."""
+    CONTENT = ""
+    """What scrolling down reveals, for the bottom border."""
+
+    def __init__(self, title: str, state: ScreenState) -> None:
+        super().__init__(title, fills_screen=True)
+        self._state = state
+        self._query: str | None = None
+        """The search text, or None if the user is not searching."""
+
+    @property
+    def _palette(self) -> Palette:
+        return self._state.palette
+
+    @property
+    def subtitle(self) -> str:
+        if self._query is None:
+            return f"▼ {self.CONTENT} · type to search · Esc closes"
+        return "Esc ends the search"
+
+    def on_key(self, event: events.Key) -> None:
+        """Edit the search text, or close the dialog."""
+        query, character = self._query, event.character if event.is_printable else None
+        if query is not None and event.key in ("escape", "backspace"):
+            self._query = (query[:-1] or None) if event.key == "backspace" else None
+        elif character is None or (query is None and character == " "):
+            return
+        elif query is None and character in self.CLOSING:
+            self.dismiss()
+        elif query is None and character == "/":
+            self._query = ""
+        else:
+            self._query = f"{query or ''}{character}"[:MAX_QUERY]
+        event.stop()
+        event.prevent_default()
+        if self._query != query:
+            self.rewrite()
+
+    def lines(self, width: int) -> Iterable[Text]:
+        if self._query is None:
+            return self.everything(width)
+        field = Text.assemble(("Search: ", self._palette.key), self._query, "█")
+        return field, *self.matches(self._query, width)
+
+    def everything(self, width: int) -> Iterable[Text]:
+        """Return the text that is shown without a search. Subclasses override this."""
+        return ()
+
+    def matches(self, query: str, width: int) -> Iterable[Text]:
+        """Return the result of a search. Subclasses override this."""
+        return ()
 
 
 class AnswerScreen(TextScreen):

@@ -39,6 +39,7 @@ _NAMES = {
     ".": "full_stop",
     "/": "slash",
     ":": "colon",
+    ";": "semicolon",
     "<": "less_than_sign",
     ">": "greater_than_sign",
     "?": "question_mark",

@@ -49,7 +49,7 @@ def offered(*, lesson: bool, watching: bool) -> tuple[Key, ...]:
 
 
 _TOPICS = {
-    "general": "help lessons command palette leave read copy suspend quit",
+    "general": "help glossary lessons command palette leave read copy suspend quit",
     "lesson": "next back answer hint steps again",
     "servers": "select leader kill restart pause timeout",
     "network": "cut cut_one_way isolate heal",
@@ -223,6 +223,7 @@ KEYS: tuple[Key, ...] = (
         "copy the text selected with the mouse; without a selection, quit",
     ),
     Key("suspend", ("ctrl+z",), "Ctrl-Z", "suspend", "suspend to the shell; fg resumes"),
+    Key("glossary", ("semicolon",), ";", "glossary", "look up a term of the Raft paper"),
     Key("help", ("question_mark",), "?", "help", "this help"),
     Key("quit", ("q",), "q", "quit", "quit; stops the servers if this explorer started them"),
 )

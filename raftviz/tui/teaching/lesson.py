@@ -27,6 +27,7 @@ MAX_TITLE, MAX_NOTES = 100, 1200
 BACK, MORE = Button("back", "N", "back"), Button("next", "n", "more ▼")
 HINT, STEPS = Button("hint", "m", "hint"), Button("steps", "j", "steps")
 AGAIN, EARLIER = Button("again", "s", "restart"), Button("up", "▲", "earlier")
+GLOSSARY = Button("glossary", ";", "glossary")
 NOT_YET = block(Kind.REMARK, "goal: not yet")
 
 
@@ -99,7 +100,7 @@ class LessonPanel(Panel):
         keys = [(one.name, one.key, one.label) for one in sheet.buttons if one in (HINT, AGAIN)]
         if letters and page >= pages.prompt:
             keys.insert(0, ("answer", f"a-{letters[-1]}", "answer"))
-        return [*keys, (STEPS.name, STEPS.key, STEPS.label)]
+        return [*keys, *((one.name, one.key, one.label) for one in (GLOSSARY, STEPS))]
 
     def rows_wanted(self, width: int) -> int:
         """Return the number of rows that show each stage of the step without paging."""

@@ -84,6 +84,11 @@ class LessonSheet:
     """The title of the lesson or walkthrough."""
 
     @property
+    def text(self) -> str:
+        """The text of all blocks, with the folded ones last."""
+        return "\n\n".join(block.text for block in (*self.premise, *self.prompt, *self.folded))
+
+    @property
     def spoken_lines(self) -> list[str]:
         """The paragraphs as plain text, for screen readers."""
         texts = [f"step {self.step} of {self.steps}: {self.title}" if self.step else self.title]

@@ -6,9 +6,9 @@ import pytest
 
 from raftviz.commands import language
 from raftviz.tui.draw.canvas import width_of
-from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.screens.help import HelpScreen
 from raftviz.tui.state.keys import KEYS
+from raftviz.tui.state.screen import ScreenState
 from tests.cases import only
 from tests.raftviz.tui.bars.test_command_line import type_in
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
@@ -68,7 +68,7 @@ async def test_an_answer_that_fits_needs_no_key() -> None:
 
 @pytest.mark.parametrize("width", [36, 66, 104])
 def test_help_fits_into_its_width_and_leaves_nothing_out(width: int) -> None:
-    text = "\n".join(map(str, HelpScreen(KEYS, Palette.of(DARK)).lines(width)))
+    text = "\n".join(map(str, HelpScreen(KEYS, ScreenState()).lines(width)))
     words = " ".join(text.split())
     for spec in language.TABLE:
         assert spec.summary in words
