@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+import tomllib
+from collections.abc import Iterable, Mapping
+from functools import cache
+from importlib.resources import files
 from itertools import count
 
 MAX_ID = 60
@@ -21,3 +24,16 @@ def derive_ids(titles: Iterable[str]) -> list[str]:
         candidates = (stem if n == 1 else f"{stem}-{n}" for n in count(1))
         ids.append(next(one for one in candidates if one not in ids))
     return ids
+
+
+def former_steps(lesson: str) -> Mapping[str, str]:
+    """Return the former title of each step by id, in the former order.
+
+    These are the steps that a built-in lesson had before steps had ids. Other lessons have none.
+    """
+    return _former_lessons().get(lesson, {})
+
+
+@cache
+def _former_lessons() -> dict[str, dict[str, str]]:
+    return tomllib.loads((files(__package__) / "former_steps.toml").read_text(encoding="utf-8"))

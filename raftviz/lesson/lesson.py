@@ -128,6 +128,8 @@ class Outline:
     topic: str
     minutes: int
     place: int
+    ids: tuple[str, ...] = ()
+    """The ids of its steps."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -77,16 +77,18 @@ _ALLOWED = (*typing.get_args(language.LabCommand), *typing.get_args(language.Scr
 
 
 def outline(name: str, text: str, file: str) -> Outline:
-    """Parse only the front matter and the headings, which is much faster than ``parse``."""
+    """Parse only the front matter, the headings and the ids. This is faster than ``parse``."""
     source = Source(file, tuple(text.split("\n")))
     front, end = _front(source)
+    sections = _sections(source, end)
     return Outline(
         name,
         visible(front.needed_text("title")),
-        tuple(section.title for section in _sections(source, end)),
+        tuple(section.title for section in sections),
         front.prose("topic") or "",
         front.number("minutes", 0, 1, MAX_MINUTES),
         front.number("place", 0, 1, MAX_PLACE),
+        tuple(_ids(source, sections, _format(front))),
     )
 
 

@@ -1,125 +1,213 @@
-"""Lesson progress, stored as one JSON object in the user's data directory.
+"""Lesson progress, stored as ``progress.json`` in the user's data directory.
 
-Steps are identified by title, so a lesson can gain steps. A save changes one lesson's entry and
-keeps all other content, including what another release or an editor put there. If a save cannot
-keep everything, the old file stays beside the new one as ``lessons.json.N.bak``.
+The file is ``{"version": 2, "lessons": {NAME: ENTRY}}``, and an entry names steps by id. A save
+changes one lesson's entry and keeps all other content, including what another release or an editor
+put there. If a save cannot keep everything, the old file stays as ``progress.json.N.bak``.
+
+Version 1 is the file ``lessons.json``: ``{NAME: ENTRY}``, with steps named by title. The releases
+that use it discard content that they do not understand, so version 2 has a file of its own. The
+legacy file is never written. An entry is imported from it whenever that entry has changed.
 """
 
 from __future__ import annotations
 
 import json
 import os
+import zlib
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import count
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
+from raftviz.lesson.ids import derive_ids, former_steps
+from raftviz.lesson.lesson import Lesson
+
+VERSION = 2
+FILE, LEGACY_FILE = "progress.json", "lessons.json"
 MAX_BYTES = 1024 * 1024
 """The size limit of the progress file, in bytes. One lesson's entry takes less than 1 KiB."""
 
 
+class Position(NamedTuple):
+    """The user's progress in one lesson, with each step given by its index."""
+
+    at: int
+    done: set[int]
+    answers: dict[int, int]
+
+
 @dataclass(frozen=True, slots=True)
 class LessonProgress:
-    """The user's progress in one lesson."""
+    """The user's progress in one lesson. Steps are named by id, or by title in legacy progress."""
 
     at: str = ""
-    """The title of the step that the user is on; empty at the beginning of the lesson."""
+    """The step that the user is on; empty at the beginning of the lesson."""
     done: frozenset[str] = frozenset()
     answers: Mapping[str, int] = field(default_factory=dict)
-    """The index, from 0, of the answer that the user chose in each step, by the step's title."""
+    """The index, from 0, of the answer that the user chose in each step."""
+
+    @classmethod
+    def of(cls, lesson: Lesson, position: Position) -> LessonProgress:
+        """Return the progress that corresponds to a position in ``lesson``."""
+        ids = [step.id or step.title for step in lesson.steps]
+        answers = {ids[index]: choice for index, choice in position.answers.items()}
+        return cls(ids[position.at], frozenset(ids[index] for index in position.done), answers)
+
+    def position_in(self, lesson: Lesson) -> Position:
+        """Return the position in ``lesson``, without the steps and choices that it lacks."""
+        indexes = _indexes_by_name(lesson)
+        answers = {
+            index: choice
+            for name, choice in self.answers.items()
+            for index in indexes.get(name, ())
+            if (question := lesson.steps[index].question) and 0 <= choice < len(question.choices)
+        }
+        done = {index for name in self.done for index in indexes.get(name, ())}
+        return Position(indexes.get(self.at, [0])[0], done, answers)
 
     def mark(self, steps: Sequence[str]) -> str:
-        """Return a few characters that show how many of these steps are done."""
+        """Return a few characters that show how many of the steps with these ids are done."""
         done = sum(step in self.done for step in steps)
         return "✓" if done == len(steps) else f"{done}/{len(steps)}" if done else ""
+
+
+def _indexes_by_name(lesson: Lesson) -> dict[str, list[int]]:
+    """Return the indexes of the steps that each name in saved progress can refer to.
+
+    In order of precedence, a name is a step's id, its former title, its title, or the id that it
+    had while its lesson was in format 1. Several steps can share a title.
+    """
+    ids, titles = [step.id for step in lesson.steps], [step.title for step in lesson.steps]
+    former = former_steps(lesson.name)
+    found: dict[str, list[int]] = {}
+    for names in (derive_ids(titles), titles, [former.get(one, "") for one in ids], ids):
+        found |= {name: [n for n, one in enumerate(names) if one == name] for name in names if name}
+    return found
 
 
 @dataclass(slots=True)
 class _Document:
     """The content of the file while a save changes it."""
 
-    entries: dict[str, Any] = field(default_factory=dict)
-    """The JSON value of each lesson, the most recently saved last."""
+    content: dict[str, Any] = field(default_factory=dict)
     lossy: bool = False
-    """Whether the file has content that ``entries`` lacks, and that saving would therefore lose."""
+    """Whether the file has content that ``content`` lacks, and that saving would therefore lose."""
 
     @classmethod
-    def parse(cls, raw: bytes) -> _Document:
-        """Parse JSON in UTF-8, UTF-16 or UTF-32, with or without a byte-order mark."""
+    def read(cls, file: Path) -> _Document:
+        """Parse JSON in UTF-8, UTF-16 or UTF-32. A missing file is empty. Raises OSError."""
+        try:
+            with file.open("rb") as stream:
+                raw = stream.read(MAX_BYTES + 1)
+        except FileNotFoundError:
+            return cls()
         document = cls()
         if raw:
-            entries = None
+            content = None
             if len(raw) <= MAX_BYTES:
                 with suppress(ValueError, RecursionError):
-                    entries = json.loads(raw, object_pairs_hook=document._object)
-            if not isinstance(entries, dict):
+                    content = json.loads(raw, object_pairs_hook=document._object)
+            if not isinstance(content, dict):
                 return cls(lossy=True)
-            document.entries = entries
+            document.content = content
         return document
+
+    @property
+    def is_newer(self) -> bool:
+        """Whether a later release wrote the file in a version that this one cannot read."""
+        version = self.content.get("version")
+        return isinstance(version, int) and version > VERSION
+
+    @property
+    def entries(self) -> dict[str, Any]:
+        """The JSON value of each lesson, the most recently saved last."""
+        entries = self.content.get("lessons")
+        return entries if isinstance(entries, dict) and not self.is_newer else {}
 
     def _object(self, pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         members = dict(pairs)
         self.lossy |= len(members) < len(pairs)  # a duplicate key
         return members
 
-    def update(self, lesson: str, reading: LessonProgress) -> None:
+    def update(self, lesson: str, reading: LessonProgress, legacy: _LegacyEntry | None) -> None:
         """Store a lesson's progress. The entry keeps its unknown fields and completed steps."""
-        entry = self.entries.pop(lesson, {})
-        before = _from_json(entry)
+        entries = self.entries
+        self.lossy |= self.content.get("lessons", {}) != entries
+        self.lossy |= self.content.get("version", VERSION) != VERSION
+        entry = entries.pop(lesson, {})
+        before = _merged(entry, legacy)
         if not isinstance(entry, dict):
             entry, self.lossy = {}, True
         self.lossy |= not _is_understood(entry)
-        self.entries[lesson] = entry | {
+        entries[lesson] = entry | {
             "at": reading.at,
             "done": sorted(before.done | reading.done),
             "answers": dict(reading.answers),
         }
+        if legacy is not None:
+            entries[lesson]["imported"] = legacy.checksum
+        self.content |= {"version": VERSION, "lessons": entries}
 
     def serialize(self) -> str:
         """Return the JSON text, without the oldest entries if it would exceed ``MAX_BYTES``."""
-        if len(text := json.dumps(self.entries)) <= MAX_BYTES:
+        if len(text := json.dumps(self.content)) <= MAX_BYTES:
             return text
         self.lossy = True
-        size = len(text)
-        for name in list(self.entries):
+        entries = self.entries
+        size = len(json.dumps(entries))
+        for name in list(entries):
             if size > MAX_BYTES // 2:  # leave room, or each later save would need a backup
-                size -= len(json.dumps({name: self.entries.pop(name)}))
-        return json.dumps(self.entries)
+                size -= len(json.dumps({name: entries.pop(name)}))
+        return json.dumps({"version": VERSION, "lessons": entries})
+
+
+class _LegacyEntry(NamedTuple):
+    """A lesson's entry in the legacy file."""
+
+    progress: LessonProgress
+    checksum: int
+    """The value that the current file stores as ``imported`` once it includes this entry."""
 
 
 class ProgressStore:
     """The progress file: the user's, unless ``file`` names another.
 
-    No method raises for the state of the file: a lesson continues even if it cannot be saved.
+    The legacy file is the one beside it. No method raises for the state of either file: a lesson
+    continues even if it cannot be saved.
     """
 
     def __init__(self, file: Path | None = None) -> None:
         self._given = file
 
     @cached_property
-    def _file(self) -> Path:
-        file = self._given
-        if file is None:
-            import platformdirs  # slow to import, and only lessons need it
+    def _path(self) -> Path:
+        if self._given is not None:
+            return self._given
+        import platformdirs  # slow to import, and only lessons need it
 
-            file = platformdirs.user_data_path("raftviz", appauthor=False) / "lessons.json"
-        return Path(os.path.realpath(file))  # a save must not replace a symbolic link
+        return platformdirs.user_data_path("raftviz", appauthor=False) / FILE
+
+    @cached_property
+    def _file(self) -> Path:
+        return Path(os.path.realpath(self._path))  # a save must not replace a symbolic link
 
     def load(self, lesson: str) -> LessonProgress:
         """Return the progress in the lesson of this name."""
-        try:
-            return _from_json(self._read().entries.get(lesson))
-        except OSError:
-            return LessonProgress()
+        entry = None
+        with suppress(OSError):
+            entry = _Document.read(self._file).entries.get(lesson)
+        return _merged(entry, self._legacy_entry(lesson))
 
     def save(self, lesson: str, reading: LessonProgress) -> None:
-        """Save the progress in a lesson. A file that cannot be opened is left alone."""
+        """Save the progress in a lesson. An unreadable file or a newer version is left alone."""
         with suppress(OSError, RecursionError):
-            document = self._read()
-            document.update(lesson, reading)
+            document = _Document.read(self._file)
+            if document.is_newer:
+                return
+            document.update(lesson, reading, self._legacy_entry(lesson))
             text = document.serialize()
             backup = self._move_to_backup() if document.lossy else None
             try:
@@ -128,13 +216,21 @@ class ProgressStore:
                 if backup is not None:
                     backup.replace(self._file)
 
-    def _read(self) -> _Document:
-        """Parse the file. Raises OSError if it exists and cannot be read."""
+    def _legacy_entry(self, lesson: str) -> _LegacyEntry | None:
+        """Read a lesson's legacy entry, and replace a built-in lesson's former titles with ids."""
         try:
-            with self._file.open("rb") as stream:
-                return _Document.parse(stream.read(MAX_BYTES + 1))
-        except FileNotFoundError:
-            return _Document()
+            entry = _Document.read(self._path.with_name(LEGACY_FILE)).content[lesson]
+        except (OSError, KeyError):
+            return None
+        old = _from_json(entry)
+        ids = {title: step_id for step_id, title in former_steps(lesson).items()}
+        progress = LessonProgress(
+            ids.get(old.at, old.at),
+            frozenset(ids.get(title, title) for title in old.done),
+            {ids.get(title, title): choice for title, choice in old.answers.items()},
+        )
+        canonical = json.dumps([old.at, sorted(old.done), sorted(old.answers.items())])
+        return _LegacyEntry(progress, zlib.crc32(canonical.encode()))
 
     def _move_to_backup(self) -> Path:
         backup = self._create_sibling("bak")
@@ -164,6 +260,15 @@ class ProgressStore:
             with suppress(FileExistsError):
                 sibling.touch(exist_ok=False)
                 return sibling
+
+
+def _merged(entry: Any, legacy: _LegacyEntry | None) -> LessonProgress:
+    """Return a lesson's progress, including its legacy entry unless that is already imported."""
+    saved = _from_json(entry)
+    if legacy is None or (isinstance(entry, dict) and entry.get("imported") == legacy.checksum):
+        return saved
+    old = legacy.progress
+    return LessonProgress(old.at, old.done | saved.done, {**old.answers, **saved.answers})
 
 
 def _from_json(entry: Any) -> LessonProgress:

@@ -2,8 +2,9 @@
 
 Every lab setting is a parameter with the name and syntax of its flag. ``do`` holds commands, one
 per line, that run before the page opens. ``?replay=run.raftviz`` opens a recording in the page's
-folder. ``step=3`` opens a lesson at its third step, a walkthrough after three lines, and a
-recording at its third event. A step past the end opens the last one. Unknown parameters are
+folder. ``step=leader-crashes`` opens a lesson at the step with that id. ``step=3`` opens a
+walkthrough after three lines, a recording at its third event, and a lesson at the step that was its
+third before steps had ids. A number past the end opens the last step. Unknown parameters are
 ignored, because sites add their own to links.
 """
 
@@ -12,7 +13,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 from urllib.parse import parse_qsl, quote, urlencode
 
 from raft.printable import printable
@@ -67,16 +68,40 @@ def parse_link(address: str) -> PageRequest:
     """Parse a query string, including its question mark. Raises AddressError."""
     query = _parameters(address)
     step = query.pop("step", "0")
-    if not STEP.fullmatch(step):
-        raise AddressError(f"{printable(step, 40)!r} is not a step; expected a whole number")
     if recording := query.get("replay"):
         if not FILE.fullmatch(recording):
             raise AddressError("a recording must be in the page's folder: expected a file name")
-        return PageRequest(LabOptions(in_process=True), recording=recording, step=int(step))
+        return PageRequest(LabOptions(in_process=True), recording=recording, step=_number(step))
     commands = query.pop("do", "")
     unknown = tuple(name for name in query if not _is_known(name))
     options, guide = _resolve({name: query[name] for name in query if name not in unknown})
-    return PageRequest(options, guide, commands, step=int(step), unknown=unknown)
+    is_lesson = "lesson" in query and "play" not in query
+    number = _lesson_step(cast("Lesson", guide), step) if is_lesson else _number(step)
+    return PageRequest(options, guide, commands, step=number, unknown=unknown)
+
+
+def _number(step: str) -> int:
+    if not STEP.fullmatch(step):
+        raise AddressError(f"{printable(step, 40)!r} is not a step; expected a whole number")
+    return int(step)
+
+
+def _lesson_step(lesson: Lesson, step: str) -> int:
+    """Return the position, from 1, of the step that a link names by id or by former number."""
+    from raftviz.lesson.ids import former_steps
+
+    ids = [one.id for one in lesson.steps]
+    if STEP.fullmatch(step):
+        number, former = int(step), list(former_steps(lesson.name))
+        if number == 0 or not former or lesson.format == 1:
+            return number
+        step = former[min(number, len(former)) - 1]
+    if step not in ids:
+        shown = printable(step, MAX_LESSON_NAME)
+        raise AddressError(
+            f"{shown!r} is not a step of this lesson; expected an id such as {ids[0]}"
+        )
+    return ids.index(step) + 1
 
 
 def corrected_link(address: str) -> str | None:
@@ -110,10 +135,21 @@ def _corrected(given: dict[str, str]) -> dict[str, str]:
         if meant := _closest(wanted, [*known[selector], *known[other]], SIMILAR_VALUE):
             del query[selector]
             query = {selector if meant in known[selector] else other: meant, **query}
-    if not STEP.fullmatch(query.get("step", "0")):
-        digits = STEP.search(query.pop("step"))
-        query |= {"step": digits[0]} if digits else {}
+    if not STEP.fullmatch(step := query.get("step", "0")):
+        digits = STEP.search(step)
+        meant = _closest(step, _step_ids(query.get("lesson", "")), SIMILAR_VALUE)
+        if meant := meant or (digits and digits[0]):
+            query["step"] = meant
+        else:
+            del query["step"]
     return query
+
+
+def _step_ids(name: str) -> list[str]:
+    """Return the step ids of a built-in lesson, or an empty list if there is no such lesson."""
+    from raftviz.lesson import load, names
+
+    return [step.id for step in load(name).steps] if name in names() else []
 
 
 def _closest(word: str, known: Iterable[str], cutoff: float) -> str | None:
@@ -123,14 +159,19 @@ def _closest(word: str, known: Iterable[str], cutoff: float) -> str | None:
 
 
 def at_step(address: str, step: int, lesson: str = "") -> str:
-    """Return the query string for a step of the current content, or of another ``lesson``."""
+    """Return the query string for a step of the current content, or of another ``lesson``.
+
+    ``step`` counts from 1. The link names a lesson's step by its id.
+    """
     query = _parameters(address)
     if lesson and query.get("lesson") != lesson:
         query = {"lesson": lesson}
     if "seed" in query:
         query.setdefault("simulation", str(UNSTATED_VERSION))
     kept = {name: query[name] for name in query if name == "replay" or _is_known(name)}
-    return _link({**kept, "step": step} if step else kept)
+    ids = _step_ids(lesson) if lesson else []
+    named = ids[step - 1] if 1 <= step <= len(ids) else step
+    return _link({**kept, "step": named} if step else kept)
 
 
 def _parameters(address: str) -> dict[str, str]:

@@ -81,7 +81,7 @@ class Controls:
                 "name": one.name,
                 "title": one.title,
                 "minutes": one.minutes,
-                "mark": self._progress.load(one.name).mark(one.steps),
+                "mark": self._progress.load(one.name).mark(one.ids),
             }
             for one in outlines()
         ]

@@ -14,7 +14,7 @@ from textual.driver import Driver
 
 from raft.printable import printable
 from raftviz.api.lab import Lab, LabError, RecordingError
-from raftviz.lesson.progress import ProgressStore
+from raftviz.lesson.progress import LEGACY_FILE, ProgressStore
 from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
@@ -75,7 +75,9 @@ class Page:
         self._say, self._download, self._address = say, download, address
         self._show, self._is_picture_only = show, False
         stored = json.loads(kept)
-        self._progress = _Progress(partial(keep, "lessons"), stored.get("lessons", ""))
+        self._progress = _Progress(
+            partial(keep, "progress"), stored.get("progress", ""), stored.get("lessons", "")
+        )
         self._preferences = MemoryStore(stored.get("settings", ""), partial(keep, "settings"))
         self.explorer: _Explorer | None = None
         self._lab: PageLab | None = None
@@ -195,13 +197,16 @@ class Page:
 
 
 class _Progress(ProgressStore):
-    """Mirrors the progress file in the browser's storage."""
+    """Mirrors the progress file in the browser's storage, which may also hold legacy progress."""
 
-    def __init__(self, keep: Callable[[str], object], kept: str) -> None:
+    def __init__(self, keep: Callable[[str], object], kept: str, legacy: str) -> None:
         super().__init__()
         self._keep = keep
         if kept:
             super()._write(kept)
+        if legacy:
+            self._path.parent.mkdir(parents=True, exist_ok=True)
+            self._path.with_name(LEGACY_FILE).write_text(legacy, encoding="utf-8")
 
     def _write(self, text: str) -> None:
         super()._write(text)

@@ -3,7 +3,7 @@ import { controls } from "./controls.mjs";
 import { Screen } from "./screen.mjs";
 
 const MAX_SENTENCES = 200; // in the text log
-const STORED = ["lessons", "settings"]; // each under "raftviz NAME" in localStorage
+const STORED = ["progress", "lessons", "settings"]; // each under "raftviz NAME" in localStorage
 // A phone, an upright tablet or a narrow window: the lesson is HTML, stacked under the picture.
 const STACKED = matchMedia(`(max-width: 560px), (orientation: portrait) and (max-width: 840px),
   (pointer: coarse) and (orientation: portrait), (pointer: coarse) and (max-height: 480px)`);

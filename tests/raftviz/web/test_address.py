@@ -4,7 +4,7 @@ import pytest
 
 from raftviz.api.options import LabOptions
 from raftviz.commands.syntax.reader import MAX_SCRIPT
-from raftviz.lesson import Lesson
+from raftviz.lesson import Lesson, load
 from raftviz.model.events import CommandBegun, ServerExited
 from raftviz.model.view import ClusterView
 from raftviz.script.walkthrough import Walkthrough
@@ -53,10 +53,8 @@ def test_an_invalid_link_is_reported(address: str, why: str) -> None:
     assert "\x1b" not in str(caught.value)
 
 
-@pytest.mark.parametrize("address", ["?lesson=elections", "?play=split-vote"])
-def test_a_step_past_the_end_is_valid(address: str) -> None:
-    request = parse_link(f"{address}&step=999")
-    assert (request.guide is not None, request.step) == (True, 999)
+def test_a_step_past_the_end_is_valid() -> None:
+    assert parse_link("?play=split-vote&step=999").step == 999
 
 
 @pytest.mark.parametrize(
@@ -86,14 +84,15 @@ def test_a_mistyped_link_gets_a_suggestion_that_works(address: str, meant: str |
         (
             "?lesson=reads&seed=9&step=1&fbclid=x",
             "reads",
-            "?lesson=reads&seed=9&simulation=1&step=3",
+            "?lesson=reads&seed=9&simulation=1&step={id}",
         ),
-        ("?seed=9&do=kill%201", "reads", "?lesson=reads&step=3"),
+        ("?seed=9&do=kill%201", "reads", "?lesson=reads&step={id}"),
         ("?play=split-vote", "", "?play=split-vote&step=3"),
         ("?replay=run.raftviz", "", "?replay=run.raftviz&step=3"),
     ],
 )
 def test_a_link_leads_to_a_step(address: str, lesson: str, link: str) -> None:
+    link = link.format(id=load("reads").steps[2].id)
     assert at_step(address, 3, lesson) == link
     assert parse_link(link).step == 3
 

@@ -55,7 +55,8 @@ while "Figure" not in "".join(drawn):
     time.sleep(page.turn() / 1000)
 lesson = page.explorer.panels.lesson
 until(lambda view: lesson.spoken_lines and lesson.spoken_lines[-1] in said)
-assert page.address() == "?lesson=figure-8&step=2"
+from raftviz.lesson import load
+assert page.address() == f"?lesson=figure-8&step={load('figure-8').steps[1].id}"
 page.typed(":kill 9\\r")
 # The second one while the lesson's scene begins.
 refusals = "there is no S9", "the cluster was replaced by another one"

@@ -1,0 +1,34 @@
+"""Lessons in format 1, as the releases shipped and wrote them, still play to their end.
+
+``golden/lessons`` holds copies of ``lessons/replication.md`` from release 5d39f32 and of
+``lessons/majorities.md`` from release 9a1ba67. Release 3349094 wrote its file with::
+
+    raftviz lesson new mine.md
+"""
+
+from pathlib import Path
+
+import pytest
+
+from raftviz.lesson import load
+from tests.raftviz.cli.test_main import raftviz
+
+GOLDEN = Path(__file__).parent / "golden" / "lessons"
+SLOW = pytest.mark.slow
+FILES = [
+    pytest.param("5d39f32/replication.md", marks=SLOW),
+    pytest.param("9a1ba67/majorities.md", marks=SLOW),
+    "3349094/mine.md",
+]
+
+
+@pytest.mark.parametrize("file", FILES)
+def test_a_released_lesson_passes_the_check(file):
+    result = raftviz("lesson", "check", str(GOLDEN / file))
+    assert result.exit_code == 0, result.output
+
+
+def test_a_released_lesson_has_format_1_and_ids_derived_from_its_titles():
+    lesson = load(str(GOLDEN / "5d39f32/replication.md"))
+    assert (lesson.format, len(lesson.steps)) == (1, 9)
+    assert [step.id for step in lesson.steps[:2]] == ["one-write", "who-knows-that-it-is-committed"]
