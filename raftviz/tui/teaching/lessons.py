@@ -48,7 +48,7 @@ class LessonsScreen(ModalScreen[str | None]):
         yield choices
 
     def _mark(self, one: Outline) -> str:
-        return self._progress.load(one.name).mark(one.steps) if self._progress else ""
+        return self._progress.load(one.name).mark(one.ids) if self._progress else ""
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
         event.stop()

@@ -159,7 +159,7 @@ def test_a_room_sees_the_explorer_if_it_is_asked_to(
 @pytest.mark.parametrize("command", ["lesson", "lessons"])
 def test_lessons_are_listed_in_their_order(command: str, monkeypatch: pytest.MonkeyPatch) -> None:
     way = outlines()
-    known = {way[1].name: LessonProgress(done=frozenset(way[1].steps[:3]))}
+    known = {way[1].name: LessonProgress(done=frozenset(way[1].ids[:3]))}
     monkeypatch.setattr(ProgressStore, "load", lambda _, name: known.get(name, LessonProgress()))
     listed = raftviz(command)
     assert listed.exit_code == 0

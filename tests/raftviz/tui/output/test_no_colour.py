@@ -27,7 +27,7 @@ async def test_a_lesson_is_drawn() -> None:
     async with explorer(lab_of(replication()), WIDE, load("elections")) as pilot:
         await pilot.press("m", "j")
         await show(pilot)
-        assert "1/9" in text_of(pilot)
+        assert f"1/{len(load('elections').steps)}" in text_of(pilot)
 
 
 async def test_shapes_and_words_tell_roles_and_what_is_committed() -> None:
