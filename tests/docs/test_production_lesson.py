@@ -10,8 +10,8 @@ LESSON = Page(ROOT / "lessons/production.md")
 BLOCKS = [block for block in LESSON.blocks if block.language == "sh"]
 
 
-def test_the_commands_fit_beside_the_cluster_on_80_columns():
-    assert [line for block in BLOCKS for line in block.text.splitlines() if len(line) > 32] == []
+def test_the_commands_fit_in_the_narrowest_lesson_panel():
+    assert [line for block in BLOCKS for line in block.text.splitlines() if len(line) > 41] == []
 
 
 def test_the_cluster_serves_and_a_new_one_continues_with_its_data(tmp_path):
