@@ -1,7 +1,7 @@
 """The state and the actions of the page's HTML controls, which ``page/controls.mjs`` shows.
 
-The list of lessons is HTML on every device. On a phone or an upright tablet the terminal shows the
-picture alone, and the lesson, the invitation and the keys are HTML too.
+The list of lessons and the glossary are HTML on every device. On a phone or an upright tablet the
+terminal shows the picture alone, and the lesson, the invitation and the keys are HTML too.
 """
 
 from __future__ import annotations
@@ -55,11 +55,13 @@ class Controls:
         self._shown: dict[str, object] = {}
 
     def act(self, action: str, argument: str) -> None:
-        """Handle a button: press a key, run a command, answer a question or list the lessons."""
+        """Handle a button: press a key, run a command, answer a question or open a dialog."""
         actions, lesson = self._explorer.actions, self._explorer.panels.lesson
         match action:
             case "press" if argument == "lessons" and not self._state.inviting:
                 self.list_lessons()
+            case "press" if argument == "glossary":
+                self._show_glossary("")
             case "press":
                 actions.press(argument)
             case "run":
@@ -71,6 +73,23 @@ class Controls:
                 lesson.answer(ascii_uppercase.index(argument))
             case "list":
                 self.list_lessons()
+            case "search":
+                self._show_glossary(argument, opens=False)
+
+    def _show_glossary(self, query: str, *, opens: bool = True) -> None:
+        """Send the definitions that match ``query``. Without one, the step's terms come first."""
+        from raftviz.lesson import glossary
+
+        lesson = self._explorer.panels.lesson
+        current = [] if query or lesson is None else glossary.mentioned_in(lesson.sheet.text)
+        others = [one for one in glossary.search(query) if one not in current]
+        groups = {"In this step": current, "Other terms" if current else "": others}
+        listing = [
+            {"heading": heading, "entries": [(one.term, one.text, one.section) for one in group]}
+            for heading, group in groups.items()
+            if group
+        ]
+        self._show(json.dumps({"glossary": {"groups": listing, "opens": opens}}))
 
     def list_lessons(self, problem: str = "", suggestion: str | None = None) -> None:
         """Open the list of lessons, below the ``problem`` of a link and a link that works."""

@@ -35,11 +35,14 @@ TRIED = {"": (120, 30), "?lesson=elections": (55, 28), WALKTHROUGH: (160, 48)}
 STORED = json.dumps({"settings": 'layout = "auto"'})
 """The browser's storage in the trial runs. Later visits must not wait for the settings' parser."""
 KEYS = (":", "help\r", "\x1b", "?", "\x1b", "k", "L", "\x1b")
-ALWAYS = ("encodings/cp437", "zipfile/", "importlib/", "raftviz/web/watched", "difflib")
+ALWAYS = (
+    *("encodings/cp437", "zipfile/", "importlib/", "difflib"),
+    *("raftviz/web/watched", "raftviz/lesson/glossary"),
+)
 """The path prefixes of modules that always go into the archive that is loaded at startup.
 
 The build's trial runs do not import them, because those runs read no archive, watch no shared
-cluster and correct no link.
+cluster, correct no link and open no glossary.
 """
 NEVER = ("test/", "idlelib/", "tkinter/", "turtledemo/", "ensurepip/")
 """Prefixes of modules that a page never needs."""

@@ -1,4 +1,4 @@
-// The HTML controls: the list of lessons and, on a phone, the lesson, the invitation and the keys.
+// The HTML controls: the list of lessons, the glossary and, on a phone, the lesson, the invitation and the keys.
 // raftviz.web.controls describes their state.
 const at = (id) => document.getElementById(id);
 
@@ -29,6 +29,9 @@ export function controls(act) {
   }));
   for (const button of at("invitation").querySelectorAll("button")) button.onclick = () => act("press", button.name);
   at("lessons").onclick = () => act("list", "");
+  at("terms").onclick = () => act("press", "glossary");
+  const search = at("glossary").querySelector("input");
+  search.oninput = () => act("search", search.value);
   at("close-lesson").onclick = () => act("run", "lesson off");
 
   // A row is a link, so that it can be copied or opened in a tab. A plain click keeps the running lab.
@@ -47,7 +50,27 @@ export function controls(act) {
     return item;
   }
 
+  function definitions({ heading, entries }) {
+    const list = element("dl", "");
+    for (const [term, text, section] of entries) {
+      const name = element("dt", `${term} `);
+      name.append(element("small", section));
+      list.append(name, element("dd", text));
+    }
+    return heading ? [element("h3", heading), list] : [list];
+  }
+
   return {
+    glossary({ groups, opens }) {
+      const dialog = at("glossary"), results = dialog.querySelector("div");
+      results.replaceChildren(...(groups.length ? groups.flatMap(definitions) : [element("p", "No term matches.")]));
+      if (opens && !dialog.open) {
+        search.value = "";
+        dialog.showModal();
+        if (matchMedia("(pointer: fine)").matches) search.focus(); // A touch keyboard would cover the text.
+      }
+      results.scrollTop = 0;
+    },
     list({ lessons, problem, suggestion, isOpen, needsNewLab }) {
       const list = at("list");
       at("problem").hidden = !problem;

@@ -48,7 +48,7 @@ const handlers = {
   },
   draw(text) {
     at("loading").hidden = true;
-    at("lessons").disabled = false;
+    at("lessons").disabled = at("terms").disabled = false;
     screen.write(text, () => worker.postMessage({ drawn: true }));
   },
   show(changes) {
@@ -99,7 +99,7 @@ const handlers = {
     at("class").removeAttribute("href");
   },
   over(why) {
-    at("lessons").disabled = true;
+    at("lessons").disabled = at("terms").disabled = true;
     at("loading").hidden = false;
     at("progress").hidden = true;
     at("stage").textContent = why || "You have left the explorer. Load the page again to come back.";
@@ -113,7 +113,7 @@ worker.onerror = (event) => handlers.over(`The page cannot run here: ${event.mes
 
 new ResizeObserver(fit).observe(at("screen"));
 STACKED.onchange = fit;
-at("list").onclose = () => terminal.focus();
+at("list").onclose = at("glossary").onclose = () => terminal.focus();
 at("share").onclick = () => {
   worker.postMessage({ share: true });
   terminal.focus();

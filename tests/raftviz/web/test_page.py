@@ -127,6 +127,15 @@ def test_the_page_loads_and_a_phone_takes_a_lesson(address: str, tmp_path: Path)
         page.click("#sheet button.choice", first.question.choices[first.question.answer])
         page.until("document.querySelector('#sheet .choice.right')")
         assert not page.evaluate(drawn(first.title))
+        assert page.evaluate("document.documentElement.scrollWidth") == 390
+        page.click("#terms")
+        page.until(
+            f"{written('#glossary h3', 'In this step')} && {written('#glossary', 'heartbeat')}"
+        )
+        assert page.evaluate(SMALL_BUTTONS) == []
+        page.click("#glossary input")
+        page.ask("Input.insertText", text="matchindex")
+        page.until(written("#glossary dt", "matchIndex"))
         assert page.errors == []
 
 
@@ -171,10 +180,11 @@ def test_the_mouse_selects_and_scrolls_and_the_clipboard_works(
 
 
 @pytest.mark.skipif(not CHROMIUM, reason="needs Chromium")
-def test_a_step_past_the_end_opens_the_last_step(address: str, tmp_path: Path) -> None:
+def test_a_step_past_the_end_opens_the_former_last_step(address: str, tmp_path: Path) -> None:
     with browser(tmp_path) as page:
         page.open(f"{address}?lesson=majorities&step=99")
-        page.until(said(lesson.load("majorities").steps[-1].title))
+        titles = {step.id: step.title for step in lesson.load("majorities").steps}
+        page.until(said(titles["majorities-overlap"]))
         assert not page.evaluate("document.getElementById('list').open")
 
 

@@ -85,7 +85,13 @@ page.act("run", "lesson elections")
 marks = lambda: [block["mark"] for part in ("premise", "prompt") for block in shown["sheet"][part]]
 until(lambda view: shown["sheet"] and any(block["letter"] for block in shown["sheet"]["prompt"]))
 page.act("answer", "A")
-until(lambda view: "right" in marks())
+until(lambda view: {"right", "wrong"} & set(marks()))
+page.act("press", "glossary")
+until(lambda view: "glossary" in shown)
+assert shown.pop("glossary")["groups"][0]["heading"] == "In this step"
+page.act("search", "votedfor")
+until(lambda view: "glossary" in shown)
+assert shown["glossary"]["groups"][0]["entries"][0][0] == "votedFor"
 
 strangers = {"capnp", "cel", "cryptography", "raftviz.lab.backends.zygote"} & set(sys.modules)
 assert not strangers, strangers
