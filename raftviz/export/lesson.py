@@ -11,7 +11,7 @@ from raftviz.api.options import LabOptions, options_of
 from raftviz.commands.begin import Begin
 from raftviz.commands.syntax.reader import format_rate
 from raftviz.export.scenario import scenario
-from raftviz.lesson.lesson import LessonError
+from raftviz.lesson.lesson import FORMAT, LessonError
 from raftviz.lesson.library import read
 from raftviz.lesson.parser import MAX_COMMANDS, MAX_SERVERS
 from raftviz.model.events import Event, LabStarted
@@ -47,6 +47,7 @@ def _lines(events: list[Event]) -> Iterator[str]:
         raise RecordingError(f"a lesson's scene has at most {MAX_COMMANDS} commands")
     time = clock_text(events[-1].virtual_time)
     yield "+++"
+    yield f"format = {FORMAT}"
     yield f'title = "What happened at {time}"'
     yield f"servers = {options.servers}"
     yield f"seed = {options.seed}"
@@ -55,7 +56,8 @@ def _lines(events: list[Event]) -> Iterator[str]:
         yield f'rate = "{format_rate(options.rate)}"'
     if settings := _settings(options):
         yield f'settings = "{settings}"'
-    yield from ("+++", "", f"## At {time}", "", "```toml", "leader = 0", "scene = [")
+    yield from ("+++", "", f"## At {time}", "", "```toml")
+    yield from ('id = "saved-moment"', "leader = 0", "scene = [")
     yield from (f"    {_quoted(command)}," for command in [*commands, "freeze"])
     yield from ("]", "```", "")
     yield "Describe here what the reader should see. `raftviz lesson check FILE` tests the scene."

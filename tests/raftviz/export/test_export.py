@@ -261,7 +261,7 @@ def test_a_moment_can_be_the_scene_of_a_lesson(recording, tmp_path):
     export(recording, "lesson", "--at", "600ms", "--output", str(file))
     assert '"kill leader",' in file.read_text()
     checked = raftviz("lesson", "check", str(file))
-    assert (checked.exit_code, checked.stdout) == (0, "✓ line 9: At 00:00.600\n")
+    assert (checked.exit_code, checked.stdout) == (0, "✓ line 10: At 00:00.600\n")
 
 
 @pytest.mark.parametrize(

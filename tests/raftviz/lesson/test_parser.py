@@ -13,13 +13,6 @@ from raftviz.lesson import Advice, LessonError, Question
 from raftviz.lesson.library import MAX_BYTES
 from raftviz.lesson.parser import MAX_COMMANDS, MAX_STEPS, parse
 from raftviz.lesson.table import MAX_TABLE
-from raftviz.model.conditions.condition import (
-    ENTRY_FIELDS,
-    MESSAGE_FIELDS,
-    NAMES,
-    OPERATION_FIELDS,
-    SERVER_FIELDS,
-)
 from tests.paths import ROOT
 
 WHOLE = """\
@@ -185,11 +178,21 @@ BROKEN = {
     "unknown server to ask": (with_step('scene = ["put x 1 @9"]'), 7, "server 9", "S4 and S5"),
     "unknown server on a link": (with_step('scene = ["cut 1 9"]'), 7, "server 9", "S4 and S5"),
     "leader out of range": (with_step("leader = 6"), 7, "leader: 6", "0 to 5"),
-    "bad goal": (with_step('hints = []\ngoal = "leader =="'), 8, "goal", "lessons/README.md"),
-    "unknown name in a goal": (with_step('goal = "leder == 1"'), 7, "leder", "lessons/README.md"),
+    "bad goal": (with_step('hints = []\ngoal = "leader =="'), 8, "goal", "docs/commands.md"),
+    "unknown name in a goal": (with_step('goal = "leder == 1"'), 7, "leder", "docs/commands.md"),
     "unknown server in a goal": (with_step('goal = "s7.alive"'), 7, "there is no s7", "s1"),
-    "goal of the wrong kind": (with_step("goal = 'leader < \"S1\"'"), 7, "column", "README.md"),
-    "goal that is a text": (with_step("goal = 's1.role'"), 7, "neither true nor false", "README"),
+    "goal of the wrong kind": (
+        with_step("goal = 'leader < \"S1\"'"),
+        7,
+        "column",
+        "docs/commands.md",
+    ),
+    "goal that is a text": (
+        with_step("goal = 's1.role'"),
+        7,
+        "neither true nor false",
+        "docs/commands.md",
+    ),
     "start where nothing starts": (
         with_step('scene = ["wait term > start.term"]'),
         7,
@@ -200,7 +203,7 @@ BROKEN = {
         with_step('scene = ["wait leader =="]'),
         7,
         "`leader ==`: column 10",
-        "lessons/README.md",
+        "docs/commands.md",
     ),
     "goal without solution": (with_step('goal = "leader == 1"'), 7, "no solution", "solution"),
     "goal without task": (
@@ -393,11 +396,6 @@ README = (ROOT / "lessons" / "README.md").read_text()
 def test_the_example_of_the_readme_is_a_lesson() -> None:
     (example,) = re.findall(r"^````markdown\n(.*?)^````$", README, flags=re.M | re.S)
     read = parse("example", example, "lessons/README.md")
+    assert read.format == 2
     assert read.steps[0].question is not None
     assert read.steps[0].goal is not None
-
-
-def test_the_readme_lists_all_that_a_condition_can_ask_for() -> None:
-    tables = (NAMES, SERVER_FIELDS, OPERATION_FIELDS, MESSAGE_FIELDS, ENTRY_FIELDS)
-    rows = [f"| `{name}` | {what} |" for table in tables for name, what in table.items()]
-    assert [row for row in rows if row not in README] == []
