@@ -14,8 +14,10 @@ from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson.lesson import Lesson, Step
+from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.run import LessonRun, SceneError
 from raftviz.model.checkers.properties import SafetyProperty
+from raftviz.model.conditions.condition import Condition
 from raftviz.model.events import CommandGiven
 from raftviz.model.view import ClusterView
 
@@ -56,7 +58,7 @@ class _Rehearsal:
                 if isinstance(event.what, CommandGiven) and event.what.ok:
                     self._broke_rule |= event.what.text.startswith("break ")
             try:
-                self.run.view_changed()
+                self.run.view_changed(events)
             except SceneError as error:  # keep following, or the next step would wait for ever
                 self._goal_errors.append(error)
 
@@ -74,13 +76,31 @@ class _Rehearsal:
             if rest := await self.run.solve():
                 return f"its goal is reached too early, before `{rest[0]}` of its solution"
         except SceneError as error:
-            return error.problem
+            return self._diagnose(error)
         if self._goal_errors:
             return self._goal_errors[0].problem
         if not step.rule or self._rules == 0:
             return None
         self._rules -= 1
         return await self._play_with_broken_rule(step, index)
+
+    def _diagnose(self, error: SceneError) -> str:
+        """Return why the current step failed, which need not be its goal."""
+        run, step = self.run, self.run.step
+        if self._goal_errors:
+            return self._goal_errors[0].problem
+        if self.lesson.format == 1 or not run.ready or "does not hold after" not in error.problem:
+            return error.problem
+        if (notice := run.notice) is not None and notice.kind is not NoticeKind.OVERDUE:
+            return f"its solution causes a notice: {notice.problem}"
+        if run.pending_moves:
+            return f"its solution does not make the move `{run.pending_moves[0]}`"
+        if step.holds is not None:
+            return f"its goal and `holds` are never true together: {self._values(step.holds)}"
+        return error.problem
+
+    def _values(self, condition: str) -> str:
+        return f"in the end, {Condition(condition).explain(self.view, {'start': {}})}"
 
     def _answer(self, step: Step) -> None:
         """Submit each choice of the question, the correct one last."""

@@ -12,16 +12,20 @@ and load on the host cannot change the scene.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from functools import partial
 from typing import Any
 
-from raftviz.api.lab import Lab
+from raftviz.api.lab import Lab, LabError
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, format_rate
 from raftviz.lesson.lesson import Advice, Lesson, Step
+from raftviz.lesson.notices import SKIPPED, Notice, NoticeKind
 from raftviz.lesson.progress import LessonProgress
+from raftviz.lesson.referee.referee import Referee
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
-from raftviz.model.events import LabStarted
+from raftviz.model.events import CommandBegun, Event, LabStarted
 from raftviz.model.text.quoting import on_one_line
 from raftviz.model.view import ClusterView
 
@@ -44,6 +48,7 @@ class LessonRun:
     """The state of one reader's pass through a lesson.
 
     The caller applies the lab's events to the view, and calls ``view_changed`` after each batch.
+    If it passes the events too, a ``Referee`` compares the reader's actions with the task.
     """
 
     def __init__(
@@ -87,6 +92,10 @@ class LessonRun:
         self._start: Mapping[str, Any] | None = None
         self._usual = usual
         """The lab's initial settings. A step's cluster inherits those that the step omits."""
+        self._replica: ClusterView | None = None
+        """The run's own view, which passes through the states inside a batch of events."""
+        self._referee: Referee | None = None
+        self._freezing: asyncio.Task[object] | None = None
 
     @property
     def step(self) -> Step:
@@ -140,6 +149,9 @@ class LessonRun:
             raise IndexError(f"no step {index + 1} in a lesson of {len(self.lesson.steps)}")
         if self._scene is not None:
             self._scene.cancel()
+        if self._freezing is not None:
+            self._freezing.cancel()
+        self._referee = self._freezing = None
         self.index = index
         self._goal = None if self.step.goal is None else Condition(self.step.goal)
         self._lost, self._hints = _compile(self.step.lost), _compile(self.step.hints)
@@ -162,36 +174,136 @@ class LessonRun:
         for index, line in enumerate(self.step.solution):  # one at a time, as a reader would
             if self.goal_met:
                 return self.step.solution[index:]
-            await self._play(line)
+            await self._play_to_goal(line)
         end = self._view.time + self._patience
         while self._goal is not None and not self.goal_met:
             if self._view.clock.rate == 0 or self._view.time >= end:
                 raise self._error(self._goal.text, "still does not hold after the solution")
-            await self._play("wait 100ms")
+            await self._play_to_goal("wait 100ms")
         return ()
 
-    def view_changed(self) -> None:
+    async def _play_to_goal(self, line: str) -> None:
+        """Play a line of the solution, which the freeze at the goal may interrupt."""
+        try:
+            await self._play(line)
+        except SceneError:
+            if self._freezing is None:
+                raise
+        if self._freezing is not None:
+            await asyncio.wait({self._freezing})
+
+    def view_changed(self, events: Iterable[Event] | None = None) -> None:
         """Evaluate the goal. Call this after applying each batch of events to the view.
+
+        Pass every batch as ``events``, or none. Without them the reader's actions are unknown, so a
+        goal counts however it was reached, and time does not freeze.
 
         Raises SceneError, once, if the goal cannot be evaluated, for example because it compares a
         number with a string.
         """
         self._changed.set()
+        if events is not None:
+            self._follow(iter(events))
         if self._goal is None or self._start is None or self.goal_met:
             return
-        if self._holds(self._goal):
-            self.goal_met = True
-            self.done.add(self.index)
+        if not self._is_refereed and self._holds(self._goal):
+            self._reach_goal()
             return
         self.lost = next((why for lost, why in self._lost if self._holds(lost)), None)
 
+    @property
+    def _is_refereed(self) -> bool:
+        """Whether the referee decides when the goal counts. Otherwise it only advises."""
+        return self._referee is not None and self.lesson.format > 1
+
+    def _follow(self, events: Iterator[Event]) -> None:
+        """Judge the state at each instant, so that the verdict does not depend on batch sizes."""
+        view = self._replica = self._replica or ClusterView()
+        for event in events:
+            try:
+                is_later = event.virtual_time > view.time and event.sequence > view.sequence
+                if is_later or isinstance(event.what, CommandBegun):
+                    self._judge()
+                if self._referee is not None:
+                    self._referee.before(event)
+            except SceneError:
+                for rest in (event, *events):
+                    view.apply(rest)
+                raise
+            view.apply(event)
+        self._judge()
+
+    def _judge(self) -> None:
+        if self._referee is None:
+            return
+        self._referee.catch_up()
+        if self._is_refereed and not self.goal_met and self._referee.goal_counts():
+            self._reach_goal()
+            if self._view.clock.rate > 0:
+                self._freezing = asyncio.create_task(self._freeze())
+
+    async def _freeze(self) -> None:
+        with suppress(LabError):  # the caller learns from the event stream that the lab is gone
+            await self._lab.command("freeze")
+
+    def _reach_goal(self) -> None:
+        self.goal_met, self.lost = True, None
+        self.done.add(self.index)
+        if self._referee is not None:
+            self._referee.goal_reached()
+
     def _holds(self, condition: Condition) -> bool:
+        return self._evaluate(self._view, condition, {})
+
+    def _evaluate(self, view: ClusterView, condition: Condition, extra: Mapping[str, Any]) -> bool:
         assert self._start is not None
         try:
-            return condition.holds(self._view, extra={"start": self._start})
+            return condition.holds(view, extra={"start": self._start, **extra})
         except ConditionError as error:
-            self._goal = None
+            if self.goal_met or self._has_lost_a_server(view):
+                return False
+            self._goal = self._referee = None
             raise self._error(condition.text, f"cannot be evaluated: {error}") from error
+
+    def _has_lost_a_server(self, view: ClusterView) -> bool:
+        """Return whether the reader removed a server, which a valid condition may name."""
+        assert self._start is not None
+        ids = (server["id"] for server in self._start["servers"])
+        return self._referee is not None and any(one not in view.servers for one in ids)
+
+    # --- Agreement between text and cluster ---------------------------------------------------
+
+    @property
+    def notice(self) -> Notice | None:
+        """What the reader should know about a disagreement between the text and the cluster."""
+        if self._left_undone and not self.goal_met:
+            return SKIPPED
+        if self.lost is not None:
+            return Notice(NoticeKind.LOST, self.lost)
+        if self._referee is None:
+            return None
+        try:
+            if self.goal_met or self.explains:
+                return self._referee.explanation_notice()
+            return self._referee.task_notice()
+        except SceneError as error:
+            self.lost = f"{error.problem}."
+            return self.notice
+
+    @property
+    def explanation_is_current(self) -> bool:
+        """Whether the explanation, if it is shown, describes the cluster as it is now."""
+        return not self.explains or self.notice is None
+
+    @property
+    def conceals(self) -> bool:
+        """Whether the screen must hide injected faults, because finding them is the task."""
+        return self.step.conceal and not self.explains
+
+    @property
+    def pending_moves(self) -> tuple[str, ...]:
+        """The patterns of the moves that the task names and the reader has not made."""
+        return () if self._referee is None else self._referee.pending_moves
 
     def hints(self) -> list[str]:
         """Return the hints that apply to the cluster's current state, the most detailed last.
@@ -246,6 +358,10 @@ class LessonRun:
         opening = begin, rate, *breaking, *self._opening()
         await self._play(*opening, *step.scene)
         self._start = variables(self._view)
+        if (view := self._replica) is not None:
+            evaluate = partial(self._evaluate, view)
+            self._referee = Referee(step, view, evaluate, strict=self.lesson.format > 1)
+            self._judge()
         self.view_changed()
 
     def _opening(self) -> Iterator[str]:

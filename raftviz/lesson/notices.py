@@ -1,0 +1,47 @@
+"""What the player says when a step's text and its cluster no longer agree."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import dataclass
+
+RESET = "`s` resets the step."
+
+
+class NoticeKind(enum.Enum):
+    """The ways in which a step can go wrong."""
+
+    OFF_PATH = enum.auto()
+    """The student did something that the task does not name."""
+    SPOILED = enum.auto()
+    """The step's premise no longer held before the first move."""
+    LOST = enum.auto()
+    """One of the step's ``lost`` conditions holds."""
+    DRIFTED = enum.auto()
+    """A log changed before the first move. The goal can still count."""
+    REFUSED = enum.auto()
+    """The lab refused a move that the task names."""
+    OVERDUE = enum.auto()
+    """The result that the task waits for should have occurred by now."""
+    OUTDATED = enum.auto()
+    """The cluster has left the state that the explanation describes."""
+    SKIPPED = enum.auto()
+    """The explanation describes the result of a task that the student skipped."""
+
+
+@dataclass(frozen=True, slots=True)
+class Notice:
+    """A message for the student: what happened, and how to recover."""
+
+    kind: NoticeKind
+    problem: str
+    remedy: str = RESET
+
+    @property
+    def text(self) -> str:
+        """The whole message, in Markdown."""
+        return f"{self.problem} {self.remedy}"
+
+
+OUTDATED = Notice(NoticeKind.OUTDATED, "The cluster has changed: this describes an earlier moment.")
+SKIPPED = Notice(NoticeKind.SKIPPED, "This describes the result of the task that you skipped.")

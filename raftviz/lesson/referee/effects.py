@@ -1,0 +1,137 @@
+"""Reduces a command to its effects, so that different ways of doing one thing compare equal.
+
+An effect is written like a command on a single server, link or message, such as ``kill 1`` or
+``cut 1 -> 2``. While S1 leads, ``kill leader`` and ``kill 1`` have the same effect, and so have
+``isolate 1`` and ``cut 1 all``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
+from itertools import permutations, product
+from typing import Any
+
+from raft.core.events import Role
+from raft.core.messages import ServerId
+from raftviz.commands import language as cmd
+from raftviz.commands.messages import OnMessages, Shown
+from raftviz.commands.syntax.spec import OnServers
+from raftviz.commands.targets import CommandRefused, resolve
+from raftviz.model.link_rules import LinkId
+from raftviz.model.view import ClusterView, LinkView, ServerView
+
+_APPLIES: dict[type, Callable[[ServerView], bool]] = {
+    cmd.Restart: lambda server: not server.alive,
+    cmd.Resume: lambda server: server.paused,
+    cmd.Pause: lambda server: server.is_running,
+    cmd.Timeout: lambda server: server.is_running and server.role is not Role.LEADER,
+    cmd.Kill: lambda server: server.alive,
+    cmd.Stop: lambda server: server.alive,
+    cmd.Power: lambda server: server.alive,
+}
+"""For each command, the servers on which it acts when a role such as ``all`` selects them."""
+
+
+def parse_action(text: str) -> cmd.Command | None:
+    """Return the command if it changes the cluster; None if it is invalid or does not."""
+    try:
+        command = cmd.parse(text)
+    except cmd.CommandError:
+        return None
+    if isinstance(command, cmd.Fire | cmd.Begin):
+        return command
+    passive = cmd.TimeCommand | cmd.BeginCommand | cmd.Teach | cmd.ShowLinks | Shown
+    is_action = isinstance(command, cmd.LabCommand) and not isinstance(command, passive)
+    return command if is_action else None
+
+
+def verb(command: cmd.Command) -> str:
+    """Return the name of a command."""
+    return str(command).split()[0]
+
+
+def effects(command: cmd.Command, view: ClusterView) -> frozenset[str]:
+    """Return the effects that a command would have on this cluster; there is at least one."""
+    try:
+        found = frozenset(_effects(command, view))
+    except CommandRefused:
+        found = frozenset()
+    return found or frozenset({str(command)})
+
+
+def _effects(command: cmd.Command, view: ClusterView) -> Iterable[str]:
+    match command:
+        case cmd.Begin():
+            return ["begin"]
+        case cmd.Put(once=True):
+            return []
+        case cmd.Put() | cmd.Get() | cmd.Delete() if command.server is None:
+            return _each(command, "server", resolve(cmd.Selector.LEADER, view))
+        case cmd.Fire(servers):
+            chosen = resolve(servers, view)
+            return [f"{'fire' if one == view.leader else 'timeout'} {one}" for one in chosen]
+        case cmd.Cut() | cmd.Isolate() | cmd.Partition() | cmd.Bridge():
+            return _cuts(command, view)
+        case OnMessages():
+            return [f"{verb(command)} {one}" for one in _messages(command.messages, view)]
+        case OnServers(servers=cmd.Selector() as role) if type(command) in _APPLIES:
+            applies = _APPLIES[type(command)]
+            fit = [one for one in resolve(role, view) if applies(view.servers[one])]
+            return _each(command, "servers", fit)
+    if isinstance(links := getattr(command, "links", None), cmd.Links):
+        return _on_links(command, links, view)
+    for field in ("servers", "server", "old"):
+        selected = getattr(command, field, None)
+        if isinstance(selected, tuple | cmd.Selector) and not isinstance(command, cmd.Ring):
+            return _each(command, field, resolve(selected, view))
+    return []
+
+
+def _each(command: Any, field: str, servers: Iterable[ServerId]) -> list[str]:
+    """Return a copy of the command for each server, with that server in ``field``."""
+    return [str(replace(command, **{field: (server,)})) for server in servers]
+
+
+def _pairs(links: cmd.Links, view: ClusterView) -> set[LinkId]:
+    pairs = {(a, b) for a, b in product(resolve(links.a, view), resolve(links.b, view)) if a != b}
+    return pairs | {(b, a) for a, b in pairs if links.both_ways}
+
+
+def _on_links(command: Any, links: cmd.Links, view: ClusterView) -> list[str]:
+    pairs = _pairs(links, view)
+    if isinstance(command, cmd.Heal):  # healing a link without a fault has no effect
+        healthy = LinkView(delay=view.settings.delay)
+        pairs = {pair for pair in pairs if view.links.get(pair, healthy) != healthy} or pairs
+    single = (cmd.Links((a,), (b,), False, links.kind) for a, b in pairs)
+    return [str(replace(command, links=one)) for one in single]
+
+
+def _cuts(
+    command: cmd.Cut | cmd.Isolate | cmd.Partition | cmd.Bridge, view: ClusterView
+) -> list[str]:
+    if isinstance(command, cmd.Cut):
+        return _on_links(command, command.links, view)
+    if isinstance(command, cmd.Bridge):
+        groups = [resolve(command.one, view), resolve(command.other, view)]
+    else:
+        if isinstance(command, cmd.Isolate):
+            groups = [(one,) for one in resolve(command.servers, view)]
+        else:
+            groups = [resolve(group, view) for group in command.groups]
+        groups.append(tuple(one for one in view.servers if not any(one in g for g in groups)))
+    pairs = (pair for one, other in permutations(groups, 2) for pair in product(one, other))
+    return [str(cmd.Cut(cmd.Links((a,), (b,), False))) for a, b in pairs]
+
+
+def _messages(selected: cmd.Messages, view: ClusterView) -> Iterator[str]:
+    """Yield the type and the link of each selected message in flight."""
+    pairs = _pairs(selected, view) if isinstance(selected, cmd.Links) else set()
+    for number, flight in view.flights.items():
+        kind = type(flight.message).__name__
+        if (
+            number in selected.numbers
+            if isinstance(selected, cmd.Numbered)
+            else (flight.src, flight.dst) in pairs and selected.kind in ("", kind)
+        ):
+            yield f"{kind} {flight.src} -> {flight.dst}"

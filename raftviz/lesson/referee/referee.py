@@ -1,0 +1,313 @@
+"""Follows one attempt at a step, decides when its goal counts, and notices dead ends.
+
+The verdict is a function of the actions so far and the current state. A fork into the past
+therefore only has to forget the actions that it undoes.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import deque
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+
+from raft.printable import printable
+from raftviz.commands import language as cmd
+from raftviz.lesson.lesson import Step
+from raftviz.lesson.notices import OUTDATED, RESET, Notice, NoticeKind
+from raftviz.lesson.referee.effects import parse_action
+from raftviz.lesson.referee.moves import Action, Task
+from raftviz.lesson.referee.states import State, change_of_logs, change_of_roles, state_of
+from raftviz.model import events as ev
+from raftviz.model.conditions.condition import Condition
+from raftviz.model.view import ClusterView
+
+OVERDUE_TIMEOUTS = 10
+"""A result is overdue after this many maximum election timeouts, unless the solution waits longer
+for it."""
+MAX_QUOTED = 60
+"""The most characters of a command, or of its answer, that a notice quotes."""
+STATES_KEPT = 10_000
+
+Evaluate = Callable[[Condition, dict[str, float]], bool]
+"""A function that evaluates a condition on the cluster, with some variables overridden."""
+
+
+@dataclass(slots=True)
+class _Entry:
+    """An action in the history of an attempt."""
+
+    action: Action
+    number: int
+    time: float
+    before: object
+    """A fingerprint of the cluster before the action, which orders it against a fork."""
+    drift: Notice | None
+    """How the cluster had left the step's premise before the action, if it had."""
+    confirmed: bool = False
+    """Whether the lab has accepted the command, or has been executing it for some time."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Result:
+    """The moment that the explanation describes."""
+
+    state: State
+    verdicts: int
+    rate: float
+
+
+class Referee:
+    """The judge of one attempt at a step, from the end of its scene."""
+
+    def __init__(self, step: Step, view: ClusterView, evaluate: Evaluate, *, strict: bool) -> None:
+        """``strict`` selects the rules of lesson format 2; see ``Task``."""
+        self._step, self._view, self._evaluate, self._strict = step, view, evaluate, strict
+        self._task = Task(step, strict=strict)
+        self._goal, self._holds, self._premise = (
+            None if text is None else Condition(text)
+            for text in (step.goal, step.holds, step.premise)
+        )
+        self._history: list[_Entry] = []
+        self._tally = self._task.tally(())
+        self._start, self._start_time = state_of(view), view.time
+        self._start_leader, self._start_frozen = view.leader, view.clock.rate == 0
+        self._states = deque([(view.time, self._start)], STATES_KEPT)
+        self._waits = _waits(step.solution)
+        self._awaited_seen = False
+        """Whether the condition that the solution awaits before its next move has held."""
+        self._refusal: Notice | None = None
+        self._replaced: Notice | None = None
+        self._has_forked = False
+        self._result: _Result | None = None
+        self._has_moved_on = False
+        """Whether the student has given a command since the goal was reached."""
+
+    @property
+    def pending_moves(self) -> tuple[str, ...]:
+        """The moves that the student has yet to make."""
+        return tuple(self._task.moves[index].text for index in self._tally.pending)
+
+    # --- Events ------------------------------------------------------------------------------
+
+    def before(self, event: ev.Event) -> None:
+        """Take note of an event that is about to be applied to the view."""
+        if (state := state_of(self._view)) != self._states[-1][1] and not self._has_forked:
+            self._states.append((self._view.time, state))
+        match event.what:
+            case ev.CommandBegun(number, text):
+                self._has_moved_on |= self._result is not None and text != "freeze"
+                if (command := parse_action(text)) is not None:
+                    self._record(command, number, event.virtual_time)
+            case ev.CommandGiven(ok=ok, answer=answer, number=number):
+                for entry in self._history[::-1]:
+                    if entry.number == number and not entry.confirmed:
+                        self._conclude(entry, None if ok else answer)
+            case ev.LabStarted():
+                self._has_moved_on = self._result is not None
+                self._has_forked = event.virtual_time > 0
+                if not self._has_forked:
+                    self._record(cmd.Begin(), 0, 0.0)
+                    self._conclude(self._history[-1], None)
+
+    def _record(self, command: cmd.Command, number: int, time: float) -> None:
+        action = self._task.resolve(command, self._view)
+        drift = None if self._tally.begun else self._drift()
+        self._history.append(_Entry(action, number, time, _fingerprint(self._view), drift))
+
+    def _conclude(self, entry: _Entry, refusal: str | None) -> None:
+        """Count an action or, if the lab refused it, forget it."""
+        action = entry.action
+        if refusal is None:
+            entry.confirmed, self._refusal = True, None
+            self._recount()
+            return
+        self._history.remove(entry)
+        if any(action.effects & action.wanted[index] for index in self._tally.pending):
+            problem = f"`{_quoted(action.text)}` was refused: {_quoted(refusal)}."
+            self._refusal = Notice(NoticeKind.REFUSED, problem, f"If it is too late, {RESET}")
+
+    def _recount(self) -> None:
+        pending = self._tally.pending
+        self._tally = self._task.tally([one.action for one in self._history if one.confirmed])
+        self._awaited_seen &= pending == self._tally.pending
+
+    def catch_up(self) -> None:
+        """Draw conclusions from the view. Call this whenever it shows a consistent state."""
+        if self._has_forked:
+            self._follow_fork()
+        for entry in self._history:
+            if not entry.confirmed and entry.time < self._view.time:
+                self._conclude(entry, None)  # a slow command takes effect before its answer
+        if self._result is not None and not self._has_moved_on:  # the freeze takes a moment
+            self._result = replace(self._now(), rate=self._result.rate)
+        awaited, _ = self._awaited()
+        if awaited is not None and self._result is None and not self._awaited_seen:
+            self._awaited_seen = self._evaluate(awaited, {})
+
+    def _follow_fork(self) -> None:
+        """Forget what a fork has undone, and notice a fork into a past that never happened."""
+        now, state, fingerprint = self._view.time, state_of(self._view), _fingerprint(self._view)
+        kept = [one for one in self._history if one.time <= now]
+        undone = [n for n, one in enumerate(kept) if one.time == now and one.before == fingerprint]
+        self._history = kept[: min(undone, default=len(kept))]
+        earlier = [known for time, known in self._states if time < now]
+        same_time = [known for time, known in self._states if time == now]
+        if now >= self._start_time and state in (*earlier[-1:], *same_time):
+            self._replaced = None
+            while self._states[-1][0] > now:
+                self._states.pop()
+        else:
+            self._replaced = Notice(NoticeKind.OFF_PATH, "The fork has left this step's scene.")
+        self._has_forked, self._refusal = False, None
+        self._recount()
+
+    # --- The goal ----------------------------------------------------------------------------
+
+    def goal_counts(self) -> bool:
+        """Return whether the task was done as stated, and the explanation is true right now."""
+        if self._goal is None or self._tally.pending or self._obstacle() is not None:
+            return False
+        if not all(entry.confirmed for entry in self._history):
+            return False
+        return all(self._evaluate(one, {}) for one in (self._goal, self._holds) if one is not None)
+
+    def goal_reached(self) -> None:
+        """Remember the current state as the one that the explanation describes."""
+        self._result = self._now()
+
+    def _now(self) -> _Result:
+        return _Result(state_of(self._view), len(self._view.verdicts), self._view.clock.rate)
+
+    # --- Notices -----------------------------------------------------------------------------
+
+    def task_notice(self) -> Notice | None:
+        """Return what keeps the student from the goal, if anything does."""
+        if self._goal is None:
+            return self._drift() if self._premise is not None else None
+        drift = None if self._tally.begun or not self._task.moves else self._drift()
+        return self._obstacle() or self._refusal or drift or self._overdue()
+
+    def explanation_notice(self) -> Notice | None:
+        """Return a notice if the cluster has left the state that the explanation describes."""
+        claim, result, now = self._holds or self._goal, self._result, self._now()
+        if result is None:
+            return None if claim is None or self._evaluate(claim, {}) else OUTDATED
+        if not self._strict and not self._has_moved_on:
+            return None
+        if now.verdicts > result.verdicts:
+            name = printable(list(self._view.verdicts)[-1])
+            return replace(OUTDATED, problem=f"{OUTDATED.problem} See the verdict on {name}.")
+        # The player's own freeze must not falsify a claim about the rate.
+        is_true = claim is not None and self._evaluate(claim, {"rate": result.rate})
+        return None if is_true and now.state == result.state else OUTDATED
+
+    def _obstacle(self) -> Notice | None:
+        """Return the reason why no goal counts any more, if there is one."""
+        if self._replaced is not None:
+            return self._replaced
+        if self._tally.strays:
+            return self._off_path()
+        entries = (one for one in self._history if one.confirmed and one.drift is not None)
+        for entry in entries:
+            is_move = any(entry.action.effects & wanted for wanted in entry.action.wanted)
+            if is_move and entry.drift is not None and entry.drift.kind is NoticeKind.SPOILED:
+                return entry.drift
+        return None
+
+    def _off_path(self) -> Notice:
+        strays, repairs = self._tally.strays, self._tally.repairs
+        first = next(iter(strays.values()))
+        problem = f"`{_quoted(first.text)}` is not part of this task."
+        is_unharmed = first.leadership == (self._view.leader, self._view.term)
+        if is_unharmed and len(strays) == len(repairs) == 1:
+            remedy = f"`:{next(iter(repairs))}` undoes it, or {RESET}"
+            return Notice(NoticeKind.OFF_PATH, problem, remedy)
+        return Notice(NoticeKind.OFF_PATH, problem)
+
+    def _drift(self) -> Notice | None:
+        """Return how the cluster has left the situation that the text describes, if it has."""
+        if self._premise is not None:
+            if self._evaluate(self._premise, {}):
+                return None
+            return Notice(NoticeKind.SPOILED, "The situation that the text describes has passed.")
+        if 0 in self._waits or any(entry.confirmed for entry in self._history):
+            return None  # the task begins with waiting, or an allowed action caused the change
+        if not self._start_frozen and self._start_leader in (None, self._view.leader):
+            return None  # in a running scene, candidates and entries come and go
+        now = state_of(self._view)
+        if change := change_of_roles(self._start, now):
+            return Notice(NoticeKind.SPOILED, f"Time ran on before your first move: {change}.")
+        if change := change_of_logs(self._start, now):
+            return Notice(NoticeKind.DRIFTED, f"Time ran on before your first move: {change}.")
+        return None
+
+    def _awaited(self) -> tuple[Condition | None, float]:
+        """Return what the solution waits for at this point, and for how many seconds at most."""
+        if self._task.is_open:
+            return None, 0.0
+        made = len(self._task.moves) - len(self._tally.pending)
+        return self._waits.get(made, (None, 0.0))
+
+    def _overdue(self) -> Notice | None:
+        view, (awaited, seconds) = self._view, self._awaited()
+        if self._tally.pending and (awaited is None or self._awaited_seen):
+            return None  # it is the student's turn
+        stopped = self._stopped_servers()
+        if not stopped and (self._task.is_open or re.search(r"\brate\b", self._step.goal or "")):
+            return None  # the goal may be waiting for an action, or for the student to freeze time
+        if not view.load and any(one.outcome is None for one in view.operations):
+            return None  # the goal may be waiting for the client to give up
+        last = self._history[-1].time if self._history else self._start_time
+        if view.time - last <= max(seconds, OVERDUE_TIMEOUTS * view.settings.election_timeout_max):
+            return None
+        problem = "The expected result has not occurred, and may be out of reach."
+        if stopped:
+            problem = f"The goal is overdue, and S{stopped[0]} is still down."
+            return Notice(NoticeKind.OVERDUE, problem, f"Try `:restart {stopped[0]}`, or {RESET}")
+        return Notice(NoticeKind.OVERDUE, problem)
+
+    def _stopped_servers(self) -> list[int]:
+        """Return the servers that are down because of an action that the task does not need."""
+        needed = {str(parse_action(line)) for line in self._step.solution}
+        extra = {
+            effect
+            for action in (entry.action for entry in self._history)
+            if action.text not in needed
+            for effect in action.effects.difference(*action.wanted)
+        }
+        down = (server.id for server in self._view.servers.values() if not server.alive)
+        return [one for one in down if extra & {f"kill {one}", f"stop {one}", f"power {one}"}]
+
+
+def _waits(solution: tuple[str, ...]) -> dict[int, tuple[Condition | None, float]]:
+    """Return where a solution lets time pass, by the number of actions that precede each place.
+
+    Each place has the last condition that is awaited there, if any, and the sum of its time limits.
+    """
+    waits: dict[int, tuple[Condition | None, float]] = {}
+    actions = 0
+    for line in solution:
+        condition, seconds = waits.get(actions, (None, 0.0))
+        match cmd.parse(line):
+            case cmd.Expect(text, within) | cmd.RunUntil(text, within):
+                waits[actions] = Condition(text), seconds + within
+            case cmd.StepUntil(text):
+                waits[actions] = Condition(text), seconds
+            case cmd.Wait(more) | cmd.Advance(more) | cmd.Until(more):
+                waits[actions] = condition, seconds + more
+            case cmd.StepCommand() | cmd.Thaw() | cmd.Rate():
+                waits[actions] = condition, seconds
+            case _:
+                actions += parse_action(line) is not None
+    return waits
+
+
+def _fingerprint(view: ClusterView) -> object:
+    """Return a value that differs after nearly every action."""
+    hosts = [(one.clock, one.broken, one.disk) for one in view.servers.values()]
+    return state_of(view), hosts, dict(view.links), dict(view.flights), len(view.operations)
+
+
+def _quoted(text: str) -> str:
+    return printable(text.replace("`", "'"), MAX_QUOTED)

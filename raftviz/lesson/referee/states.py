@@ -1,0 +1,55 @@
+"""Summaries of a cluster that show whether it has changed in a way that a text would mention."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from raft.core.words import role_name
+from raftviz.model.view import ClusterView
+
+
+class ServerState(NamedTuple):
+    """A server's role, term and log."""
+
+    id: int
+    role: str
+    """The name of its role, or "down" or "paused"."""
+    term: int
+    log: tuple[int, int]
+    """The index and the term of its last entry."""
+
+
+State = tuple[ServerState, ...]
+
+
+def state_of(view: ClusterView) -> State:
+    """Return the role, term and log of every server."""
+    return tuple(
+        ServerState(
+            server.id,
+            "down" if not server.alive else "paused" if server.paused else role_name(server.role),
+            server.term,
+            (server.last_index, server.last_term),
+        )
+        for server in view.servers.values()
+    )
+
+
+def change_of_roles(before: State, now: State) -> str | None:
+    """Describe the most notable change of a role or a term, or return None if there is none."""
+    was = {one.id: (one.role, one.term) for one in before}
+    changed = [one for one in now if was.get(one.id) != (one.role, one.term)]
+    if not changed:
+        return None
+    one = min(changed, key=lambda one: (one.role != "leader", one.role != "candidate"))
+    if one.role in ("down", "paused"):
+        return f"S{one.id} is now {one.role}"
+    return (
+        f"S{one.id} is now {'the' if one.role == 'leader' else 'a'} {one.role} in term {one.term}"
+    )
+
+
+def change_of_logs(before: State, now: State) -> str | None:
+    """Describe the first change of a log, or return None if there is none."""
+    was = {one.id: one.log for one in before}
+    return next((f"S{one.id}'s log has changed" for one in now if was.get(one.id) != one.log), None)
