@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import sys
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import click
@@ -25,6 +26,7 @@ from raftviz.model.simulation import version_notice
 
 if TYPE_CHECKING:
     from raftviz.lesson import Step
+    from raftviz.lesson.erring.student import Finding
 
 
 @click.command(cls=Subcommand, short_help="List the lessons and your progress.")
@@ -68,6 +70,13 @@ def _complete_lesson(
     metavar="ADDRESS",
     help="Let the class watch and vote in their browsers, as `raftviz share` does.",
 )
+@click.option(
+    "--seeds",
+    type=click.IntRange(min=0),
+    metavar="N",
+    help="With `check`: try every kind of mistake in every step, with N random choices of each. "
+    "The default is a quick sample; 0 tries none.",
+)
 @page_option
 @appearance_options
 @lab_options
@@ -78,6 +87,7 @@ def lesson(
     words: tuple[str, ...],
     in_class: bool,
     address: str | None,
+    seeds: int | None,
     page: str | None,
     **given: Any,
 ) -> None:
@@ -86,7 +96,10 @@ def lesson(
     NAME is a built-in lesson, or a file that ends in .md. Without NAME, the lessons are listed.
 
     Exit status of `check`: 0 if all steps work, 1 if one does not, 2 if the file cannot be used.
+    `check` also plays each step slowly and with mistakes; its warnings do not change the status.
     """
+    if seeds is not None and words[:1] != ("check",):
+        raise click.UsageError("--seeds applies only to `raftviz lesson check FILE`")
     match words:
         case () if address is not None:
             raise click.UsageError("--share needs an address, followed by the name of a lesson")
@@ -95,7 +108,7 @@ def lesson(
         case ("new", name):
             _create(name)
         case ("check", name):
-            context.exit(_check(name))
+            context.exit(_check(name, seeds))
         case (name,):
             context.exit(_open(name, on_command_line(context, given), in_class, address, page))
         case _:
@@ -153,9 +166,10 @@ def _create(name: str) -> None:
     click.echo(f"created {shown} with one step. Edit it, then run: raftviz lesson {shown}")
 
 
-def _check(name: str) -> int:
+def _check(name: str, seeds: int | None) -> int:
     """Play every step of a lesson, print the result of each, and return the exit status."""
     from raftviz.lesson import LessonError, load
+    from raftviz.lesson.erring.student import make_mistakes
     from raftviz.lesson.rehearsal import rehearse
 
     def report(step: Step, problem: str | None) -> None:
@@ -166,6 +180,18 @@ def _check(name: str) -> int:
         loaded = load(name)
         if notice := version_notice(loaded.simulation, "this lesson"):
             print_error(notice)
-        return PASSED if rehearse(loaded, report) else FAILED
+        works = rehearse(loaded, report)
     except LessonError as error:
         fail(str(error))
+    if seeds != 0:
+        make_mistakes(loaded, partial(_warn, loaded.format), seeds=seeds)
+    return PASSED if works else FAILED
+
+
+def _warn(lesson_format: int, finding: Finding) -> None:
+    """Print a finding of the erring student, with the moves that show it and a remedy."""
+    step = finding.step
+    upgrade = "set `format = 2`, then " if lesson_format == 1 else ""
+    click.echo(f"warning: line {step.line}: {printable(step.title)}: {printable(finding.problem)}")
+    click.echo(f"  moves: {printable(' · '.join(finding.moves)) or 'none'}")
+    click.echo(f"  remedy: {upgrade}{finding.fault.value}")

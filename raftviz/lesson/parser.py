@@ -20,6 +20,7 @@ from raftviz.commands.settings import MAX_SEED
 from raftviz.commands.targets import names, servers_named
 from raftviz.lesson.ids import ID, MAX_ID, derive_ids
 from raftviz.lesson.lesson import FORMAT, LAYOUTS, Advice, Lesson, Outline, Question, Step
+from raftviz.lesson.referee.moves import Pattern
 from raftviz.lesson.table import Source, Table
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import Event, LabStarted
@@ -398,6 +399,12 @@ def _patterns(table: Table, key: str) -> tuple[str, ...]:
     patterns = table.texts(key)
     if len(patterns) > MAX_COMMANDS:
         raise table.error(key, f"{len(patterns)} patterns", f"write at most {MAX_COMMANDS}")
+    for pattern in patterns:
+        try:
+            Pattern.parse(pattern)
+        except ValueError as error:
+            right = "write a command such as `kill 1`, a pattern such as `put * *`, or a verb"
+            raise table.error(key, str(error), right) from None
     return patterns
 
 

@@ -22,7 +22,7 @@ from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, format_rate
 from raftviz.lesson.lesson import Advice, Lesson, Step
 from raftviz.lesson.notices import SKIPPED, Notice, NoticeKind
-from raftviz.lesson.progress import LessonProgress
+from raftviz.lesson.progress import LessonProgress, Position
 from raftviz.lesson.referee.referee import Referee
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
 from raftviz.model.events import CommandBegun, Event, LabStarted
@@ -115,19 +115,14 @@ class LessonRun:
     @property
     def reading(self) -> LessonProgress:
         """The reader's progress, in the form in which it is saved."""
-        titles = [step.title for step in self.lesson.steps]
-        answers = {titles[index]: choice for index, choice in self.answers.items()}
-        return LessonProgress(titles[self.index], frozenset(titles[n] for n in self.done), answers)
+        return LessonProgress.of(self.lesson, Position(self.index, self.done, self.answers))
 
     def resume(self, reading: LessonProgress) -> int:
         """Restore saved progress, and return the index of the step to continue with."""
-        titles = [step.title for step in self.lesson.steps]
-        self.done |= {index for index, title in enumerate(titles) if title in reading.done}
-        for index, step in enumerate(self.lesson.steps):
-            choice = reading.answers.get(step.title, -1)
-            if step.question is not None and 0 <= choice < len(step.question.choices):
-                self.answers[index] = choice
-        return titles.index(reading.at) if reading.at in titles else 0
+        position = reading.position_in(self.lesson)
+        self.done |= position.done
+        self.answers |= position.answers
+        return position.at
 
     async def next(self) -> None:
         """Go to the next step; on the last one do nothing."""

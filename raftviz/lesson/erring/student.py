@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import enum
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
+from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass, replace
 from random import Random
 
@@ -16,11 +17,11 @@ from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson.erring import oracle, plans
 from raftviz.lesson.erring.plans import Pause, Plan
 from raftviz.lesson.lesson import Lesson, Step
-from raftviz.lesson.notices import Notice
+from raftviz.lesson.notices import Notice, NoticeKind
 from raftviz.lesson.referee.effects import parse_action
 from raftviz.lesson.run import LessonRun, SceneError
 from raftviz.model.conditions.condition import variables
-from raftviz.model.events import CommandBegun, CommandGiven
+from raftviz.model.events import CommandBegun, CommandGiven, LabStarted
 from raftviz.model.view import ClusterView
 
 LONGEST_PAUSE = 4.0
@@ -37,6 +38,7 @@ class Fault(enum.Enum):
     UNEARNED_GOAL = "name the task's actions in `moves`, or end the scene with `freeze`"
     CONTRADICTION = "state in `holds` what the explanation says about the cluster"
     DEAD_END = "list every action of the task in `moves`, narrow `allow`, or add `lost`"
+    OVERSHOOT = "end the solution at the goal, or state in `holds` a condition that lasts"
     FALSE_ALARM = (
         "freeze time in the scene or the task, loosen `premise`, `holds` or `lost`, "
         "or end the solution with `wait CONDITION within DURATION` if the goal takes long"
@@ -56,8 +58,8 @@ class Finding:
 class _Attempt:
     """One pass through one step."""
 
-    def __init__(self, lesson: Lesson, lab: Lab, view: ClusterView) -> None:
-        self.run = LessonRun(lesson, lab, view)
+    def __init__(self, lesson: Lesson, lab: Lab, view: ClusterView, usual: LabStarted) -> None:
+        self.run = LessonRun(lesson, lab, view, usual=usual)
         self.start: oracle.Variables = {}
         self.moves: list[str] = []
         """Everything that the student did, for the report."""
@@ -104,7 +106,7 @@ class _Attempt:
                 await self.give(line)
         if not self.run.goal_met and self._view.clock.rate == 0 and not plan.is_correct:
             await self.give("thaw")
-        await self.wait(SILENCE_LIMIT, until_notice=True)
+        await self.wait(SILENCE_LIMIT)
         await self._send("expect true")  # the player's freeze comes first
 
     async def give(self, line: str) -> bool:
@@ -120,18 +122,18 @@ class _Attempt:
                 line = str(replace(command, within=min(command.within, 2 * GLANCE)))
             elif isinstance(command, cmd.StepUntil):
                 line = "step 20"
-        if is_accepted := await self._send(line):
-            self.accepted |= {0: line} if isinstance(command, cmd.Begin) else {}
-        return is_accepted
+        if isinstance(command, cmd.Begin):  # the lab does not number it
+            self.accepted[0] = line
+        return await self._send(line)
 
-    async def wait(self, seconds: float, *, until_notice: bool = False) -> None:
-        """Watch the screen for some simulated seconds, unless time is frozen."""
+    async def wait(self, seconds: float) -> None:
+        """Watch for some simulated seconds, or until time freezes or the player reacts."""
         began = self._view.time
         while self._view.clock.rate > 0 and self._view.time < began + seconds:
-            await self._send(str(cmd.Wait(GLANCE)))
-            if until_notice and self.run.notice is not None:
+            if self.run.goal_met:
                 break
-            if self.run.goal_met and not until_notice == self._view.clock.rate:
+            await self._send(str(cmd.Wait(GLANCE)))
+            if self.run.notice is not None:
                 break
         if (waited := self._view.time - began) > 0:
             self.moves.append(f"wait {waited:.2f}s")
@@ -148,10 +150,9 @@ class _Attempt:
 class _Student:
     """Makes attempts at the steps of one lesson on one lab."""
 
-    def __init__(self, lesson: Lesson, lab: Lab) -> None:
-        self._lesson, self._lab = lesson, lab
-        self._view = ClusterView()
-        self._usual: LabStarted | None = None
+    def __init__(self, lesson: Lesson, lab: Lab, view: ClusterView) -> None:
+        self._lesson, self._lab, self._view = lesson, lab, view
+        self._usual = view.settings
 
     @asynccontextmanager
     async def _attempt(self, index: int) -> AsyncIterator[_Attempt]:
@@ -219,7 +220,7 @@ class _Student:
 def _plans(step: Step, servers: Sequence[ServerId], seeds: int | None) -> Iterator[Plan]:
     """Yield the plans for a step: all kinds for each seed or, without ``seeds``, a sample."""
     for seed in range(1 if seeds is None else seeds):
-        random = Random(f"{step.id or step.title} {seed}")
+        random = Random(f"{step.id or step.title} {seed}")  # noqa: S311 (a simulation, not a secret)
         yield plans.slow(step.solution, random.uniform(0.05, 1) if seed else 1.0)
         mistakes = plans.mistakes(step.solution, servers, random)
         yield from random.sample(mistakes, 1) if seeds is None else mistakes
@@ -240,7 +241,10 @@ def make_mistakes(
     """
 
     async def main(lab: Lab) -> None:
-        student = _Student(lesson, lab)
+        view = ClusterView()
+        for event in await lab.next_events():
+            view.apply(event)
+        student = _Student(lesson, lab, view)
         for index in range(len(lesson.steps)) if steps is None else steps:
             if lesson.steps[index].goal is not None:
                 with suppress(SceneError):
