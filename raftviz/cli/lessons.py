@@ -194,4 +194,4 @@ def _warn(lesson_format: int, finding: Finding) -> None:
     upgrade = "set `format = 2`, then " if lesson_format == 1 else ""
     click.echo(f"warning: line {step.line}: {printable(step.title)}: {printable(finding.problem)}")
     click.echo(f"  moves: {printable(' · '.join(finding.moves)) or 'none'}")
-    click.echo(f"  remedy: {upgrade}{finding.fault.value}")
+    click.echo(f"  remedy: {upgrade}{finding.flaw.value}")

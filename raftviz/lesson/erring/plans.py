@@ -20,39 +20,41 @@ _TIME_KEYS = ("heal", "step", "step event", "freeze", "thaw")
 
 
 @dataclass(frozen=True, slots=True)
-class Pause:
+class Hesitation:
     """The student does nothing for some real seconds. Frozen time stays frozen."""
 
     seconds: float
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
+class Approach:
     """What a student does in one attempt at a step."""
 
-    lines: tuple[str | Pause, ...]
+    lines: tuple[str | Hesitation, ...]
     is_correct: bool = False
     """Whether the student does exactly what the task says."""
 
 
-def slow(solution: Sequence[str], share: float = 1.0) -> Plan:
+def slow(solution: Sequence[str], share: float = 1.0) -> Approach:
     """Return the solution with a pause before each move; ``share`` scales the pauses."""
-    lines: list[str | Pause] = [Pause(READING_SECONDS * share)]
+    lines: list[str | Hesitation] = [Hesitation(READING_SECONDS * share)]
     for index, line in enumerate(solution):
         if index and parse_action(line) is not None:
-            lines.append(Pause(TYPING_SECONDS * share))
+            lines.append(Hesitation(TYPING_SECONDS * share))
         lines.append(line)
-    return Plan(tuple(lines), is_correct=True)
+    return Approach(tuple(lines), is_correct=True)
 
 
-def mistakes(solution: Sequence[str], servers: Sequence[ServerId], random: Random) -> list[Plan]:
+def mistakes(
+    solution: Sequence[str], servers: Sequence[ServerId], random: Random
+) -> list[Approach]:
     """Return one plan for each kind of mistake that the solution permits."""
-    return [Plan(tuple(lines)) for lines in _mistakes(list(solution), servers, random)]
+    return [Approach(tuple(lines)) for lines in _mistakes(list(solution), servers, random)]
 
 
 def _mistakes(
     solution: list[str], servers: Sequence[ServerId], random: Random
-) -> Iterator[Sequence[str | Pause]]:
+) -> Iterator[Sequence[str | Hesitation]]:
     actions = [index for index, line in enumerate(solution) if parse_action(line) is not None]
 
     def inserting(*extra: str) -> list[str]:
@@ -60,10 +62,10 @@ def _mistakes(
         return [*solution[:at], *extra, *solution[at:]]
 
     if actions:
-        yield ["thaw", Pause(READING_SECONDS * random.uniform(0.2, 1)), *solution]
+        yield ["thaw", Hesitation(READING_SECONDS * random.uniform(0.2, 1)), *solution]
         skipped = random.choice(actions)
         rest = solution[:skipped] + solution[skipped + 1 :]
-        yield [*rest, Pause(TYPING_SECONDS), *solution[skipped:]]
+        yield [*rest, Hesitation(TYPING_SECONDS), *solution[skipped:]]
     if len(actions) > 1:
         one, other = random.sample(actions, 2)
         swapped = {one: solution[other], other: solution[one]}

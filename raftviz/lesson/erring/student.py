@@ -15,7 +15,7 @@ from raftviz.api.options import LabOptions
 from raftviz.commands import language as cmd
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson.erring import oracle, plans
-from raftviz.lesson.erring.plans import Pause, Plan
+from raftviz.lesson.erring.plans import Approach, Hesitation
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.notices import Notice, NoticeKind
 from raftviz.lesson.referee.effects import parse_action
@@ -32,8 +32,8 @@ GLANCE = 0.25
 """The simulated seconds between two looks at the screen."""
 
 
-class Fault(enum.Enum):
-    """The faults that the student finds. Each value says what the author can do."""
+class Flaw(enum.Enum):
+    """The flaws that the student finds. Each value says what the author can do."""
 
     UNEARNED_GOAL = "name the task's actions in `moves`, or end the scene with `freeze`"
     CONTRADICTION = "state in `holds` what the explanation says about the cluster"
@@ -47,10 +47,10 @@ class Fault(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """A fault of a step, with the moves that show it."""
+    """A flaw of a step, with the moves that show it."""
 
     step: Step
-    fault: Fault
+    flaw: Flaw
     problem: str
     moves: tuple[str, ...]
 
@@ -91,13 +91,13 @@ class _Attempt:
         self.run.answer(0)
         self.start = variables(self._view)
 
-    async def play(self, plan: Plan) -> None:
+    async def play(self, plan: Approach) -> None:
         """Follow a plan until the goal is reached, then give each refused move a second try."""
         refused = []
         for line in plan.lines:
             if self.run.goal_met:
                 break
-            if isinstance(line, Pause):
+            if isinstance(line, Hesitation):
                 await self.wait(min(line.seconds * self._view.clock.rate, LONGEST_PAUSE))
             elif not await self.give(line) and line in self.run.step.solution:
                 refused.append(line)
@@ -165,7 +165,7 @@ class _Student:
             following.cancel()
 
     async def examine(self, index: int, seeds: int | None) -> list[Finding]:
-        """Return the first finding of each fault in a step. Raises SceneError."""
+        """Return the first finding of each flaw in a step. Raises SceneError."""
         step = self._lesson.steps[index]
         async with self._attempt(index) as attempt:
             servers = list(self._view.servers)
@@ -176,15 +176,15 @@ class _Student:
         for plan in _plans(step, servers, seeds):
             async with self._attempt(index) as attempt:
                 await attempt.play(plan)
-                for fault, problem in self._faults(attempt, plan, reference):
-                    found.append(Finding(step, fault, problem, tuple(attempt.moves)))
-        return list({one.fault: one for one in reversed(found)}.values())[::-1]
+                for flaw, problem in self._flaws(attempt, plan, reference):
+                    found.append(Finding(step, flaw, problem, tuple(attempt.moves)))
+        return list({one.flaw: one for one in reversed(found)}.values())[::-1]
 
     def _after_solution(self, attempt: _Attempt) -> Iterator[Finding]:
         step = attempt.run.step
         if (notice := attempt.run.notice) is not None:
             problem = f'the solution itself ends with the notice "{notice.problem}"'
-            yield Finding(step, Fault.OVERSHOOT, problem, step.solution)
+            yield Finding(step, Flaw.OVERSHOOT, problem, step.solution)
 
     async def _move_on(self, attempt: _Attempt) -> list[Finding]:
         """Disturb the cluster after the goal. The player must flag an explanation turned false."""
@@ -195,29 +195,29 @@ class _Student:
             if values is not None and attempt.run.explanation_is_current:
                 problem = f"the explanation stands although `holds` is false: {values}"
                 moves = (*step.solution, *attempt.moves)
-                return [Finding(step, Fault.CONTRADICTION, problem, moves)]
+                return [Finding(step, Flaw.CONTRADICTION, problem, moves)]
         return []
 
-    def _faults(
-        self, attempt: _Attempt, plan: Plan, reference: oracle.Variables
-    ) -> Iterator[tuple[Fault, str]]:
+    def _flaws(
+        self, attempt: _Attempt, plan: Approach, reference: oracle.Variables
+    ) -> Iterator[tuple[Flaw, str]]:
         run, step = attempt.run, attempt.run.step
         if plan.is_correct and (notice := attempt.first_notice) is not None:
-            yield Fault.FALSE_ALARM, f'a correct but slow student sees "{notice.problem}"'
+            yield Flaw.FALSE_ALARM, f'a correct but slow student sees "{notice.problem}"'
         if not run.goal_met:
             # In an open task, a mistake is the student's to repair.
             if run.notice is None and (plan.is_correct or "*" not in step.allow):
-                yield Fault.DEAD_END, "the goal is not reached, and no notice appears"
+                yield Flaw.DEAD_END, "the goal is not reached, and no notice appears"
             return
         if (move := oracle.missing_move(step, list(attempt.accepted.values()))) is not None:
-            yield Fault.UNEARNED_GOAL, f"the goal is reached without `{move}`"
+            yield Flaw.UNEARNED_GOAL, f"the goal is reached without `{move}`"
         elif run.explanation_is_current:
             facts = oracle.contradictions(step.explanation, reference, variables(self._view))
             if fact := oracle.false_claim(step, self._view, attempt.start) or next(facts, None):
-                yield Fault.CONTRADICTION, f"the explanation appears although {fact}"
+                yield Flaw.CONTRADICTION, f"the explanation appears although {fact}"
 
 
-def _plans(step: Step, servers: Sequence[ServerId], seeds: int | None) -> Iterator[Plan]:
+def _plans(step: Step, servers: Sequence[ServerId], seeds: int | None) -> Iterator[Approach]:
     """Yield the plans for a step: all kinds for each seed or, without ``seeds``, a sample."""
     for seed in range(1 if seeds is None else seeds):
         random = Random(f"{step.id or step.title} {seed}")  # noqa: S311 (a simulation, not a secret)
