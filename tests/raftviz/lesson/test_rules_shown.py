@@ -14,7 +14,7 @@ from raftviz.model.events import Event, MessageSent
 from raftviz.model.view import ClusterView
 
 
-async def play(lab: Lab, name: str, title: str, broken: str) -> list[Event]:
+async def play(lab: Lab, name: str, step_id: str, broken: str) -> list[Event]:
     """Solve a step; return what happened after its scene."""
     view = ClusterView()
     run = LessonRun(lesson.load(name), lab, view, without=broken)
@@ -29,7 +29,7 @@ async def play(lab: Lab, name: str, title: str, broken: str) -> list[Event]:
 
     folding = asyncio.create_task(fold())
     try:
-        await run.go([step.title for step in run.lesson.steps].index(title))
+        await run.go([step.id for step in run.lesson.steps].index(step_id))
         events.clear()
         await run.solve()
         return events
@@ -39,9 +39,9 @@ async def play(lab: Lab, name: str, title: str, broken: str) -> list[Event]:
 
 @pytest.mark.parametrize(("broken", "is_enough"), [("", True), ("conflict-one-by-one", False)])
 def test_one_refusal_is_enough_as_the_lesson_says(broken: str, is_enough: bool) -> None:
-    title = "One refusal for a whole term"
+    step_id = "fast-backtracking"
     options = LabOptions(servers=5, seed=1, in_process=True)
-    events = asyncio.run(run_batch(options, lambda lab: play(lab, "replication", title, broken)))
+    events = asyncio.run(run_batch(options, lambda lab: play(lab, "replication", step_id, broken)))
     replies = [event.what.message for event in events if isinstance(event.what, MessageSent)]
     refused = {
         (reply.outcome.prev_log_index, reply.outcome.first_index)
