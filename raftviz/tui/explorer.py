@@ -339,7 +339,7 @@ class Explorer(ObservedApp):
             state.reached = self._reached.measure(state.view.clock.rate if runs else 0.0, now)
         self._has_new_events |= bool(events)
         if events and self.panels.lesson is not None:
-            self.panels.lesson.view_changed()
+            self.panels.lesson.view_changed(events)
         if (len(state.view.servers), self.panels.has_lesson) != known:
             self.panels.arrange(self.size)
 

@@ -160,8 +160,13 @@ class Panels:
             self._panels.append(panel.scenes_bar)
             return panel
         # The Markdown parser is slow to import, and only lessons need it.
+        from raftviz.lesson.quiz.questions import Quiz
         from raftviz.tui.teaching.lesson import LessonPanel
 
+        if isinstance(lesson, Quiz):
+            from raftviz.tui.teaching.quiz_panel import QuizPanel
+
+            return QuizPanel(self.state, lesson, id="lesson")
         if self.state.in_class:
             from raftviz.tui.teaching.class_panel import ClassPanel
 
@@ -186,6 +191,8 @@ class Panels:
         followed: list[Panel | None] = [self.cluster, self.diagram, self.lesson]
         if is_slow:
             followed.append(self.logs)
+        if self.lesson is not None:
+            followed.append(self._keys)  # it may hold the lesson's buttons
         self._stale |= {panel: None for panel in due if panel.display and panel not in followed}
         texts = list(self._stale)[: TEXTS_PER_FRAME if is_slow else 1]
         for panel in texts:

@@ -59,13 +59,13 @@ class Student:
 
     @property
     def box(self):
-        """The text of the lesson's box."""
-        return self.text(self.panel.region)
+        """The text of the lesson's box, and of the footer."""
+        return f"{self.text(self.panel.region)}\n{self.text().splitlines()[-1]}"
 
     async def press(self, *keys):
         for key in keys:
             await self.pilot.press(key)
-            await self._until(lambda: not any(one.group == "scene" for one in self.app.workers))
+            await self.until(lambda: not any(one.group == "scene" for one in self.app.workers))
             await show(self.pilot)
 
     async def pages(self):
@@ -112,10 +112,10 @@ class Student:
 
     async def _watch(self, line):
         waiting = asyncio.create_task(self._lab.command(f"{line}\n"))
-        await self._until(lambda: waiting.done() or self.run.explains)
+        await self.until(lambda: waiting.done() or self.run.explains)
         waiting.cancel()
 
-    async def _until(self, is_over):
+    async def until(self, is_over):
         deadline = time.monotonic() + WITHIN
         await self._fold()
         while not is_over():

@@ -75,9 +75,12 @@ class KeysLine(Panel):
             x += button.width + gap
         dim = palette.style("rv-dim", on="panel")
         canvas.text(0, 0, " " * canvas.width, dim)
+        primary = "" if self.guide is None else self.guide.primary_key
         for x, button in self._buttons:
             end = canvas.text(x, 0, button.cap, palette.style("foreground", on="panel", bold=True))
-            canvas.text(end + 1, 0, button.label, dim)
+            end = canvas.text(end + 1, 0, button.label, dim)
+            if button.name == primary:
+                canvas.paint(0, x - 1, end + 1, palette.fill_accent)
 
     def clicked(self, at: Offset) -> None:
         """Press the key that was clicked."""

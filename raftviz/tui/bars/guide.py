@@ -16,3 +16,7 @@ class Guide(Protocol):
     @property
     def footer_keys(self) -> Sequence[tuple[str, str, str]]:
         """The keys that help now, most important first: each key's name, its cap and a label."""
+
+    @property
+    def primary_key(self) -> str:
+        """The name of the key that the reader is expected to press now; empty if there is none."""

@@ -233,7 +233,7 @@ LESSON_KEYS: tuple[Key, ...] = (
     Key("next", ("n", "pagedown"), "n", "next", "next page or step; also Page Down"),
     Key("hint", ("m",), "m", "hint", "show the next hint; in a walkthrough, play one command"),
     Key("steps", ("j",), "j", "jump", "jump to any step"),
-    Key("again", ("s",), "s", "again", "restart this step"),
+    Key("again", ("s",), "s", "reset", "reset this step"),
     Key("answer", (), "a-e", "answer", "answer a question; or click on the answer"),
 )
 """The keys that apply only while a lesson or a walkthrough is open."""

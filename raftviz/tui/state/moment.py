@@ -14,6 +14,7 @@ from raftviz.model.explain.causes import Causes
 from raftviz.model.explain.decisions import Decisions
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.caption import Caption
+from raftviz.tui.state.concealment import concealed, is_injected_loss
 from raftviz.tui.state.feed import History
 from raftviz.tui.state.load import LoadHistory
 from raftviz.tui.state.messages import MessageLooks
@@ -68,14 +69,16 @@ class Moment:
     They are tracked apart from the servers, because a restart resets commitIndex but a committed
     entry stays committed (Leader Completeness).
     """
+    conceals: bool = False
+    """Whether injected faults are left out, so that no panel can draw them."""
 
     @classmethod
-    def after(cls, events: Sequence[Event]) -> Moment:
+    def after(cls, events: Sequence[Event], *, conceals: bool = False) -> Moment:
         """Return the moment just after ``events``, which must begin with a cluster's full state.
 
         Of the messages already delivered or dropped, only that of the last event is still drawn.
         """
-        moment = cls()
+        moment = cls(conceals=conceals)
         moment.fold(events[:-1])
         moment.traffic.ended.clear()
         moment.fold(events[-1:])
@@ -89,7 +92,11 @@ class Moment:
         event's own ``monotonic_time`` is used.
         """
         warning = ""
-        for event in events:
+        for event in filter(None, map(concealed, events)) if self.conceals else events:
+            if self.conceals and is_injected_loss(event.what):
+                self.traffic.looks.pop(event.what.message_id, None)
+                self.view.apply(event)
+                continue
             if isinstance(event.what, LabStarted):
                 self._reset()
                 self.load, self.roles = LoadHistory(event.virtual_time), RoleHistory(event.sequence)

@@ -54,6 +54,8 @@ class ScreenState:
 
     live: Moment = field(default_factory=Moment)
     """The cluster's current state and history, kept up to date even while the past is shown."""
+    masked: Moment | None = None
+    """The present without its injected faults, which is shown while a lesson conceals them."""
     initial_settings: LabStarted | None = None
     """The settings of the lab's first cluster, before any ``begin`` or lesson replaced it."""
     recorded_bytes: int = 0
@@ -124,16 +126,25 @@ class ScreenState:
         if any(isinstance(event.what, LabStarted) for event in events):
             self.chosen = self.pending_cut = None
         self.warning = self.live.fold(events, None if is_past else now) or self.warning
+        if self.masked is not None:
+            self.masked.fold(events, None if is_past else now)
         if events and self.initial_settings is None:
             self.initial_settings = self.live.view.settings
             self.notice = self.notice or " · ".join(program_warnings(self.live.view))
+
+    def conceal_faults(self, *, on: bool) -> None:
+        """Start or stop hiding the injected faults in every panel."""
+        if not on:
+            self.masked = None
+        elif self.masked is None:
+            self.masked = Moment.after(self.live.view.as_events(), conceals=True)
 
     # --- What is shown -----------------------------------------------------------------------
 
     @property
     def shown(self) -> Moment:
         """The moment that all panels draw: the past one if there is one, else the present."""
-        return self.past or self.live
+        return self.past or self.masked or self.live
 
     @property
     def view(self) -> ClusterView:
@@ -210,7 +221,7 @@ class ScreenState:
             self.caption.line and self.caption.line.headline,
             self.verbose,
             self.guests,
-            id(self.past),
+            id(self.shown),
             self.ended,
             self.reached,
             self.lag,

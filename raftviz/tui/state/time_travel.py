@@ -192,7 +192,8 @@ class TimeTravel:
             earlier = await self._recall(past.first - 1)
             if earlier is not None and earlier.events[-1].sequence == past.first:
                 self._past = past = past.joined_to(earlier)
-        self._state.past = Moment.after(past.leading_to(event))
+        conceals = self._state.masked is not None
+        self._state.past = Moment.after(past.leading_to(event), conceals=conceals)
 
     async def _recall(self, event: int) -> _Chapter | None:
         """Return the chapter that contains an event. On failure, set a notice and return None."""

@@ -22,8 +22,8 @@ TWO_COLUMNS = 76
 """The minimum width of a box with two columns."""
 MIN_COLUMN, MAX_LINE = 30, 100
 MARGIN, GUTTER = 2, 3
-MIN_ROWS, MAX_ROWS = 7, 24
-"""The limits of the number of rows that a box asks for."""
+MIN_ROWS, MAX_ROWS = 8, 24
+"""The limits of the number of rows that a box asks for. A lower box has no row of buttons."""
 ROOMY = 13
 """The minimum height at which the lesson's title and some blank rows are added."""
 
@@ -69,9 +69,14 @@ class Box(NamedTuple):
         return 3 if self.height >= ROOMY else 1
 
     @property
+    def has_buttons(self) -> bool:
+        """Whether the box has a row for its buttons. Otherwise the footer shows them."""
+        return self.height >= MIN_ROWS
+
+    @property
     def rows(self) -> int:
         """The number of text rows between the title and the buttons."""
-        return max(self.height - self.first_row - 1 - self.title_row, 1)
+        return max(self.height - self.first_row - self.has_buttons - self.title_row, 1)
 
 
 def rows_needed(sheet: LessonSheet, width: int) -> int:
@@ -182,6 +187,8 @@ def draw_page(
         for y, row in enumerate(rows, top):
             draw_runs(canvas, x, y, row.runs, palette, GROUND)
             targets += [(Region(x, y, width, 1), row.letter)] if row.letter else []
+    if not box.has_buttons:
+        return targets
     bottom = Region(MARGIN - 1, box.height - 1, page.left_width + 2, 1)
     return targets + _draw_buttons(canvas, palette, buttons, bottom)
 

@@ -23,6 +23,11 @@ class ClassPanel(LessonPanel):
         self._slide, self._guess = Stage.TEXT, None
         super()._go(index)
 
+    async def _set_scene(self, index: int) -> None:
+        await super()._set_scene(index)
+        if self._run is not None and self._run.asks and self._slide.value >= Stage.TASK.value:
+            self._run.pass_by()  # a reset stays on its slide, behind the question
+
     def _stages(self, step: Step) -> list[Stage]:
         votes = [Stage.VOTES] if any(self.state.votes) or self._slide is Stage.VOTES else []
         asks = [Stage.QUESTION, Stage.CHOICES, *votes, Stage.VERDICT] if step.question else []
@@ -57,10 +62,17 @@ class ClassPanel(LessonPanel):
 
     def _retreat(self, run: LessonRun) -> bool:
         earlier = [one for one in self._stages(run.step) if one.value < self._slide.value]
-        if not earlier or self._finished:
+        if not earlier:
             return False
         self._slide = earlier[-1]
         return True
+
+    def _is_at_start(self, run: LessonRun) -> bool:
+        return run.index == 0 and self._slide is Stage.TEXT
+
+    def _conceals(self, run: LessonRun) -> bool:
+        reveal = Stage.VERDICT if run.step.goal is None else Stage.EXPLANATION
+        return run.step.conceal and not run.goal_met and self._slide.value < reveal.value
 
     def _is_revealed(self, run: LessonRun) -> bool | None:
         return {Stage.CHOICES: False, Stage.VOTES: False, Stage.VERDICT: True}.get(self._slide)

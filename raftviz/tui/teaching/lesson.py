@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from string import ascii_uppercase
 
 from textual import events
@@ -12,13 +13,17 @@ from raft.printable import abridged, printable
 from raftviz.api.lab import Lab
 from raftviz.commands.language import Teach
 from raftviz.lesson import Lesson, LessonRun, Outline, SceneError, Step, after
+from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.progress import LessonProgress, ProgressStore
+from raftviz.model.events import Event
+from raftviz.script.subject import resolve_subject
 from raftviz.share.poll import Poll
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.subject import NO_SUBJECT, Subject
 from raftviz.tui.teaching.box import Box, BoxPage, Pages, Target, draw_page, paginate, rows_needed
 from raftviz.tui.teaching.sheet import SKIP, Button, Kind, LessonSheet, short_title
-from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, for_reader
+from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, closing, for_reader
 from raftviz.tui.teaching.steps import StepsScreen
 from raftviz.tui.widgets.panel import Panel
 
@@ -26,9 +31,16 @@ MAX_TITLE, MAX_NOTES = 100, 1200
 """The most characters of a title, and of the teacher's notes, that are sent to other viewers."""
 BACK, MORE = Button("back", "N", "back"), Button("next", "n", "more ▼")
 HINT, STEPS = Button("hint", "m", "hint"), Button("steps", "j", "steps")
-AGAIN, EARLIER = Button("again", "s", "restart"), Button("up", "▲", "earlier")
+AGAIN, EARLIER = Button("again", "s", "reset"), Button("up", "▲", "earlier")
 GLOSSARY = Button("glossary", ";", "glossary")
 NOT_YET = block(Kind.REMARK, "goal: not yet")
+NOTICE_LOOKS = {
+    NoticeKind.OFF_PATH: Kind.BAD,
+    NoticeKind.SPOILED: Kind.BAD,
+    NoticeKind.LOST: Kind.BAD,
+    NoticeKind.SKIPPED: Kind.REMARK,
+}
+"""The look of the notices that are not drawn as warnings."""
 
 
 class LessonPanel(Panel):
@@ -72,10 +84,10 @@ class LessonPanel(Panel):
         self._finished = False
         """Whether the reader has advanced past the last step."""
         self._turned: tuple[Blocks, int] = (), 0
-        """The premise that the reader paged through, and the number of pages turned."""
+        """The first block of the premise, and the number of pages turned since it appeared."""
         self._targets: list[Target] = []
         self._rows: dict[tuple[int, int], int] = {}
-        """The results of ``rows_wanted``, by step index and width."""
+        """The results of ``rows_wanted``, by step index (-1 after the last step) and width."""
 
     @property
     def _index(self) -> int:
@@ -96,19 +108,40 @@ class LessonPanel(Panel):
         """The name, key and label of each action for the footer, the most important first."""
         sheet = self.sheet
         pages, page = self._pages(sheet)
+        buttons = self._page_buttons(sheet)
+        if not self._has_buttons_in_footer:
+            buttons = [one for one in buttons if one.name in (HINT.name, AGAIN.name)]
         letters = [one.letter.lower() for one in sheet.prompt if one.letter]
-        keys = [(one.name, one.key, one.label) for one in sheet.buttons if one in (HINT, AGAIN)]
         if letters and page >= pages.prompt:
-            keys.insert(0, ("answer", f"a-{letters[-1]}", "answer"))
-        return [*keys, *((one.name, one.key, one.label) for one in (GLOSSARY, STEPS))]
+            buttons.insert(
+                self._has_buttons_in_footer, Button("answer", f"a-{letters[-1]}", "answer")
+            )
+        ordered = sorted([*buttons, GLOSSARY], key=lambda one: one in (BACK, EARLIER))
+        return [(one.name, one.key, one.label) for one in (*ordered, STEPS)]
+
+    @property
+    def primary_key(self) -> str:
+        """The name of the footer's key that the reader is expected to press now, if any."""
+        buttons = self._page_buttons(self.sheet) if self._has_buttons_in_footer else []
+        return next((one.name for one in buttons if one.is_primary), "")
+
+    @property
+    def _has_buttons_in_footer(self) -> bool:
+        return not (self.display and Box(*self.content_size).has_buttons)
 
     def rows_wanted(self, width: int) -> int:
         """Return the number of rows that show each stage of the step without paging."""
-        if (key := (self._index, width)) not in self._rows:
+        if (key := (-1 if self._finished else self._index, width)) not in self._rows:
             step = self._lesson.steps[self._index]
             wrong = None if step.question is None else int(not step.question.answer)
             reading = Reading(wrong, status=NOT_YET if step.goal else ())
-            stages = (self._parts(step, stage, reading) for stage in self._stages(step))
+            readings = {Stage.CHOICES: Reading()}
+            stages = [
+                self._parts(step, stage, readings.get(stage, reading))
+                for stage in self._stages(step)
+            ]
+            if self._finished and self._run is not None:
+                stages = [self._ending(self._run)[1]]
             sheets = (LessonSheet("", premise=one.premise, prompt=one.prompt) for one in stages)
             self._rows[key] = max(rows_needed(sheet, width) for sheet in sheets)
         return self._rows[key]
@@ -137,17 +170,36 @@ class LessonPanel(Panel):
         """The name of the lesson, and the step that the reader is on, from 1."""
         return self._lesson.name, self.opens_at if self._run is None else self._run.index + 1
 
-    def view_changed(self) -> None:
-        """Check the goal, and hide a hint that no longer applies."""
+    def view_changed(self, events: Sequence[Event]) -> None:
+        """Check the goal after these events, and hide a hint that no longer applies."""
         if self._run is None:
             return
         try:
-            self._run.view_changed()
+            self._run.view_changed(events)
             if self._hint is not None and self._hint not in self._run.hints():
                 self._hint = None
         except SceneError as error:
             self._fail(error)
+        self._after_change()
+
+    def _after_change(self) -> None:
+        self._direct_screen()
         self._save_progress()
+
+    def _direct_screen(self) -> None:
+        """Highlight the step's subject, and conceal its faults until they may be seen."""
+        if (run := self._run) is None or not self.is_attached:
+            return
+        subject = run.step.subject if run.ready and not self._finished else ""
+        self.state.subject = Subject(*resolve_subject(subject, self.state.live.view.leader))
+        self.state.conceal_faults(on=not self._finished and self._conceals(run))
+
+    def _conceals(self, run: LessonRun) -> bool:
+        return run.conceals
+
+    def on_unmount(self) -> None:
+        self.state.subject = NO_SUBJECT
+        self.state.conceal_faults(on=False)
 
     def next(self) -> None:
         """Do what the next button says.
@@ -170,23 +222,28 @@ class LessonPanel(Panel):
             self._go(run.index + 1)
         else:
             self._finished, self._next = True, after(self._lesson.name)
-        self._save_progress()
+        self._after_change()
 
     def _advance(self, run: LessonRun) -> bool:
         """Go to the next stage of the step. Return False if there is none."""
         return run.pass_by()
 
     def back(self) -> None:
-        """Go to the previous page or step. On the first step, set up its scene again."""
+        """Go to the previous page, stage or step."""
         if self._run is None:
             return
         pages, page = self._pages(self.sheet)
         if page > pages.first:
             self._turn_to(page - 1)
-        elif self._retreat(self._run):
-            self._turned = (), 0
-        else:
-            self._go(max(self._run.index - 1, 0))
+        elif self._finished or self._retreat(self._run):
+            self._finished, self._turned = False, ((), 0)
+            self._after_change()
+        elif self._run.index > 0:
+            self._go(self._run.index - 1)
+
+    def _is_at_start(self, run: LessonRun) -> bool:
+        """Return whether there is no earlier step or stage to go back to."""
+        return run.index == 0
 
     def _retreat(self, run: LessonRun) -> bool:
         """Go to the previous stage of the step. Return False if there is none to return to."""
@@ -203,10 +260,14 @@ class LessonPanel(Panel):
             self._progress.save(self._lesson.name, reading)
 
     def again(self) -> None:
-        """Restart the step: set up its scene again and forget its answer."""
-        if self._run is not None:
-            self._run.ask_again()
-            self._go(self._run.index)
+        """Reset the step's scene. Forget the answer too, unless a notice offered the reset."""
+        if (run := self._run) is None:
+            return
+        if self._notice(run) and not self._finished:
+            self._reset(run.index)
+        else:
+            run.ask_again()
+            self._go(run.index)
 
     def jump(self) -> None:
         """Let the user choose a step."""
@@ -218,6 +279,10 @@ class LessonPanel(Panel):
             self._go(index)
 
     def _go(self, index: int) -> None:
+        """Open a step at its first stage."""
+        self._reset(index)
+
+    def _reset(self, index: int) -> None:
         self.state.last_command, self.state.notice = None, ""  # they belong to the old step
         self._hint, self._finished, self._turned = None, False, ((), 0)
         self.run_worker(self._set_scene(index), group="scene")
@@ -229,7 +294,7 @@ class LessonPanel(Panel):
             await self._run.go(index)
         except SceneError as error:
             self._fail(error)
-        self._save_progress()
+        self._after_change()
         await self._lab.command(_teach_command(self._run))
 
     def _fail(self, error: SceneError) -> None:
@@ -265,11 +330,14 @@ class LessonPanel(Panel):
         if self._run is None:
             return
         pages, page = self._pages(self.sheet)
-        if self._run.asks and page < pages.prompt:
+        if self._stage(self._run) is Stage.CHOICES and page < pages.prompt:
             self._turn_to(pages.prompt)
         else:
-            self._run.answer(choice)
-            self._save_progress()
+            self._choose(self._run, choice)
+            self._after_change()
+
+    def _choose(self, run: LessonRun, choice: int) -> None:
+        run.answer(choice)
 
     # --- Guests ------------------------------------------------------------------------------
 
@@ -304,17 +372,21 @@ class LessonPanel(Panel):
         run, title = self._run, printable(self._lesson.title)
         if run is None:
             return LessonSheet(title, premise=block(Kind.REMARK, "starting the servers …"))
-        if self._error:
-            parts = Parts(prompt=_dead_end(self._error))
-        elif self._finished:
-            parts = Parts(prompt=_finished(run, self._next))
+        heading = run.step.title
+        if self._finished:
+            heading, parts = self._ending(run)
+        elif self._error:
+            remedy = block(Kind.REMARK, "Press `s` to reset the step.")
+            parts = Parts(prompt=(*block(Kind.BAD, self._error), *remedy))
         else:
             turnout = block(Kind.REMARK, self._turnout)
             answer = run.answers.get(run.index)
-            reading = Reading(answer, self.state.votes, turnout, self._status(run))
+            reading = Reading(
+                answer, self.state.votes, turnout, self._status(run), self._notice(run)
+            )
             parts = self._parts(run.step, self._stage(run), reading)
         return LessonSheet(
-            printable(run.step.title),
+            printable(heading),
             step=run.index + 1,
             steps=len(self._lesson.steps),
             done=frozenset(index + 1 for index in run.done),
@@ -323,6 +395,17 @@ class LessonPanel(Panel):
             buttons=self._buttons(run),
             folded=parts.folded,
             lesson=title,
+        )
+
+    def _ending(self, run: LessonRun) -> tuple[str, Parts]:
+        """Return the title and the blocks that follow the last step."""
+        title = "Summary" if self._lesson.summary else run.step.title
+        return title, closing(self._lesson, run.done, self._next)
+
+    def _notice(self, run: LessonRun) -> Blocks:
+        notice = run.notice
+        return (
+            () if notice is None else block(NOTICE_LOOKS.get(notice.kind, Kind.HINT), notice.text)
         )
 
     def _stages(self, step: Step) -> list[Stage]:
@@ -340,8 +423,6 @@ class LessonPanel(Panel):
             return block(Kind.GOOD, "goal reached")
         if self._stage(run) is Stage.EXPLANATION and run.step.goal is not None:
             return ()
-        if run.lost is not None:
-            return _dead_end(f"out of reach: {run.lost}")
         if self._hint is not None:
             return block(Kind.HINT, f"Hint: {self._hint}")
         if run.step.goal is None:
@@ -351,12 +432,15 @@ class LessonPanel(Panel):
     def _buttons(self, run: LessonRun) -> tuple[Button, ...]:
         if self._finished:
             onward = Button("next", "n", "next lesson") if self._next else None
-            return BACK, onward or Button("lessons", "L", "lessons"), STEPS
+            return onward or Button("lessons", "L", "lessons"), BACK, STEPS
         label = self._onward_label(run) if self._error else self._next_label(run)
-        is_stuck = self._error or run.lost is not None
+        back = [] if self._is_at_start(run) else [BACK]
+        return Button("next", "n", label), *self._helping(run), *back, STEPS
+
+    def _helping(self, run: LessonRun) -> list[Button]:
         has_hint = self._stage(run) is Stage.TASK and run.step.hints and not run.goal_met
-        helping = [AGAIN] if is_stuck else [HINT] if has_hint else []
-        return BACK, Button("next", "n", label), *helping, STEPS
+        reset = [AGAIN] if self._error or self._notice(run) else []
+        return [*reset, HINT] if has_hint and not self._error else reset
 
     def _next_label(self, run: LessonRun) -> str:
         return self._onward_label(run) if run.explains else SKIP
@@ -373,12 +457,12 @@ class LessonPanel(Panel):
             return Pages((BoxPage((), 0),)), 0
         pages = paginate(sheet, Box(width, height))
         premise, turned = self._turned
-        page = pages.first + (turned if premise == sheet.premise else 0)
+        page = pages.first + (turned if premise == sheet.premise[:1] else 0)
         return pages, min(max(page, 0), len(pages.pages) - 1)
 
     def _turn_to(self, page: int) -> None:
         sheet = self.sheet
-        self._turned = sheet.premise, page - self._pages(sheet)[0].first
+        self._turned = sheet.premise[:1], page - self._pages(sheet)[0].first
 
     def scroll(self, lines: int) -> None:
         """Turn one page back (positive), as far as the folded parts, or one page forward."""
@@ -391,15 +475,19 @@ class LessonPanel(Panel):
     def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
         self.scroll(-1)
 
-    def draw(self, canvas: Canvas) -> None:
-        """Draw the open page. Before the last page, the next button offers more text."""
-        sheet = self.sheet
+    def _page_buttons(self, sheet: LessonSheet) -> list[Button]:
+        """Return the buttons of the open page. Before the last page, next offers more text."""
         pages, page = self._pages(sheet)
         buttons = [one for one in sheet.buttons if one is not STEPS]
         if page + 1 < len(pages.pages):
-            buttons = [BACK, MORE]
-        if page:
-            buttons.append(EARLIER)
+            buttons = [MORE, *(one for one in buttons if one in (AGAIN, BACK))]
+        return [*buttons, EARLIER] if page else buttons
+
+    def draw(self, canvas: Canvas) -> None:
+        """Draw the open page."""
+        sheet = self.sheet
+        pages, page = self._pages(sheet)
+        buttons = self._page_buttons(sheet)
         self._targets = draw_page(canvas, self.state.palette, sheet, pages.pages[page], buttons)
 
     def clicked(self, at: Offset) -> None:
@@ -424,18 +512,3 @@ def _teach_command(run: LessonRun) -> str:
         notes.append(f"Solution: {' · '.join(step.solution)}")
     title, heading = abridged(run.lesson.title, MAX_TITLE), f"{run.progress}: {step.title}"
     return str(Teach(title, abridged(heading, MAX_TITLE), "\n".join(notes)[:MAX_NOTES]))
-
-
-def _dead_end(reason: str) -> Blocks:
-    return *block(Kind.BAD, reason), *block(Kind.REMARK, "`s` restarts this step.")
-
-
-def _finished(run: LessonRun, following: Outline | None) -> Blocks:
-    """Return the closing lines: the steps that were skipped, and how to continue."""
-    left = [str(n) for n in range(1, len(run.lesson.steps) + 1) if n - 1 not in run.done]
-    missing = f"Steps not done yet: {', '.join(left)}. `j` goes there." if left else ""
-    onward = "`L` lists all lessons."
-    if following is not None:
-        onward = f"`n` opens the next one: {following.title}"
-    finished = block(Kind.GOOD, "The lesson is finished.")
-    return *finished, *block(Kind.REMARK, missing), *block(Kind.TASK, onward)

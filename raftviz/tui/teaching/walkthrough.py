@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from bisect import bisect_left
-from collections.abc import Coroutine
+from collections.abc import Coroutine, Sequence
 from functools import lru_cache
 from typing import Any, NamedTuple
 
@@ -13,6 +13,7 @@ from rich.text import Text
 from raft.printable import printable
 from raftviz.api.lab import Lab
 from raftviz.commands.language import RunUntil, StepUntil, Until
+from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.script.walkthrough import Scene, Walkthrough, WalkthroughRun, is_assertion
 from raftviz.tui.bars.scenes import ScenesBar
@@ -105,6 +106,11 @@ class WalkthroughPanel(Panel):
         return short_title(self._walkthrough.title)
 
     @property
+    def primary_key(self) -> str:
+        """No key of the footer stands out."""
+        return ""
+
+    @property
     def footer_keys(self) -> list[tuple[str, str, str]]:
         """The name, key and label of each action for the footer, the most important first."""
         keys = [(one.name, one.key, one.label) for one in reversed(self._buttons)]
@@ -121,7 +127,7 @@ class WalkthroughPanel(Panel):
             self._rows[width] = min(max(longest + has_notes, 2), MAX_ROWS)
         return self._rows[width]
 
-    def view_changed(self) -> None:
+    def view_changed(self, events: Sequence[Event] = ()) -> None:
         """Note when the picture has caught up with the script, and highlight the subject."""
         run, view = self._run, self.state.live.view
         is_idle = run is not None and not run.is_playing and self._described is None

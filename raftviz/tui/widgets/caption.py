@@ -38,7 +38,9 @@ class CaptionLine(Panel):
             return
         colour = "error" if line.is_bad else palette.colours(line.term).full
         width, bold = canvas.width - TEXT, len(line.lead)
-        rows = _rows(line.text, width, canvas.height)
+        # A reason that is derived without the concealed faults could be false.
+        text = f"{line.headline}." if self.state.shown.conceals else line.text
+        rows = _rows(text, width, canvas.height)
         for y, row in enumerate(rows, canvas.height - len(rows)):
             canvas.text(1, y, "▌", palette.style(colour))
             canvas.text(TEXT, y, row, palette.text, width=width)

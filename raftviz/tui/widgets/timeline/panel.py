@@ -38,7 +38,13 @@ class Timeline(Panel):
 
     def _row(self, width: int) -> MarksRow:
         left = len(PAST) + 1
-        return MarksRow(self._travel.marks, self.state.live.view.sequence, left, width - left - 1)
+        return MarksRow(self._marks, self.state.live.view.sequence, left, width - left - 1)
+
+    @property
+    def _marks(self) -> list[Mark]:
+        if self.state.masked is None:
+            return self._travel.marks
+        return [mark for mark in self._travel.marks if mark.kind is not MarkKind.FAULT]
 
     def _lanes(self, axis: TimeAxis, height: int) -> dict[int, Lane]:
         """Return the lanes by row.
@@ -59,7 +65,7 @@ class Timeline(Panel):
 
     def _earlier_marks(self) -> list[Mark]:
         """Return this cluster's marks from before the lanes begin, and its violations."""
-        newest_first = reversed(self._travel.marks)
+        newest_first = reversed(self._marks)
         own = takewhile(lambda mark: mark.kind is not MarkKind.BEGINNING, newest_first)
         first = self.state.live.roles.first
         marks = (mark for mark in own if mark.event < first or mark.kind is MarkKind.VIOLATION)
@@ -89,7 +95,7 @@ class Timeline(Panel):
             canvas.text(0, y, *label)
             self._row(canvas.width).draw(canvas, y, palette, position)
             return
-        content = live.roles, live.roles.last_change, tuple(lanes), len(self._travel.marks)
+        content = live.roles, live.roles.last_change, tuple(lanes), len(self._marks)
         key = content, axis.span, axis.now, position, canvas.width, canvas.height, id(palette)
         if self._cached is None or self._cached[0] != key:
             self._draw_lanes(canvas, axis, lanes)

@@ -116,14 +116,10 @@ async def test_an_unreachable_goal_is_reported_with_its_reason() -> None:
     async with explorer(lab, WIDE, lesson) as pilot:
         await settle(pilot)
         assert "Let S5 lead." in text_of(pilot)
-        assert "out of reach" not in text_of(pilot)
+        assert "s reset" not in text_of(pilot)
         lab.feed(ServerExited(ServerId(5), 85, "killed (SIGKILL)", True))
         await settle(pilot)
-        for expected in (
-            "out of reach",
-            "S5 is dead, and only it could win.",
-            "s restarts this step",
-        ):
+        for expected in ("S5 is dead, and only it could win.", "s reset"):
             assert expected in text_of(pilot)
 
 
@@ -233,20 +229,22 @@ async def test_a_question_is_answered_with_the_mouse() -> None:
         assert "✓ B another" in text_of(pilot)
 
 
-async def test_buttons_stand_at_the_same_place_in_every_step() -> None:
-    async with explorer(whole_cluster(), WIDE, LESSON) as pilot:
+@pytest.mark.parametrize("size", [slow(WIDE), NARROW])
+async def test_next_stands_at_the_same_place_in_every_step(size) -> None:
+    async with explorer(whole_cluster(), size, LESSON) as pilot:
         await settle(pilot)
         places = []
         for _ in range(3):
             lines = text_of(pilot).splitlines()
-            y = next(n for n, line in enumerate(lines) if "N back" in line)
-            places.append((lines[y].index(" n "), y))
+            y = next(n for n, line in enumerate(lines) if " n " in line)
+            places.append((lines[y].index(" n ") + 1, y))
             await pilot.click(offset=places[-1])
             await settle(pilot)
         assert len(set(places)) == 1
         assert "3/3" in text_of(pilot)
-        await pilot.click(offset=(lines[y].index("N back"), y))
-        await settle(pilot)
+        for _ in ("to the last step", "to the one before"):
+            await pilot.click(offset=(text_of(pilot).splitlines()[y].index("N back"), y))
+            await settle(pilot)
         assert "2/3" in text_of(pilot)
 
 
@@ -310,17 +308,17 @@ async def test_a_scene_that_fails_says_so_and_can_be_set_again() -> None:
         await press(pilot, "n")
         panel = text_of(pilot)
         assert "S5 is dead already" in panel
-        assert "s restarts this step" in panel
+        assert "Press s to reset the step." in panel
         lab.react("kill 5", ok=False, answer="it is dead even now")
         y = next(n for n, line in enumerate(panel.splitlines()) if "N back" in line)
-        await pilot.click(offset=(panel.splitlines()[y].index("s restart"), y))
+        await pilot.click(offset=(panel.splitlines()[y].index("s reset"), y))
         await settle(pilot)
         assert lab.commands.count("kill 5") == 2
         await press(pilot, "s")
         assert lab.commands.count("kill 5") == 3
         panel = text_of(pilot)
         assert "2/3" in panel
-        assert "restarts" not in panel
+        assert "s reset" not in panel
 
 
 async def test_after_the_last_step_the_lesson_is_finished() -> None:
@@ -375,7 +373,7 @@ async def test_a_lesson_does_not_open_where_it_cannot_be_played(why: str) -> Non
 
 
 async def test_a_lesson_that_was_left_opens_where_one_was(tmp_path: Path) -> None:
-    progress = ProgressStore(tmp_path / "lessons.json")
+    progress = ProgressStore(tmp_path / "progress.json")
     async with explorer(whole_cluster(), WIDE, LESSON, progress) as pilot:
         await settle(pilot)
         await press(pilot, "n", "a")

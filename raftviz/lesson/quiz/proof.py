@@ -1,0 +1,94 @@
+"""Plays a step's solution slowly enough to be watched."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from dataclasses import replace
+
+from raftviz.api.lab import Lab
+from raftviz.commands import language
+from raftviz.commands.language import Expect, Rate, RunUntil, StepCommand, StepUntil, Until, Wait
+from raftviz.lesson.run import SETTLE_WITHIN, LessonRun
+from raftviz.model.text.quoting import on_one_line
+from raftviz.model.view import ClusterView
+
+PAUSE = 1.0
+"""The real seconds for which a command is announced before it runs."""
+STEPS_SHOWN = 12
+"""The most steps of one command that are played one at a time."""
+HURRY_AFTER, HURRY_FACTOR, FASTEST = 3.0, 2, 2.0
+"""A wait speeds time up by this factor after every so many real seconds, up to this rate."""
+OBSERVATIONS = Expect, Until, Wait
+
+
+class Proof:
+    """One playback of the current step's solution. Call ``view_changed`` after each batch."""
+
+    def __init__(self, run: LessonRun, lab: Lab, view: ClusterView, pause: float = PAUSE) -> None:
+        self.played: list[str] = []
+        """The solution's actions so far, including the one that is announced."""
+        self._run, self._lab, self._view, self._pause = run, lab, view, pause
+        self._changed = asyncio.Event()
+
+    def view_changed(self) -> None:
+        """Report that events were applied to the view."""
+        self._changed.set()
+
+    async def play(self) -> bool:
+        """Play the solution on the step's new scene. Return whether it reached the goal."""
+        run = self._run
+        for line in map(on_one_line, run.step.solution):
+            if not run.goal_met and not await self._play_line(line):
+                return run.goal_met
+        if not run.goal_met and self._view.clock.rate:
+            await self._send(f"wait {SETTLE_WITHIN:g}s")  # the run freezes time at the goal
+        return run.goal_met
+
+    async def _play_line(self, line: str) -> bool:
+        command = language.parse(line)
+        if isinstance(command, OBSERVATIONS):
+            return await self._send(line)
+        self.played.append(line)
+        parts = list(_watchable(command, line))
+        for part in parts:
+            await self._hold(self._pause if len(parts) == 1 else self._pause / 2)
+            if self._run.goal_met or not await self._send(part):
+                return False
+        return True
+
+    async def _hold(self, seconds: float) -> None:
+        """Wait in frozen time, so that the pause cannot change the outcome."""
+        was_running = self._view.clock.rate > 0
+        if was_running:
+            await self._send("freeze")
+        await asyncio.sleep(seconds)
+        if was_running and not self._run.goal_met:
+            await self._send("thaw")
+
+    async def _send(self, line: str) -> bool:
+        """Run a command until its events are in the view. Return whether it succeeded."""
+        # `run until` freezes time by itself, and a change of rate could undo that.
+        patience = None if isinstance(language.parse(line), RunUntil) else HURRY_AFTER
+        sending = asyncio.create_task(self._lab.command(line))
+        try:
+            while not (await asyncio.wait({sending}, timeout=patience))[0]:
+                if 0 < (rate := self._view.clock.rate) < FASTEST and not self._run.goal_met:
+                    await self._lab.command(str(Rate(min(rate * HURRY_FACTOR, FASTEST))))
+        finally:
+            sending.cancel()
+        answer = sending.result()
+        while self._view.sequence < answer.sequence:
+            self._changed.clear()
+            await self._changed.wait()
+        return answer.ok
+
+
+def _watchable(command: language.Command, line: str) -> Iterator[str]:
+    """Yield commands that have the effect of ``line`` without jumping to its end."""
+    if isinstance(command, StepUntil):
+        yield str(RunUntil(command.condition, SETTLE_WITHIN))
+    elif isinstance(command, StepCommand) and command.count <= STEPS_SHOWN:
+        yield from [str(replace(command, count=1))] * command.count
+    else:
+        yield line

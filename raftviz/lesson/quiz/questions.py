@@ -1,0 +1,84 @@
+"""Draws the questions of a quiz from the lessons."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from itertools import zip_longest
+from typing import NamedTuple
+
+from raftviz.commands import language
+from raftviz.commands.syntax.reader import format_rate
+from raftviz.lesson.lesson import FORMAT, Lesson, Step
+from raftviz.lesson.library import load, outlines
+
+
+class QuizItem(NamedTuple):
+    """A step with a question, and the lesson that it belongs to."""
+
+    lesson: Lesson
+    step: Step
+
+
+@dataclass(frozen=True, slots=True)
+class Quiz(Lesson):
+    """A lesson composed of steps from other lessons."""
+
+    items: tuple[QuizItem, ...] = ()
+    """The origin of each step."""
+    answers: dict[int, int | None] = field(default_factory=dict, compare=False)
+    """The reader's choice by step index, filled in during the quiz. None is a skipped question."""
+
+
+def eligible(lessons: Iterable[Lesson] | None = None) -> list[QuizItem]:
+    """Return the questions that stand alone and have a proof; by default, the built-in ones."""
+    return [
+        QuizItem(lesson, step)
+        for lesson in ((load(one.name) for one in outlines()) if lessons is None else lessons)
+        for step in lesson.steps
+        if step.question is not None and step.question.quiz and step.goal is not None
+    ]
+
+
+def draw(pool: Sequence[QuizItem], seed: int, count: int) -> Quiz:
+    """Return a quiz of at most ``count`` questions, in the order of ``pool``.
+
+    The topics take turns, as do the lessons within a topic.
+    """
+
+    def lot(item: QuizItem) -> bytes:
+        # Unlike random.shuffle, a hash gives the same order in every version of Python.
+        return hashlib.sha256(f"{seed} {item.lesson.name} {item.step.id}".encode()).digest()
+
+    topics: dict[str, dict[str, list[int]]] = {}
+    for index in sorted(range(len(pool)), key=lambda index: lot(pool[index])):
+        lesson = pool[index].lesson
+        topics.setdefault(lesson.topic, {}).setdefault(lesson.name, []).append(index)
+    drawn = _interleave(_interleave(lessons.values()) for lessons in topics.values())[:count]
+    return compose([pool[index] for index in sorted(drawn)], f"Quiz, seed {seed}")
+
+
+def compose(items: Sequence[QuizItem], title: str = "Quiz") -> Quiz:
+    """Return a quiz of these questions, of which there must be at least one."""
+    first, steps = items[0].lesson, tuple(map(_standalone, items))
+    return Quiz("", title, first.servers, first.rate, steps, format=FORMAT, items=tuple(items))
+
+
+def _interleave(groups: Iterable[list[int]]) -> list[int]:
+    return [index for turn in zip_longest(*groups) for index in turn if index is not None]
+
+
+def _standalone(item: QuizItem) -> Step:
+    """Return the step with its lesson's servers, seed and rate as its own settings."""
+    lesson, step = item
+    begin = language.parse(f"begin {step.settings}")
+    assert isinstance(begin, language.Begin)
+    seed = lesson.seed if begin.seed is None else begin.seed
+    begin = replace(begin, servers=begin.servers or lesson.servers, seed=seed)
+    return replace(
+        step,
+        id=f"{lesson.name}-{step.id}",
+        settings=str(begin).removeprefix("begin "),
+        scene=(f"rate {format_rate(lesson.rate)}", *step.scene),
+    )

@@ -1,0 +1,39 @@
+"""Decides what the screen may show while a lesson asks the reader to find a fault.
+
+Symptoms stay visible: roles, terms, logs, crashes and violated properties. Their injected causes
+are hidden.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TypeGuard
+
+from raft.core.events import RuleApplied
+from raftviz.model import events as ev
+
+_CAUSES = (
+    ev.LinkChanged,
+    ev.DiskChanged,
+    ev.DiskDamaged,
+    ev.ServerClockChanged,
+    ev.RuleBroken,
+    ev.RuleMended,
+    ev.CommandBegun,
+    ev.CommandGiven,
+)
+
+
+def concealed(event: ev.Event) -> ev.Event | None:
+    """Return the event without any mention of an injected fault, or None to omit it."""
+    match what := event.what:
+        case ev.LabStarted():
+            return replace(event, what=replace(what, broken=""))
+        case RuleApplied() if what.broken:
+            return replace(event, what=replace(what, broken="", right=what.result))
+    return None if isinstance(what, _CAUSES) else event
+
+
+def is_injected_loss(what: ev.Payload) -> TypeGuard[ev.MessageDropped]:
+    """Return whether a fault dropped a message. Such a message vanishes without a mark."""
+    return isinstance(what, ev.MessageDropped) and what.reason is not ev.DropReason.SERVER_DOWN

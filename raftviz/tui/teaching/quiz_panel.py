@@ -1,0 +1,148 @@
+"""Presents a quiz: each question, its proof on the live cluster, the reason, and then the score."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+
+from raftviz.lesson import LessonRun, Step
+from raftviz.lesson.quiz.proof import PAUSE, Proof
+from raftviz.lesson.quiz.questions import Quiz
+from raftviz.lesson.quiz.score import Score
+from raftviz.model.events import Event
+from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.teaching.lesson import AGAIN, LessonPanel
+from raftviz.tui.teaching.sheet import SKIP, Button, Kind
+from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, for_quiz
+
+REPLAY = Button(AGAIN.name, AGAIN.key, "replay")
+COMMANDS_SHOWN = 3
+
+
+class QuizPanel(LessonPanel):
+    """Plays each step's solution for the reader. The first answer to a question is final.
+
+    In a class, a letter only marks a guess, and the proof starts when the teacher advances.
+    """
+
+    pause = PAUSE
+
+    def __init__(self, state: ScreenState, quiz: Quiz, *, id: str) -> None:
+        super().__init__(state, quiz, None, id=id)
+        self._quiz = quiz
+        self._guess: int | None = None
+        self._proof: Proof | None = None
+        self._is_proving = False
+        self._is_cut_short = False
+        """Whether the last proof ended before its goal."""
+
+    # --- Navigation --------------------------------------------------------------------------
+
+    def view_changed(self, events: Sequence[Event]) -> None:
+        super().view_changed(events)
+        if self._proof is not None:
+            self._proof.view_changed()
+
+    def _choose(self, run: LessonRun, choice: int) -> None:
+        question = run.step.question
+        if question and self._stage(run) is Stage.CHOICES and 0 <= choice < len(question.choices):
+            self._guess = choice
+            if not self.state.in_class:
+                self._advance(run)
+
+    def _advance(self, run: LessonRun) -> bool:
+        stage = self._stage(run)
+        if stage is Stage.CHOICES:
+            self._quiz.answers[run.index] = self._majority if self._guess is None else self._guess
+            self._start_proof(run)
+        elif stage is Stage.TASK:
+            self._is_proving = False  # the proof plays on beside the reason
+        return stage is not Stage.EXPLANATION
+
+    @property
+    def _majority(self) -> int | None:
+        """The choice with the most votes from guests, unless there is a tie."""
+        votes = self.state.votes
+        return votes.index(max(votes)) if any(votes) and votes.count(max(votes)) == 1 else None
+
+    def _go(self, index: int) -> None:
+        self.workers.cancel_group(self, "proof")
+        self._guess, self._proof = None, None
+        self._is_proving = self._is_cut_short = False
+        super()._go(index)
+
+    def again(self) -> None:
+        """Set the scene again or, once the question is answered, replay the proof."""
+        if (run := self._run) is not None and not self._finished:
+            if run.index in self._quiz.answers:
+                self._start_proof(run)
+            else:
+                self._go(run.index)
+
+    def hint(self) -> None:
+        self.state.notice = "a quiz has no hints"
+
+    def _start_proof(self, run: LessonRun) -> None:
+        self.state.last_command, self.state.notice = None, ""
+        self._proof, self._is_proving, self._is_cut_short = None, True, False
+        self.run_worker(self._prove(run), group="proof", exclusive=True)
+
+    async def _prove(self, run: LessonRun) -> None:
+        await self._set_scene(run.index)  # the cluster has moved on while the reader was thinking
+        if not self._error:
+            run.pass_by()
+            self._proof = Proof(run, self._lab, self.state.live.view, self.pause)
+            self._is_cut_short = not await self._proof.play()
+            await asyncio.sleep(self.pause)
+        self._is_proving = False
+        self._direct_screen()
+
+    # --- The sheet ---------------------------------------------------------------------------
+
+    def _stage(self, run: LessonRun) -> Stage:
+        if run.index not in self._quiz.answers:
+            return Stage.CHOICES
+        return Stage.TASK if self._is_proving else Stage.EXPLANATION
+
+    def _is_revealed(self, run: LessonRun) -> bool | None:
+        return {Stage.CHOICES: False, Stage.EXPLANATION: True}.get(self._stage(run))
+
+    def _conceals(self, run: LessonRun) -> bool:
+        return run.step.conceal and self._stage(run) is not Stage.EXPLANATION
+
+    def _parts(self, step: Step, stage: Stage, reading: Reading) -> Parts:
+        answer = self._quiz.answers.get(self._index, self._guess)
+        return for_quiz(step, stage, reading._replace(answer=answer))
+
+    def _notice(self, run: LessonRun) -> Blocks:
+        if self._is_cut_short:
+            return block(Kind.HINT, "The proof was interrupted. Press `s` to replay it.")
+        return super()._notice(run) if self._stage(run) is Stage.CHOICES else ()
+
+    def _status(self, run: LessonRun) -> Blocks:
+        if self._stage(run) is Stage.EXPLANATION:
+            return block(Kind.REMARK, f"Lesson: `{self._quiz.items[run.index].lesson.name}`")
+        played = self._proof.played[-COMMANDS_SHOWN:] if self._proof else []
+        commands = (one for line in played for one in block(Kind.TASK, f"`{line}`"))
+        return *block(Kind.REMARK, "Watch the cluster …"), *commands
+
+    def _helping(self, run: LessonRun) -> list[Button]:
+        if self._stage(run) is Stage.EXPLANATION and not self._error:
+            return [REPLAY]
+        return [AGAIN] if self._error or self._notice(run) else []
+
+    def _next_label(self, run: LessonRun) -> str:
+        stage = self._stage(run)
+        if stage is Stage.EXPLANATION:
+            return self._onward_label(run)
+        return "proof" if stage is Stage.CHOICES and self.state.in_class else SKIP
+
+    def _onward_label(self, run: LessonRun) -> str:
+        return "next question" if run.index + 1 < len(self._quiz.steps) else "score"
+
+    def _ending(self, run: LessonRun) -> tuple[str, Parts]:
+        score = Score.of(self._quiz)
+        topics = block(Kind.TEXT, "\n".join(f"- {line}" for line in score.by_topic))
+        names = ", ".join(f"`{name}`" for name in score.revisit)
+        revisit = block(Kind.TASK, names and f"Lessons to revisit: {names}. `L` lists them.")
+        return self._quiz.title, Parts((), topics, (*block(Kind.QUESTION, score.total), *revisit))

@@ -1,0 +1,104 @@
+"""Subjects, notices, concealment, summaries and quizzes, played by keys on a real lab."""
+
+from dataclasses import replace
+
+import pytest
+
+from raftviz.lesson import Lesson, Question, Step
+from raftviz.lesson.quiz.questions import compose, eligible
+from raftviz.tui.teaching.quiz_panel import QuizPanel
+from tests.cases import slow
+from tests.gallery.student import student_of
+from tests.raftviz.tui.harness import NARROW, WIDE
+
+QUESTION = Question("Does S1 still lead?", ("No.", "Yes."), 1, "Four are a majority.")
+STEP = Step(
+    "A follower crashes",
+    "S1 leads.",
+    "Explained.",
+    leader=1,
+    scene=("freeze",),
+    question=QUESTION,
+    task="Kill S2.",
+    goal="!s2.alive",
+    solution=("kill 2",),
+    subject="leader, S2 index 1",
+    id="crash",
+)
+LESSON = Lesson("x", "Sample", 5, 0.1, (STEP,), "Log", format=2, summary=("One.",), reading="§5.3")
+
+
+async def test_a_step_from_its_subject_through_a_mistake_to_the_summary():
+    async with student_of(LESSON, NARROW) as student:
+        state = student.app.state
+        assert (state.subject.servers, state.subject.entries) == ({1}, {(2, 1)})
+        assert "N back" not in student.text()
+        await student.press("b")
+        await student.type("kill 3")
+        assert "s reset" in student.box
+        await student.press("s")
+        assert "s reset" not in student.box
+        assert "✓ B Yes." in student.box, "the reset keeps the answer"
+        await student.solve()
+        assert "Explained." in student.box
+        await student.type("restart 2")
+        assert "s reset" in student.box, "the explanation describes an earlier moment"
+        await student.press("n")
+        for expected in ("Summary", "One.", "Further reading: §5.3"):
+            assert expected in student.box
+        assert not state.subject
+        await student.press("N")
+        assert "Explained." in student.box
+
+
+@pytest.mark.slow
+async def test_a_class_is_offered_a_reset_and_stays_on_its_slide():
+    async with student_of(LESSON, NARROW, in_class=True) as student:
+        await student.press(*"nnnn")
+        await student.type("kill 3")
+        assert "s reset" in student.box
+        await student.press("s")
+        assert "Kill S2." in student.box
+        await student.type("kill 2")
+        assert "goal reached" in student.box
+
+
+async def test_a_concealed_fault_is_on_no_panel_until_the_goal():
+    faults = "break vote-twice in 3", "disk 3 slow 5ms", "clock 3 x1.5", "isolate 4", "wait 100ms"
+    step = replace(STEP, scene=(*faults, "freeze"), conceal=True, question=None)
+    marks = "BROKEN", "vote-twice", "minority", "×1.5", "cut", "isolate", "slow"
+    async with student_of(replace(LESSON, steps=(step,)), WIDE) as student:
+
+        def seen():
+            history = student.app.state.history.everything
+            picture = student.text().rpartition("\n")[0]
+            return "\n".join((picture, *(line.text for line in history))).replace("slower", "")
+
+        for keys in ("3", "tab"), ("comma",), ("escape",):
+            await student.press(*keys)
+            assert [mark for mark in marks if mark in seen()] == [], seen()
+        await student.solve()
+        assert [mark for mark in marks if mark not in seen()] == []
+
+
+@pytest.mark.parametrize("in_class", [False, slow(True)])
+async def test_a_quiz_proves_each_answer_before_it_gives_the_reason(in_class, monkeypatch):
+    monkeypatch.setattr(QuizPanel, "pause", 0.0)
+    quiz = compose(eligible([LESSON, replace(LESSON, name="y", topic="Disk")]), "Quiz, seed 7")
+    async with student_of(quiz, NARROW, in_class=in_class) as student:
+        assert "seed 7" in student.text()
+        for letter, verdict in ("a", "× A No."), ("b", "✓ B Yes."):
+            await student.type("kill 4")
+            await student.press(letter)
+            if in_class:
+                assert f"► {letter.upper()}" in student.box
+                assert QUESTION.why not in student.box
+                await student.press("n")
+            await student.until(lambda: QUESTION.why in student.panel.sheet.text)
+            await student.press("b")
+            assert verdict in student.box
+            servers = student.app.state.view.servers.values()
+            assert [one.id for one in servers if not one.alive] == [2]
+            await student.press("n")
+        for expected in ("1 of 2 correct", "Log 0/1", "Disk 1/1", "Lessons to revisit: x."):
+            assert expected in student.box
