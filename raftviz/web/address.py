@@ -93,7 +93,7 @@ def _lesson_step(lesson: Lesson, step: str) -> int:
     ids = [one.id for one in lesson.steps]
     if STEP.fullmatch(step):
         number, former = int(step), list(former_steps(lesson.name))
-        if number == 0 or not former or lesson.format == 1:
+        if number == 0 or not former:
             return number
         step = former[min(number, len(former)) - 1]
     if step not in ids:

@@ -95,7 +95,8 @@ async def test_a_copied_link_keeps_real_time():
 
 def test_links_to_steps_open():
     lesson, walkthrough, replay = map(parse_link, (LESSON_STEP, WALKTHROUGH_STEP, RECORDING_STEP))
-    assert (lesson.guide.name, lesson.guide.seed, lesson.step) == ("figure-8", 9, 3)
+    assert (lesson.guide.name, lesson.guide.seed) == ("figure-8", 9)
+    assert lesson.guide.steps[lesson.step - 1].id == "overwritten"
     assert (walkthrough.options.servers, walkthrough.step) == (4, 2)
     assert (replay.recording, replay.step) == ("run.raftviz", 40)
 

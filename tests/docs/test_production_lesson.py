@@ -18,4 +18,5 @@ def test_the_cluster_serves_and_a_new_one_continues_with_its_data(tmp_path):
     outputs = run_page(LESSON, tmp_path)
     printed = "".join(outputs[block] for block in BLOCKS)
     assert re.search(r"^\d +127\.0\.0\.1:\d+ +leader ", printed, flags=re.M)
-    assert printed.endswith("\n1")
+    # The server in the background may log after the value.
+    assert "1" in outputs[BLOCKS[-1]].splitlines(), outputs[BLOCKS[-1]]

@@ -9,6 +9,8 @@ from typing import Any
 import pytest
 
 from raftviz import lesson
+from raftviz.lesson.ids import former_steps
+from raftviz.lesson.lesson import FORMAT
 from raftviz.lesson.rehearsal import rehearse
 
 
@@ -23,6 +25,13 @@ def wrong_with(name: str, *, seed: int | None = None, **how: Any) -> list[str]:
     read = read if seed is None else replace(read, seed=seed)
     assert rehearse(read, hear, **how) == (not found)
     return found
+
+
+@pytest.mark.parametrize("name", lesson.names())
+def test_a_lesson_has_a_summary_a_reading_and_every_former_step(name):
+    read = lesson.load(name)
+    assert (read.format, 3 <= len(read.summary) <= 5, bool(read.reading)) == (FORMAT, True, True)
+    assert former_steps(name).keys() <= {step.id for step in read.steps}
 
 
 @pytest.mark.parametrize("name", lesson.names())

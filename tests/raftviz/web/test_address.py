@@ -67,6 +67,8 @@ def test_a_step_past_the_end_is_valid() -> None:
         ("?lesson=split-vote", "?play=split-vote"),
         ("?lesson=elections&step=3.", "?lesson=elections&step=3"),
         ("?lesson=elections&step=last", "?lesson=elections"),
+        ("?lesson=elections&step=leader-crash", "?lesson=elections&step=leader-crashes"),
+        ("?lesson=election&step=minority", "?lesson=elections&step=minority"),
         ("?lesson=elections&steps=3", "?lesson=elections&step=3"),
         ("?lesson=elections&step=99", None),
         ("?lesson=zzzzzz", None),
