@@ -17,7 +17,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from raftviz.api.lab import Lab, LabError
+from raftviz.api.lab import Answer, Lab, LabError
 from raftviz.commands import language
 from raftviz.commands.syntax.reader import format_duration, format_rate
 from raftviz.lesson.lesson import Advice, Lesson, Step
@@ -25,7 +25,7 @@ from raftviz.lesson.notices import SKIPPED, Notice, NoticeKind
 from raftviz.lesson.progress import LessonProgress, Position
 from raftviz.lesson.referee.referee import Referee
 from raftviz.model.conditions.condition import Condition, ConditionError, variables
-from raftviz.model.events import CommandBegun, Event, LabStarted
+from raftviz.model.events import CommandBegun, CommandGiven, Event, LabStarted
 from raftviz.model.text.quoting import on_one_line
 from raftviz.model.view import ClusterView
 
@@ -94,6 +94,8 @@ class LessonRun:
         """The lab's initial settings. A step's cluster inherits those that the step omits."""
         self._replica: ClusterView | None = None
         """The run's own view, which passes through the states inside a batch of events."""
+        self._is_executing = False
+        """Whether the lab has yet to answer its latest command."""
         self._referee: Referee | None = None
         self._freezing: asyncio.Task[object] | None = None
 
@@ -179,12 +181,20 @@ class LessonRun:
 
     async def _play_to_goal(self, line: str) -> None:
         """Play a line of the solution, which the freeze at the goal may interrupt."""
+        earlier = self._freezing
         try:
             await self._play(line)
         except SceneError:
-            if self._freezing is None:
+            if self._freezing is earlier:
                 raise
-        if self._freezing is not None:
+            await self.settle()
+            if not self.goal_met:  # time was frozen only for a moment
+                await self._play_to_goal(line)
+        await self.settle()
+
+    async def settle(self) -> None:
+        """Wait until the run has finished freezing time at the goal, if it has begun to."""
+        if self._freezing is not None and not self._freezing.done():
             await asyncio.wait({self._freezing})
 
     def view_changed(self, events: Iterable[Event] | None = None) -> None:
@@ -226,20 +236,31 @@ class LessonRun:
                     view.apply(rest)
                 raise
             view.apply(event)
-        self._judge()
+            if isinstance(event.what, CommandBegun | CommandGiven | LabStarted):
+                self._is_executing = isinstance(event.what, CommandBegun)
+        self._judge(is_complete=view.clock.rate == 0 and not self._is_executing)
 
-    def _judge(self) -> None:
+    def _judge(self, *, is_complete: bool = True) -> None:
+        """Credit the goal if it counts.
+
+        A batch can end between a message's delivery and its effect. Unless the instant
+        ``is_complete``, a goal that seems to be reached only freezes time, and is judged again.
+        """
         if self._referee is None:
             return
         self._referee.catch_up()
         if self._is_refereed and not self.goal_met and self._referee.goal_counts():
-            self._reach_goal()
-            if self._view.clock.rate > 0:
+            if is_complete:
+                self._reach_goal()
+            if self._view.clock.rate > 0 and (self._freezing is None or self._freezing.done()):
                 self._freezing = asyncio.create_task(self._freeze())
 
     async def _freeze(self) -> None:
-        with suppress(LabError):  # the caller learns from the event stream that the lab is gone
-            await self._lab.command("freeze")
+        with suppress(LabError, SceneError):  # the event stream reports a lab that is gone
+            await self._catch_up(await self._lab.command("freeze"))
+            self._judge()
+            if not self.goal_met:
+                await self._catch_up(await self._lab.command("thaw"))
 
     def _reach_goal(self) -> None:
         self.goal_met, self.lost = True, None
@@ -387,11 +408,15 @@ class LessonRun:
         """Run a script in the lab and wait until the view has its events. Raises SceneError."""
         script = "".join(f"{on_one_line(line)}\n" for line in lines)
         answer = await self._lab.command(script)
+        await self._catch_up(answer)
+        if not answer.ok:
+            raise self._scene_error(answer.text)
+
+    async def _catch_up(self, answer: Answer) -> None:
+        """Wait until the view has the events of a command."""
         while self._view.sequence < answer.sequence:
             self._changed.clear()
             await self._changed.wait()
-        if not answer.ok:
-            raise self._scene_error(answer.text)
 
 
 def _compile(advice: tuple[Advice, ...]) -> list[tuple[Condition, str]]:

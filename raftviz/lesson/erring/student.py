@@ -107,7 +107,6 @@ class _Attempt:
         if not self.run.goal_met and self._view.clock.rate == 0 and not plan.is_correct:
             await self.give("thaw")
         await self.wait(SILENCE_LIMIT)
-        await self._send("expect true")  # the player's freeze comes first
 
     async def give(self, line: str) -> bool:
         """Give a command, and return whether the lab accepted it."""
@@ -130,11 +129,9 @@ class _Attempt:
         """Watch for some simulated seconds, or until time freezes or the player reacts."""
         began = self._view.time
         while self._view.clock.rate > 0 and self._view.time < began + seconds:
-            if self.run.goal_met:
+            if self.run.goal_met or (self._view.time > began and self.run.notice is not None):
                 break
             await self._send(str(cmd.Wait(GLANCE)))
-            if self.run.notice is not None:
-                break
         if (waited := self._view.time - began) > 0:
             self.moves.append(f"wait {waited:.2f}s")
 
@@ -143,6 +140,7 @@ class _Attempt:
         while self._view.sequence < answer.sequence:
             self._applied.clear()
             await self._applied.wait()
+        await self.run.settle()
         self.first_notice = self.first_notice or self.run.notice
         return answer.ok
 

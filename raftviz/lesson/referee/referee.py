@@ -73,6 +73,8 @@ class Referee:
         self._start, self._start_time = state_of(view), view.time
         self._start_leader, self._start_frozen = view.leader, view.clock.rate == 0
         self._states = deque([(view.time, self._start)], STATES_KEPT)
+        """The states that the cluster has passed through, each with the time when it began."""
+        self._may_have_changed = False
         self._waits = _waits(step.solution)
         self._awaited_seen = False
         """Whether the condition that the solution awaits before its next move has held."""
@@ -92,8 +94,9 @@ class Referee:
 
     def before(self, event: ev.Event) -> None:
         """Take note of an event that is about to be applied to the view."""
-        if (state := state_of(self._view)) != self._states[-1][1] and not self._has_forked:
-            self._states.append((self._view.time, state))
+        if self._may_have_changed and not self._has_forked:
+            self._note_state()
+        self._may_have_changed = not isinstance(event.what, ev.MessageSent | ev.MessageDelivered)
         match event.what:
             case ev.CommandBegun(number, text):
                 self._has_moved_on |= self._result is not None and text != "freeze"
@@ -109,6 +112,10 @@ class Referee:
                 if not self._has_forked:
                     self._record(cmd.Begin(), 0, 0.0)
                     self._conclude(self._history[-1], None)
+
+    def _note_state(self) -> None:
+        if (state := state_of(self._view)) != self._states[-1][1]:
+            self._states.append((self._view.time, state))
 
     def _record(self, command: cmd.Command, number: int, time: float) -> None:
         action = self._task.resolve(command, self._view)
@@ -193,6 +200,9 @@ class Referee:
         claim, result, now = self._holds or self._goal, self._result, self._now()
         if result is None:
             return None if claim is None or self._evaluate(claim, {}) else OUTDATED
+        if not self._strict and (stray := next(iter(self._tally.strays.values()), None)):
+            problem = f"After `{_quoted(stray.text)}`, the cluster may differ from this text."
+            return replace(OUTDATED, problem=problem)
         if not self._strict and not self._has_moved_on:
             return None
         if now.verdicts > result.verdicts:
@@ -208,11 +218,10 @@ class Referee:
             return self._replaced
         if self._tally.strays:
             return self._off_path()
-        entries = (one for one in self._history if one.confirmed and one.drift is not None)
-        for entry in entries:
-            is_move = any(entry.action.effects & wanted for wanted in entry.action.wanted)
-            if is_move and entry.drift is not None and entry.drift.kind is NoticeKind.SPOILED:
-                return entry.drift
+        for entry in self._history:
+            if entry.confirmed and any(entry.action.effects & one for one in entry.action.wanted):
+                drift = entry.drift  # before the first move
+                return drift if drift is not None and drift.kind is NoticeKind.SPOILED else None
         return None
 
     def _off_path(self) -> Notice:
