@@ -61,11 +61,14 @@ def _mistakes(
         at = random.choice([0, *actions])
         return [*solution[:at], *extra, *solution[at:]]
 
+    def correcting(at: int, *instead: str) -> list[str | Hesitation]:
+        """Replace or omit one line and, when nothing comes of it, continue from that line."""
+        wrong = [*solution[:at], *instead, *solution[at + 1 :]]
+        return [*wrong, Hesitation(TYPING_SECONDS), *solution[at:]]
+
     if actions:
         yield ["thaw", Hesitation(READING_SECONDS * random.uniform(0.2, 1)), *solution]
-        skipped = random.choice(actions)
-        rest = solution[:skipped] + solution[skipped + 1 :]
-        yield [*rest, Hesitation(TYPING_SECONDS), *solution[skipped:]]
+        yield correcting(random.choice(actions))
     if len(actions) > 1:
         one, other = random.sample(actions, 2)
         swapped = {one: solution[other], other: solution[one]}
@@ -74,7 +77,7 @@ def _mistakes(
     yield inserting(f"kill {random.choice(servers)}")
     for index in random.sample(actions, len(actions)):
         if (wrong := _on_another_server(solution[index], servers, random)) is not None:
-            yield [*solution[:index], wrong, *solution[index + 1 :]]
+            yield correcting(index, wrong)
             break
     keys = random.choices(_KEYS + _TIME_KEYS, k=3)
     yield inserting(*(key.format(random.choice(servers)) for key in keys))
