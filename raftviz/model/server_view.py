@@ -152,6 +152,11 @@ class ServerView:
     """The rules that the server breaks on purpose."""
 
     @property
+    def has_stopped(self) -> bool:
+        """Whether the process shut down in order, as opposed to crashing."""
+        return self.exit == "exit status 0"  # recordings of raftviz 0.1 have no ``exit_status``
+
+    @property
     def is_running(self) -> bool:
         """Whether the process exists and is not paused."""
         return self.alive and not self.paused

@@ -115,7 +115,7 @@ def _exited(what: ev.ServerExited, at: _Context) -> Statement | None:
         reason = "it was the leader, so its heartbeats have stopped"
     else:
         reason = f"that leaves {share} voters running, which is still a majority"
-    return at.says("crashed", reason, Weight.TURN, is_bad=True)
+    return at.says("stopped" if at.server.has_stopped else "crashed", reason, Weight.TURN, is_bad=True)
 
 
 def _spawned(what: ev.ServerSpawned, at: _Context) -> Statement | None:
@@ -166,7 +166,7 @@ def _forgotten(what: core.PromisesForgotten, at: _Context) -> Statement | None:
     if not what.forgotten:
         return at.says("has recovered", "it votes and counts toward a majority again", Weight.NEWS)
     reason = "it neither votes nor counts until it has recovered"
-    return at.says("lost its disk", reason, Weight.TURN, is_bad=True)
+    return at.says("lost stored data", reason, Weight.TURN, is_bad=True)
 
 
 # --- Elections ---------------------------------------------------------------------------------

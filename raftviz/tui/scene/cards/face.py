@@ -114,7 +114,7 @@ def status_of(server: ServerView) -> Standing:
     if not server.alive:
         if server.exit is None:
             return Standing.STARTING
-        return Standing.STOPPED if server.exit == "exit status 0" else Standing.CRASHED
+        return Standing.STOPPED if server.has_stopped else Standing.CRASHED
     if server.role is not Role.FOLLOWER:
         return _ACTIVE[server.role]
     known = server.configuration

@@ -73,7 +73,8 @@ def remark_on(moment: Moment, side: Sequence[ServerView], subject: Subject) -> R
 def _remark(moment: Moment, author: ServerView, index: int) -> Remark:
     """Count the copies of one of ``author``'s entries, by ``author``'s own configuration."""
     servers = moment.view.servers
-    term = author.log[index - author.first_index].term
+    original = author.log[index - author.first_index]
+    term = original.term
     is_committed = moment.committed.has(index, term) or any(
         index <= server.commit_index and server.entry(index) == author.entry(index)
         for server in servers.values()
@@ -81,7 +82,7 @@ def _remark(moment: Moment, author: ServerView, index: int) -> Remark:
 
     def stores(server: ServerView) -> bool:
         entry = server.known_entry(index)
-        return is_committed and index < server.first_index if entry is None else entry.term == term
+        return is_committed and index < server.first_index if entry is None else entry == original
 
     holders = {server.id for server in servers.values() if stores(server)}
     own = author.configuration

@@ -72,7 +72,7 @@ def all_down(view):
     return not any(server.alive for server in view.servers.values())
 
 
-@claim(r"^(S\d+)(?: crashed| exited|'s disk is damaged)")
+@claim(r"^(S\d+)(?: crashed| stopped| exited|'s disk is damaged)")
 def crashed(view, server):
     return not server.alive
 
@@ -93,9 +93,9 @@ def paused(view, server, words):
     return server.alive and server.paused == (words == "is paused")
 
 
-@claim(r"^(S\d+) (lost its disk|has recovered)")
+@claim(r"^(S\d+) (lost stored data|has recovered)")
 def forgotten(view, server, words):
-    return server.forgotten == (words == "lost its disk")
+    return server.forgotten == (words == "lost stored data")
 
 
 @claim(r"^(S\d+)'s disk (?!is damaged)(is healthy)?")
