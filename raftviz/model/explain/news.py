@@ -115,7 +115,9 @@ def _exited(what: ev.ServerExited, at: _Context) -> Statement | None:
         reason = "it was the leader, so its heartbeats have stopped"
     else:
         reason = f"that leaves {share} voters running, which is still a majority"
-    return at.says("stopped" if at.server.has_stopped else "crashed", reason, Weight.TURN, is_bad=True)
+    return at.says(
+        "stopped" if at.server.has_stopped else "crashed", reason, Weight.TURN, is_bad=True
+    )
 
 
 def _spawned(what: ev.ServerSpawned, at: _Context) -> Statement | None:

@@ -25,7 +25,7 @@ def lesson_of(name, topic, *steps, **more):
 
 
 async def prove(quiz):
-    """Play every proof. Return each one's result, and the view's settings at its end."""
+    """Play every proof. Return each one's result, with its cluster's size, seed and initial rate."""
 
     async def main(lab):
         view, proofs, results = ClusterView(), [], []
@@ -46,6 +46,7 @@ async def prove(quiz):
             rate = view.clock.rate
             proofs.append(Proof(run, lab, view))
             results.append((await proofs[-1].play(), len(view.servers), view.settings.seed, rate))
+        await asyncio.sleep(0.1)  # simulated: the run's last freeze must finish before the lab
         following.cancel()
         return results
 

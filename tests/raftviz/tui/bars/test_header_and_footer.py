@@ -12,7 +12,7 @@ from raftviz.tui.bars.status import Status
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.scenes import clock, frozen, partition, replication
 
-LESSON = SimpleNamespace(heading="Figure 8", footer_keys=[("next", "n", "next")])
+LESSON = SimpleNamespace(heading="Figure 8", primary_key="", footer_keys=[("next", "n", "next")])
 VIOLATION = Verdict("Election Safety", "§5.2", "two leaders")
 
 
