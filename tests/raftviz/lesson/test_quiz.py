@@ -25,7 +25,7 @@ def lesson_of(name, topic, *steps, **more):
 
 
 async def prove(quiz):
-    """Play every proof. Return each one's result, with its cluster's size, seed and initial rate."""
+    """Play every proof. Return each result, with the cluster's size, seed and initial rate."""
 
     async def main(lab):
         view, proofs, results = ClusterView(), [], []
