@@ -25,8 +25,8 @@ It writes exactly one character for each terminal cell that the original would o
 
 _LOOKS_LIKE = dict(
     zip(
-        "♥·…‹›«»–—−×±≤≥≪≡§←→↑↓↔↖↗↘↙↯⇥⏎␣✓✗✕‖★●○◌◉◇◆◔▪■▶▷◀▲▼❄╱╲░▒▓",
-        r"h..<><>---x~<><=S<>^v=\/\/!><_vXx=*@oo@%#c.#>)<^v*/\::#",
+        "◄►•♥·…‹›«»–—−×±≤≥≪≡§←→↑↓↔↖↗↘↙↯⇥⏎␣✓✗✕‖★●○◌◉◇◆◔▪■▶▷◀▲▼❄╱╲░▒▓",
+        r"<>*h..<><>---x~<><=S<>^v=\/\/!><_vXx=*@oo@%#c.#>)<^v*/\::#",
         strict=True,
     )
 )
@@ -61,7 +61,7 @@ def _look_alike(character: str) -> str | None:
         name = unicodedata.name(character)
         corner = " AND " in name
         return "+" if corner else "-" if "HORIZONTAL" in name else "|"
-    if 0x2580 <= code < 0x2591:
+    if 0x2580 <= code < 0x25A0 and character not in _LOOKS_LIKE:
         return "#"
     if 0x2800 <= code < 0x2900:  # two columns of four dots: bits 0, 1, 3, 4 are the upper half
         upper, lower = code & 0b0001_1011, code & 0b1110_0100

@@ -105,7 +105,7 @@ async def test_watch_plain_prints_sentences_without_a_terminal(apart, start_lab)
     await lab.close()
     told = (await process.communicate())[0].decode().splitlines()
     assert (told[0][:10], told[-1], process.returncode) == (
-        "S1 is dead",
+        "S1 crashed",
         "the lab has ended",
         0,
     )

@@ -357,7 +357,7 @@ async def test_a_fork_of_a_paced_lab_continues_like_the_original(long_lab):
     [
         ("without put x 1", "put x"),
         ("without 2", "without put x 1, the first"),
-        ("plus 500ms kill 1", "S1 is dead"),
+        ("plus 500ms kill 1", "S1 crashed"),
         ("with broken vote-twice", "none (before), vote-twice (now)"),
     ],
 )
