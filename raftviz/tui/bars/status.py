@@ -154,7 +154,7 @@ class Status(Panel):
         """Describe the message or timer that the next step will process."""
         state, palette = self.state, self.state.palette
         due = next_due(state.view)
-        if due is None:
+        if due is None or state.asks_prediction:
             return []
         at, what = due
         when = f" in {milliseconds(at - state.virtual)}"

@@ -56,6 +56,8 @@ class ScreenState:
     """The cluster's current state and history, kept up to date even while the past is shown."""
     masked: Moment | None = None
     """The present without its injected faults, which is shown while a lesson conceals them."""
+    asks_prediction: bool = False
+    """Whether a lesson's question is open. A preview of the next step could answer it."""
     initial_settings: LabStarted | None = None
     """The settings of the lab's first cluster, before any ``begin`` or lesson replaced it."""
     recorded_bytes: int = 0
@@ -222,6 +224,7 @@ class ScreenState:
             self.verbose,
             self.guests,
             id(self.shown),
+            self.asks_prediction,
             self.ended,
             self.reached,
             self.lag,

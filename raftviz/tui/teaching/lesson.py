@@ -34,6 +34,7 @@ HINT, STEPS = Button("hint", "m", "hint"), Button("steps", "j", "steps")
 AGAIN, EARLIER = Button("again", "s", "reset"), Button("up", "▲", "earlier")
 GLOSSARY = Button("glossary", ";", "glossary")
 NOT_YET = block(Kind.REMARK, "goal: not yet")
+BEFORE_THE_ANSWER = Stage.TEXT, Stage.QUESTION, Stage.CHOICES, Stage.VOTES
 NOTICE_LOOKS = {
     NoticeKind.OFF_PATH: Kind.BAD,
     NoticeKind.SPOILED: Kind.BAD,
@@ -187,18 +188,20 @@ class LessonPanel(Panel):
         self._save_progress()
 
     def _direct_screen(self) -> None:
-        """Highlight the step's subject, and conceal its faults until they may be seen."""
+        """Highlight the step's subject, and hide what would give its answer away."""
         if (run := self._run) is None or not self.is_attached:
             return
         subject = run.step.subject if run.ready and not self._finished else ""
         self.state.subject = Subject(*resolve_subject(subject, self.state.live.view.leader))
         self.state.conceal_faults(on=not self._finished and self._conceals(run))
+        asks = run.step.question is not None and self._stage(run) in BEFORE_THE_ANSWER
+        self.state.asks_prediction = asks and not self._finished
 
     def _conceals(self, run: LessonRun) -> bool:
         return run.conceals
 
     def on_unmount(self) -> None:
-        self.state.subject = NO_SUBJECT
+        self.state.subject, self.state.asks_prediction = NO_SUBJECT, False
         self.state.conceal_faults(on=False)
 
     def next(self) -> None:

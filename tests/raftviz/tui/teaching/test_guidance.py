@@ -33,7 +33,9 @@ async def test_a_step_from_its_subject_through_a_mistake_to_the_summary():
         state = student.app.state
         assert (state.subject.servers, state.subject.entries) == ({1}, {(2, 1)})
         assert "N back" not in student.text()
+        assert "next step: " not in student.text(), "the preview could answer the question"
         await student.press("b")
+        assert "next step: " in student.text()
         await student.type("kill 3")
         assert "s reset" in student.box
         await student.press("s")
@@ -74,7 +76,7 @@ async def test_a_concealed_fault_is_on_no_panel_until_the_goal():
             picture = student.text().rpartition("\n")[0]
             return "\n".join((picture, *(line.text for line in history))).replace("slower", "")
 
-        for keys in ("3", "tab"), ("comma",), ("escape",):
+        for keys in ("3", "tab"), ("comma",), ("escape",), ("o",), ("escape",):
             await student.press(*keys)
             assert [mark for mark in marks if mark in seen()] == [], seen()
         await student.solve()
