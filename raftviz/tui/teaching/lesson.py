@@ -117,8 +117,18 @@ class LessonPanel(Panel):
             buttons.insert(
                 self._has_buttons_in_footer, Button("answer", f"a-{letters[-1]}", "answer")
             )
-        ordered = sorted([*buttons, GLOSSARY], key=lambda one: one in (BACK, EARLIER))
+        buttons += [*self._time_buttons(), GLOSSARY]
+        ordered = sorted(buttons, key=lambda one: one in (BACK, EARLIER))
         return [(one.name, one.key, one.label) for one in (*ordered, STEPS)]
+
+    def _time_buttons(self) -> list[Button]:
+        """Return the time controls that the open task names."""
+        run = self._run
+        if run is None or self._finished or self._stage(run) is not Stage.TASK:
+            return []
+        freeze = Button("freeze", "Space", "run" if self.state.frozen else "freeze")
+        controls = {"`.`": Button("step", ".", "step"), "Space": freeze}
+        return [button for name, button in controls.items() if name in (run.step.task or "")]
 
     @property
     def primary_key(self) -> str:

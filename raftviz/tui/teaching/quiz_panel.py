@@ -126,6 +126,9 @@ class QuizPanel(LessonPanel):
         commands = (one for line in played for one in block(Kind.TASK, f"`{line}`"))
         return *block(Kind.REMARK, "Watch the cluster …"), *commands
 
+    def _time_buttons(self) -> list[Button]:
+        return []  # the proof controls time
+
     def _helping(self, run: LessonRun) -> list[Button]:
         if self._stage(run) is Stage.EXPLANATION and not self._error:
             return [REPLAY]

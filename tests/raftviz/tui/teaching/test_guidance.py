@@ -53,6 +53,15 @@ async def test_a_step_from_its_subject_through_a_mistake_to_the_summary():
         assert "Explained." in student.box
 
 
+async def test_a_narrow_footer_offers_the_time_keys_that_the_task_names():
+    step = replace(STEP, question=None, task="Kill S2, then press `.` or Space.")
+    async with student_of(replace(LESSON, steps=(STEP, step)), NARROW) as student:
+        await student.press(*"nnn")
+        footer = student.text().splitlines()[-1]
+        assert ". step" in footer
+        assert "Space run" in footer
+
+
 @pytest.mark.slow
 async def test_a_class_is_offered_a_reset_and_stays_on_its_slide():
     async with student_of(LESSON, NARROW, in_class=True) as student:
