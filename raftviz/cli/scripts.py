@@ -25,7 +25,7 @@ from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model.simulation import version_notice
 
 if TYPE_CHECKING:
-    from raftviz.lab.backends.zygote import Zygote
+    from raftviz.lab.backends.launcher import Launcher
     from raftviz.script.loader import Script
     from raftviz.script.runner import Transcript
 
@@ -159,14 +159,14 @@ def _load(file: str, overrides: Mapping[str, Any], *, on_screen: bool = False) -
 def _run_script(script: Script, transcript: Transcript) -> int:
     if script.options.in_process:
         return asyncio.run(_run_until_signal(script, transcript))
-    from raftviz.lab.backends.zygote import Zygote
+    from raftviz.lab.backends.launcher import start_launcher
 
-    with closing(Zygote.start()) as zygote:  # must fork before an event loop exists
-        return asyncio.run(_run_until_signal(script, transcript, zygote))
+    with closing(start_launcher()) as launcher:  # must fork before an event loop exists
+        return asyncio.run(_run_until_signal(script, transcript, launcher))
 
 
 async def _run_until_signal(
-    script: Script, transcript: Transcript, zygote: Zygote | None = None
+    script: Script, transcript: Transcript, launcher: Launcher | None = None
 ) -> int:
     """Run a script and return the exit status. A signal cancels it and shuts the lab down."""
     from raftviz.lab.launch.batch import run_batch
@@ -174,7 +174,7 @@ async def _run_until_signal(
 
     task = asyncio.create_task(
         run_batch(
-            script.options, lambda lab: ScriptRunner(lab, script.lines, transcript).play(), zygote
+            script.options, lambda lab: ScriptRunner(lab, script.lines, transcript).play(), launcher
         )
     )
     received: list[signal.Signals] = []

@@ -26,12 +26,12 @@ def main(options: bytes | None) -> int:
     if options is None:
         options = sys.stdin.buffer.readline()
         size = int(sys.argv[1]) if sys.argv[1:] else 0
-    from raftviz.lab.backends.zygote import Zygote
+    from raftviz.lab.backends.launcher import start_launcher
 
-    zygote = Zygote.start()  # before any thread exists: forking a threaded process is unsafe
+    launcher = start_launcher()  # before any thread exists: forking a threaded process is unsafe
     fork_request = sys.stdin.buffer.read(size) if size else b""
     if len(fork_request) < size:  # the parent has exited
-        zygote.close()
+        launcher.close()
         return 1
     # Start this before the slow import, during which the parent may exit.
     threading.Thread(target=_exit_with_parent, name="owner", daemon=True).start()
@@ -39,7 +39,7 @@ def main(options: bytes | None) -> int:
 
     gc.freeze()
     gc.enable()
-    return run(options, zygote, fork_request)
+    return run(options, launcher, fork_request)
 
 
 def _exit_with_parent() -> None:

@@ -11,7 +11,7 @@ from contextlib import closing
 
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
-from raftviz.lab.backends.zygote import Zygote
+from raftviz.lab.backends.launcher import start_launcher
 from raftviz.lab.launch.batch import run_batch
 from tests.bench.machine import asked, describe
 
@@ -37,7 +37,7 @@ def reached(servers: int, command: str, seconds: float, *, in_process: bool) -> 
     options = LabOptions(servers=servers, seed=1, in_process=in_process)
     if in_process:
         return asyncio.run(run_batch(options, measure))
-    with closing(Zygote.start()) as forks:
+    with closing(start_launcher()) as forks:
         return asyncio.run(run_batch(options, measure, forks))
 
 

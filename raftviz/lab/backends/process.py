@@ -22,8 +22,8 @@ from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
 from raftviz.api.subprocess import StderrTail
 from raftviz.lab.backends.base import KILLED, ProcessExit
+from raftviz.lab.backends.launcher import LaunchedProcess, Launcher
 from raftviz.lab.backends.lockstep import LockstepServer
-from raftviz.lab.backends.zygote import ForkedProcess, Zygote
 from raftviz.lab.clock.scheduler import Scheduler
 
 START_SECONDS = 60.0
@@ -77,27 +77,27 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         does not get another turn to run until this is 0."""
         self._in_turn = self._hangs = self._lost = self._ending = False
         self._transport: asyncio.Transport | None = None
-        self._process: ForkedProcess | None = None
+        self._process: LaunchedProcess | None = None
         self._is_foreign = False
         """Whether the process runs a program given with ``--program`` instead of ``raft serve``."""
         self._reaping: asyncio.Task[None] | None = None
         self._alarm: asyncio.TimerHandle | None = None
 
     async def spawn(
-        self, arguments: Sequence[str], zygote: Zygote, program: Sequence[str] = ()
+        self, arguments: Sequence[str], launcher: Launcher, program: Sequence[str] = ()
     ) -> None:
         """Start the process, with a TCP connection for its standard input. Raises OSError."""
         self._is_foreign = bool(program)
         ours, theirs = _connected()
         with theirs:
-            self._process = await zygote.spawn(arguments, theirs.fileno(), program)
+            self._process = await launcher.spawn(arguments, theirs.fileno(), program)
         self.pid = self._process.pid
         await asyncio.get_running_loop().create_connection(lambda: self, sock=ours)
         self._reaping = asyncio.create_task(self._reap(self._process, StderrTail(self._process)))
         if self._ending:
             self.kill()  # the start was cancelled meanwhile
 
-    async def _reap(self, process: ForkedProcess, stderr_tail: StderrTail) -> None:
+    async def _reap(self, process: LaunchedProcess, stderr_tail: StderrTail) -> None:
         text = (await stderr_tail.ended()).replace(str(self._home), "")
         status = await process.wait()
         if self._violation is not None:

@@ -13,8 +13,8 @@ from typing import Any, TypeVar
 from raftviz.api.lab import NOT_STARTED, Lab, LabError
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
+from raftviz.lab.backends.launcher import Launcher, start_launcher
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.viewer_loop import ViewerLoop
 from raftviz.lab.fork.instance import LabEnvironment
 from raftviz.lab.launch.embedded import EmbeddedLab
@@ -27,19 +27,19 @@ _Result = TypeVar("_Result")
 async def run_batch(
     options: LabOptions,
     main: Callable[[Lab], Coroutine[Any, Any, _Result]],
-    zygote: Zygote | None = None,
+    launcher: Launcher | None = None,
     *,
     past: ReplayPlan | None = None,
     progress: Callable[[float], object] = lambda fraction: None,
 ) -> _Result:
     """Start a lab, run ``main`` in its simulated time, and return the result of ``main``.
 
-    Simulated time advances only while ``main`` waits. Server processes are forked from ``zygote``,
-    or from a new one. The plan ``past`` is replayed first, and ``progress`` gets the fraction done.
-    ``past.baseline`` is ignored: the caller must verify it. Raises LabError.
+    Simulated time advances only while ``main`` waits. Server processes are started by
+    ``launcher``, or by a new one. The plan ``past`` is replayed first, and ``progress`` gets the
+    fraction done. ``past.baseline`` is ignored: the caller must verify it. Raises LabError.
     """
     origin = None if past is None else ForkRequest(replace(past, baseline=None), [], 0)
-    with _environments(options, zygote) as new_environment, closing(ViewerLoop()) as viewer_loop:
+    with _environments(options, launcher) as new_environment, closing(ViewerLoop()) as viewer_loop:
         lab = await EmbeddedLab(new_environment, viewer_loop).start(options, origin, progress)
 
         async def drive() -> _Result:
@@ -66,7 +66,7 @@ async def verify(
 
 @contextmanager
 def _environments(
-    options: LabOptions, zygote: Zygote | None
+    options: LabOptions, launcher: Launcher | None
 ) -> Iterator[Callable[[LabOptions], LabEnvironment]]:
     """Yield a function that creates a full-speed ``LabEnvironment`` with the options' backend."""
     if options.in_process:
@@ -77,7 +77,7 @@ def _environments(
     except OSError as error:
         raise LabError(f"{NOT_STARTED}{error}") from error
     try:
-        with closing(zygote or Zygote.start()) as parent:
+        with closing(launcher or start_launcher()) as parent:
             yield ProcessEnvironments(directory, parent, paced=False).create
     finally:
         directory.remove()

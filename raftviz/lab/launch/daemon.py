@@ -15,8 +15,8 @@ from raftviz.api.lab import LabError
 from raftviz.api.open_files import raise_open_file_limit
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import ServerStartError, first_error
+from raftviz.lab.backends.launcher import Launcher
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import SimulatedTaskGroup
 from raftviz.lab.fork.instance import LabInstance
 from raftviz.lab.fork.switchover import Switchover
@@ -26,7 +26,7 @@ from raftviz.recording.chapters import recorder_for
 from raftviz.recording.replay_plan import ForkRequest
 
 
-def run(options_json: bytes, zygote: Zygote, fork_request: bytes = b"") -> int:
+def run(options_json: bytes, launcher: Launcher, fork_request: bytes = b"") -> int:
     """Run a lab and return the exit status.
 
     With a pickled ``fork_request``, the lab starts at a moment of a recording.
@@ -40,8 +40,8 @@ def run(options_json: bytes, zygote: Zygote, fork_request: bytes = b"") -> int:
     failures: list[BaseException] = []
     origin = pickle.loads(fork_request) if fork_request else None  # noqa: S301 - from our parent
     try:
-        with closing(zygote):
-            asyncio.run(_serve(options, zygote, origin))
+        with closing(launcher):
+            asyncio.run(_serve(options, launcher, origin))
     except* (ServerStartError, LabError, OSError) as errors:
         failures.append(first_error(errors))
     for failure in failures:
@@ -55,7 +55,7 @@ def _report(**fields: object) -> None:
         print(json.dumps(fields), flush=True)
 
 
-async def _serve(options: LabOptions, zygote: Zygote, origin: ForkRequest | None) -> None:
+async def _serve(options: LabOptions, launcher: Launcher, origin: ForkRequest | None) -> None:
     options = options.with_seed()
     # Open the recording first: if that fails, there is nothing to clean up.
     recorder = recorder_for(options, origin.chapters if origin else ())
@@ -71,7 +71,7 @@ async def _serve(options: LabOptions, zygote: Zygote, origin: ForkRequest | None
         viewers.switch_to(lab.handle, tasks, lambda: scheduler.clock)
         scheduler.on_clock_change = viewers.publish_clock
 
-    switchover = Switchover(ProcessEnvironments(directory, zygote).create, switch_viewers)
+    switchover = Switchover(ProcessEnvironments(directory, launcher).create, switch_viewers)
     switchover.on_progress = viewers.publish_fork_progress
     # The handlers also cover the cleanup: the signal for the parent's exit may arrive late.
     with ended_by((signal.SIGTERM, signal.SIGINT, signal.SIGHUP), stop):

@@ -5,22 +5,22 @@ from __future__ import annotations
 import shutil
 
 from raftviz.api.options import LabOptions
+from raftviz.lab.backends.launcher import Launcher
+from raftviz.lab.backends.process_backend import ProcessBackend
 from raftviz.lab.backends.real_time import scheduler_for
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.spawner import ProcessBackend
-from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.fork.instance import LabEnvironment
 
 
 class ProcessEnvironments:
     """Creates the environments of a run's first lab and of its forks and checkpoints.
 
-    They share ``directory`` and ``zygote``, which the caller must release.
+    They share ``directory`` and ``launcher``, which the caller must release.
     """
 
-    def __init__(self, directory: RunDirectory, zygote: Zygote, *, paced: bool = True) -> None:
+    def __init__(self, directory: RunDirectory, launcher: Launcher, *, paced: bool = True) -> None:
         self._directory = directory
-        self._zygote = zygote
+        self._launcher = launcher
         self._paced = paced
         self._is_first = True
 
@@ -28,10 +28,10 @@ class ProcessEnvironments:
         is_first, self._is_first = self._is_first, False
         directory = self._directory if is_first else self._directory.with_new_data()
         scheduler = scheduler_for(options, paced=self._paced)
-        backend = ProcessBackend(options, directory, scheduler, self._zygote)
+        backend = ProcessBackend(options, directory, scheduler, self._launcher)
 
         def clean_up() -> None:
-            if backend.zygote is not self._zygote:  # the backend has replaced a dead zygote
+            if backend.launcher is not self._launcher:  # the backend has replaced a dead launcher
                 backend.close()
             if not is_first:  # the first lab's data may be in a directory that the user chose
                 shutil.rmtree(directory.data, ignore_errors=True)

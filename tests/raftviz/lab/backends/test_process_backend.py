@@ -16,8 +16,8 @@ from raftviz.api.options import CLUSTER, LabOptions
 from raftviz.api.subprocess import StderrTail
 from raftviz.lab.backends import process as held_process
 from raftviz.lab.backends.base import Seeds, ServerStartError
+from raftviz.lab.backends.process_backend import ProcessBackend
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.spawner import ProcessBackend
 from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import Scheduler
 

@@ -11,10 +11,10 @@ from raft.core.messages import ServerId
 from raft.storage.disk import Disk, RealDisk
 from raftviz.api.options import CLUSTER, LabOptions
 from raftviz.lab.backends.base import Founders, Seeds, ServerStartError
+from raftviz.lab.backends.launcher import Launcher, start_launcher
 from raftviz.lab.backends.process import ServerProcess
 from raftviz.lab.backends.real_time import RealTimeServer
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import Scheduler
 
 
@@ -26,12 +26,11 @@ class ProcessBackend:
         options: LabOptions,
         run: RunDirectory,
         scheduler: Scheduler,
-        zygote: Zygote | None = None,
+        launcher: Launcher | None = None,
     ) -> None:
         self.warn: Callable[[str], None] = lambda text: None
-        self.zygote = zygote or Zygote.start()
-        """The helper process from which server processes are forked. If it was killed, the next
-        call of ``start`` replaces it."""
+        self.launcher = launcher or start_launcher()
+        """Starts the server processes. If it has died, the next call of ``start`` replaces it."""
         self.joining: set[ServerId] = set()
         self._options = options
         self._run = run
@@ -63,10 +62,10 @@ class ProcessBackend:
             if kind is ServerProcess:
                 listen = ["--held", "--listen", f"127.0.0.1:{port}"]
             arguments = [*listen, *self._arguments(server, peers, broken)]
-            if self.zygote.gone:
-                self.zygote.close()
-                self.zygote = Zygote.start()
-            await scheduler.call_outer(process.spawn(arguments, self.zygote, program))
+            if self.launcher.gone:
+                self.launcher.close()
+                self.launcher = start_launcher()
+            await scheduler.call_outer(process.spawn(arguments, self.launcher, program))
             await process.begin()
         except OSError as error:
             raise ServerStartError(server, error) from error
@@ -76,8 +75,8 @@ class ProcessBackend:
         return process
 
     def close(self) -> None:
-        """Kill the zygote and every server process."""
-        self.zygote.close()
+        """Kill the launcher and every server process."""
+        self.launcher.close()
 
     def _arguments(
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str]
