@@ -4,12 +4,14 @@ Every lab setting is a parameter with the name and syntax of its flag. ``do`` ho
 per line, that run before the page opens. ``?replay=run.raftviz`` opens a recording in the page's
 folder. ``step=leader-crashes`` opens a lesson at the step with that id. ``step=3`` opens a
 walkthrough after three lines, a recording at its third event, and a lesson at the step that was its
-third before steps had ids. A number past the end opens the last step. Unknown parameters are
-ignored, because sites add their own to links.
+third before steps had ids. A number past the end opens the last step. ``?quiz`` opens a
+random quiz, and ``?quiz=7`` the one with that seed. Unknown parameters are ignored, because sites
+add their own to links.
 """
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -35,8 +37,9 @@ A name of this length, in UTF-8 and with its suffix, is still a valid file name.
 """
 FILE = re.compile(r"\w[\w.-]*")
 STEP = re.compile(r"[0-9]{1,9}")
-SELECTORS = ("lesson", "play", "replay", "step")
+SELECTORS = ("lesson", "play", "replay", "quiz", "step")
 """The parameters that select what the page opens."""
+QUIZ_QUESTIONS = 10
 SIMILAR_NAME, SIMILAR_VALUE = 0.8, 0.6
 """The least similarity, from 0 to 1, at which a parameter's name or value counts as mistyped.
 
@@ -62,6 +65,8 @@ class PageRequest:
     """The lesson step, walkthrough line or recorded event to open at; 0 for the default."""
     unknown: tuple[str, ...] = ()
     """The names of the link's query parameters that were ignored because they are unknown."""
+    quiz: int | None = None
+    """The seed of the quiz, if ``guide`` is one."""
 
 
 def parse_link(address: str) -> PageRequest:
@@ -72,12 +77,27 @@ def parse_link(address: str) -> PageRequest:
         if not FILE.fullmatch(recording):
             raise AddressError("a recording must be in the page's folder: expected a file name")
         return PageRequest(LabOptions(in_process=True), recording=recording, step=_number(step))
+    if "quiz" in query:
+        return _quiz(query["quiz"])
     commands = query.pop("do", "")
     unknown = tuple(name for name in query if not _is_known(name))
     options, guide = _resolve({name: query[name] for name in query if name not in unknown})
     is_lesson = "lesson" in query and "play" not in query
     number = _lesson_step(cast("Lesson", guide), step) if is_lesson else _number(step)
     return PageRequest(options, guide, commands, step=number, unknown=unknown)
+
+
+def _quiz(text: str) -> PageRequest:
+    """Draw the quiz with this seed, or with a random one if ``text`` is empty."""
+    from raftviz.lesson.quiz.questions import draw, eligible
+
+    if text and not STEP.fullmatch(text):
+        shown = printable(text, 40)
+        raise AddressError(f"{shown!r} is not a quiz's seed; expected a number of up to 9 digits")
+    seed = int(text) if text else int.from_bytes(os.urandom(2))
+    quiz = draw(eligible(), seed, QUIZ_QUESTIONS)
+    options = LabOptions(quiz.servers, seed=quiz.seed, rate=SLOW_MOTION, in_process=True)
+    return PageRequest(options, quiz, quiz=seed)
 
 
 def _number(step: str) -> int:

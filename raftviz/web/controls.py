@@ -135,13 +135,17 @@ class Controls:
 
         sheet = lesson.sheet
         needed = list(task_controls(sheet, self._freeze_label))
-        again = _key_control("again", "again")
+        again = _key_control("again", "reset")
         keys = [*needed, *self._keys(), again]
         return {
             "sheet": encode_sheet(sheet),
             "invitation": "",
             "keys": list(dict.fromkeys(keys)),
-            "steps": [Control(button.label, "press", button.name) for button in sheet.buttons],
+            "steps": [
+                Control(button.label, "press", button.name)
+                for button in sheet.buttons
+                if button.name != "glossary"  # the page's header has that button
+            ],
         }
 
     @property

@@ -81,6 +81,7 @@ class Page:
         self._preferences = MemoryStore(stored.get("settings", ""), partial(keep, "settings"))
         self.explorer: _Explorer | None = None
         self._lab: PageLab | None = None
+        self._quiz_seed: int | None = None
         self._watched = _watched() if address == WATCH else None
         self._main = self.loop.create_task(self._run(address))
 
@@ -132,7 +133,7 @@ class Page:
                 request = parse_link(address)
             except AddressError as error:
                 request, problem, self._address = parse_link(""), str(error), ""
-            lab = self._start(request, shown)
+            lab, self._quiz_seed = self._start(request, shown), request.quiz
         else:
             lab = _present(self._watched)
         self.explorer = explorer = _Explorer(
@@ -184,6 +185,8 @@ class Page:
         try:
             if (guide := explorer.panels.lesson) is not None:
                 lesson, step = guide.position
+                if not lesson and self._quiz_seed is not None:
+                    return f"?quiz={self._quiz_seed}"
                 explorer.state.notice = TO_THE_STEP
                 return at_step(self._address, step, lesson)
             if explorer.state.recorded:

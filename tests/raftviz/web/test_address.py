@@ -39,6 +39,7 @@ def test_an_address_says_what_to_open(address: str, kind: type, settings: dict) 
         ("?play=figure-9", "there is no scenario 'figure-9'; there are clock-skew"),
         ("?play=/etc/passwd", "there is no scenario"),
         ("?play=split-vote&servers=2", ": there is no S3 in a cluster of 2"),
+        ("?quiz=x", "'x' is not a quiz's seed"),
         ("?seed=x", "Invalid value for '--seed'"),
         ("?lesson=figure-8&step=last", "'last' is not a step"),
         ("?record=x", "--record needs a computer of your own"),
@@ -51,6 +52,13 @@ def test_an_invalid_link_is_reported(address: str, why: str) -> None:
         parse_link(address)
     assert why in str(caught.value)
     assert "\x1b" not in str(caught.value)
+
+
+@pytest.mark.slow
+def test_a_random_quiz_has_a_seed_that_opens_it_again():
+    first = parse_link("?quiz")
+    assert len(first.guide.steps) == 10
+    assert parse_link(f"?quiz={first.quiz}") == first
 
 
 def test_a_step_past_the_end_is_valid() -> None:
