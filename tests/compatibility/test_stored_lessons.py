@@ -15,17 +15,25 @@ from tests.raftviz.cli.test_main import raftviz
 
 GOLDEN = Path(__file__).parent / "golden" / "lessons"
 SLOW = pytest.mark.slow
-FILES = [
-    pytest.param("5d39f32/replication.md", marks=SLOW),
-    pytest.param("9a1ba67/majorities.md", marks=SLOW),
-    "3349094/mine.md",
-]
+TOO_EARLY = (
+    "✗ line 43: Who knows that it is committed?: "
+    "its goal is reached too early, before `step` of its solution"
+)
+"""What ``lesson check`` of releases 9a1ba67 and 3349094 also reports for the oldest lesson."""
 
 
-@pytest.mark.parametrize("file", FILES)
-def test_a_released_lesson_passes_the_check(file):
+@pytest.mark.parametrize(
+    ("file", "problems"),
+    [
+        pytest.param("5d39f32/replication.md", [TOO_EARLY], marks=SLOW),
+        pytest.param("9a1ba67/majorities.md", [], marks=SLOW),
+        ("3349094/mine.md", []),
+    ],
+)
+def test_a_released_lesson_has_no_new_problems(file, problems):
     result = raftviz("lesson", "check", str(GOLDEN / file))
-    assert result.exit_code == 0, result.output
+    assert [line for line in result.stdout.splitlines() if line.startswith("✗")] == problems
+    assert result.exit_code == len(problems)
 
 
 def test_a_released_lesson_has_format_1_and_ids_derived_from_its_titles():

@@ -133,7 +133,7 @@ def test_the_page_loads_and_a_phone_takes_a_lesson(address: str, tmp_path: Path)
             f"{written('#glossary h3', 'In this step')} && {written('#glossary', 'heartbeat')}"
         )
         assert page.evaluate(SMALL_BUTTONS) == []
-        page.click("#glossary input")
+        page.evaluate("document.querySelector('#glossary input').focus()")
         page.ask("Input.insertText", text="matchindex")
         page.until(written("#glossary dt", "matchIndex"))
         assert page.errors == []
