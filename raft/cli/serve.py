@@ -16,13 +16,13 @@ from raft.core.rules import Rules
 from raft.machine.base import StateMachineError
 from raft.machine.kv import KeyValue
 from raft.printable import printable
-from raft.process.signals import SECONDS_TO_END, ended_by
 from raft.server.event_loop import new_event_loop
 from raft.server.server import Server, ServerConfig
 from raft.storage.base import StorageError
 from raft.storage.faulty import FaultyDisk
 from raft.storage.formats.founders import check_founders
 from raft.storage.wal import SEGMENT_BYTES, Wal
+from raft.system.signals import SECONDS_TO_END, STOP_SIGNALS, ended_by, kill_self
 from raft.transport.listener import require_free
 
 STOPPED, FAILED, STORAGE_UNUSABLE = 0, 1, 3
@@ -110,7 +110,7 @@ def _flush_and_die() -> None:
     loop = asyncio.get_running_loop()
     assert isinstance(loop, LockstepLoop)
     loop.flush()
-    os.kill(os.getpid(), signal.SIGKILL)
+    kill_self()
 
 
 def _run_in_lockstep(server: Server, config: ServerConfig) -> int:
@@ -172,7 +172,7 @@ async def _run(server: Server, config: ServerConfig, *, attended: bool = False) 
         return STOPPED
     # The leadership transfer may take two election timeouts.
     grace = max(SECONDS_TO_END, 3 * config.core.election_timeout_max)
-    with ended_by([signal.SIGINT, signal.SIGTERM], server.leave, grace):
+    with ended_by(STOP_SIGNALS, server.leave, grace):
         status = _announce(config, address)
         if status != STOPPED:
             server.stop()

@@ -27,7 +27,7 @@ def main(options: argparse.Namespace) -> int:
         warn_about("raft serve --attended")
         options.attended, options.held = not options.held, True
     if options.held:
-        from raft.process.signals import die_with_parent
+        from raft.system.signals import die_with_parent
 
         die_with_parent()
     from raft.cli.serve import serve

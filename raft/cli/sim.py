@@ -61,7 +61,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def main(options: argparse.Namespace) -> int:
     """Run ``raft sim`` and return the exit status."""
-    from raft.process.signals import interruptible
+    from raft.system.signals import interruptible
 
     interruptible()  # so that Ctrl-C still reports the seeds that were checked
     from raft.testing.sim.search.command import run_command

@@ -18,6 +18,7 @@ from typing import BinaryIO
 
 from raft.printable import printable
 from raft.security.saved_text import decode_saved_text
+from raft.system import files, private
 
 MAX_FILE_BYTES = 1024 * 1024
 """The maximum size of a file that holds a secret or certificates, in bytes."""
@@ -31,12 +32,12 @@ class FileTooLargeError(ValueError):
 
 def write_private(path: Path, data: bytes) -> None:
     """Write a new file (mode 0600), or none at all. Raises OSError, also if the file exists."""
-    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    descriptor = private.create(path)
     try:
         with open(descriptor, "wb") as file:
             file.write(data)
             file.flush()
-            os.fsync(descriptor)
+            files.sync_data(descriptor)
     except BaseException:
         path.unlink()  # a partial secret is useless, and its file would block the next attempt
         raise
@@ -47,7 +48,7 @@ def replace_private(path: Path, data: bytes) -> None:
     new = path.with_name(f".{secrets.token_hex(8)}.new")
     write_private(new, data)
     try:
-        os.replace(new, path)
+        files.replace(new, path)
     except OSError:
         new.unlink()
         raise
@@ -70,14 +71,10 @@ def read_private(path: Path) -> bytes:
     Raises OSError, and ValueError if other users have access to the file or it is too large.
     """
     with path.open("rb") as file:
-        mode = os.fstat(file.fileno()).st_mode
-        if stat.S_ISCHR(mode):
+        if stat.S_ISCHR(os.fstat(file.fileno()).st_mode):
             raise ValueError(f"{path}: this is a device, not a file")
-        if mode & (stat.S_IRWXG | stat.S_IRWXO):
-            raise ValueError(
-                f"{path}: other users have access to this file (mode {stat.S_IMODE(mode):04o}); "
-                "protect it with chmod 600"
-            )
+        if exposure := private.exposure(file.fileno()):
+            raise ValueError(f"{path}: other users have access to this file {exposure}")
         return read_limited(file)
 
 

@@ -7,14 +7,12 @@ simulates data loss from power cuts.
 from __future__ import annotations
 
 import errno
-import fcntl
 import os
 import secrets
 from pathlib import Path
 from typing import Protocol
 
-# On macOS, fsync only hands the data to the drive. F_FULLFSYNC also flushes the drive's cache.
-_FULL_SYNC: int | None = getattr(fcntl, "F_FULLFSYNC", None)
+from raft.system import files, locks, private
 
 UNFINISHED = ".tmp"
 """The suffix of a file that is still being written. After a crash, such a file is garbage."""
@@ -79,31 +77,25 @@ class RealDisk:
     def make_directory(self, path: Path) -> None:
         """Durably create a directory and any missing parents."""
         missing = [level for level in (path, *path.parents) if not level.exists()]
-        path.mkdir(mode=0o700, parents=True, exist_ok=True)
+        private.make_directory(path)
         for level in reversed(missing):
             self.sync_directory(level.parent)
 
     def lock(self, directory: Path) -> int:
         """Take an exclusive lock on the directory, without blocking."""
-        handle = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
-        try:
-            fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except OSError:
-            os.close(handle)
-            raise
-        return handle
+        return locks.lock_directory(directory)
 
     def names(self, directory: Path) -> list[str]:
         """Return the names in a directory."""
-        return os.listdir(directory)
+        return [name for name in os.listdir(directory) if name != locks.LOCK_FILE]
 
     def open(self, path: Path) -> int:
         """Open an existing file for reading."""
-        return os.open(path, os.O_RDONLY)
+        return files.open_existing(path)
 
     def create(self, path: Path) -> int:
         """Open a new, empty file."""
-        return os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o600)
+        return private.create(path)
 
     def read(self, file: int) -> bytes:
         """Return the whole file."""
@@ -113,14 +105,11 @@ class RealDisk:
 
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
         """Write a prefix of ``data`` at ``offset`` and return its length."""
-        return os.pwrite(file, data, offset)
+        return files.write_at(file, data, offset)
 
     def sync(self, file: int) -> None:
         """Make everything written to the file durable."""
-        if _FULL_SYNC is None:
-            os.fdatasync(file)
-        else:
-            fcntl.fcntl(file, _FULL_SYNC)
+        files.sync_data(file)
 
     def close(self, handle: int) -> None:
         """Close a file, or release a lock."""
@@ -128,19 +117,15 @@ class RealDisk:
 
     def rename(self, old: Path, new: Path) -> None:
         """Rename a file, replacing ``new`` if it exists."""
-        os.rename(old, new)
+        files.replace(old, new)
 
     def remove(self, path: Path) -> None:
         """Unlink a file."""
-        os.unlink(path)
+        files.remove(path)
 
     def sync_directory(self, path: Path) -> None:
         """Make the directory's entries durable."""
-        handle = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
-        try:
-            os.fsync(handle)
-        finally:
-            os.close(handle)
+        files.sync_directory(path)
 
     def salt(self) -> int:
         """Return 64 bits from the system's secure random source."""
@@ -161,7 +146,9 @@ def read_start(disk: Disk, path: Path, count: int) -> bytes:
     file = disk.open(path)
     try:
         # ``Disk`` reads only whole files, and a real one may not fit into memory.
-        return os.pread(file, count, 0) if isinstance(disk, RealDisk) else disk.read(file)[:count]
+        if isinstance(disk, RealDisk):
+            return files.read_at(file, count, 0)
+        return disk.read(file)[:count]
     except OSError as error:
         error.filename = str(path)
         raise

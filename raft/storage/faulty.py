@@ -25,6 +25,7 @@ from typing import Protocol
 
 from raft.clock import VirtualClock, simulated_host
 from raft.storage.disk import RealDisk, write_all
+from raft.system import files
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,7 +42,7 @@ class _Write:
     def undo(self, file: int, end: int) -> None:
         """Restore the old bytes up to offset ``end``, and zero those that did not exist."""
         bytes_before = self.before.ljust(self.length, b"\0")[: max(0, end - self.offset)]
-        os.pwrite(file, bytes_before, self.offset)
+        files.write_at(file, bytes_before, self.offset)
 
 
 @dataclass(slots=True)
@@ -148,7 +149,7 @@ class FaultyDisk(RealDisk):
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
         """Write a prefix of ``data`` at ``offset`` and return its length."""
         size = os.fstat(file).st_size
-        before = os.pread(file, len(data), offset)
+        before = files.read_at(file, len(data), offset)
         if self._full and needs_room(before, len(data)):
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         if self._tears:
@@ -176,7 +177,7 @@ class FaultyDisk(RealDisk):
         super().rename(old, new)
 
         def undo() -> None:
-            os.rename(new, old)
+            files.replace(new, old)
             if replaced >= 0:
                 _put_back(new, replaced)
 
@@ -250,7 +251,7 @@ def _identity(file: int) -> tuple[int, int]:
 
 def _open_if_exists(path: Path) -> int:
     try:
-        return os.open(path, os.O_RDONLY)
+        return files.open_existing(path)
     except FileNotFoundError:
         return -1
 

@@ -1,17 +1,5 @@
-"""Raises the limit on open files and sockets."""
+"""Forwards to ``raft.system.limits``."""
 
-from __future__ import annotations
+from raft.system.limits import raise_open_file_limit
 
-import resource
-from contextlib import suppress
-
-MAX_FILES = 8192
-"""The limit on open files to ask for: three times the connections of the largest lab."""
-
-
-def raise_open_file_limit() -> None:
-    """Raise the soft limit, which can be as low as 256, to ``MAX_FILES`` or the hard limit."""
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    wanted = hard if hard != resource.RLIM_INFINITY else max(soft, MAX_FILES)
-    with suppress(ValueError, OSError):  # some systems refuse values below their stated hard limit
-        resource.setrlimit(resource.RLIMIT_NOFILE, (min(wanted, MAX_FILES), hard))
+__all__ = ["raise_open_file_limit"]

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import contextlib
 import enum
 import multiprocessing
-import signal
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
 from dataclasses import dataclass, field
 from typing import Any, Generic, Protocol, TypeVar
 
-from raft.process.signals import interruptible
+from raft.system.signals import interruptible, interrupts_withheld
 
 CHUNK = 10
 """The number of seeds that a worker runs per task."""
@@ -154,7 +152,7 @@ class _WorkerPool(Generic[_Summary]):
         """Submit chunks of seeds to the pool until two chunks per worker are outstanding."""
         while self._left and len(self._submitted) < 2 * self._jobs:
             chunk = self._left[:CHUNK]
-            with _sigint_blocked():
+            with interrupts_withheld():
                 self._submitted[pool.submit(run_seeds, self._order, chunk)] = chunk
                 self._left = self._left[CHUNK:]
 
@@ -164,16 +162,6 @@ class _WorkerPool(Generic[_Summary]):
                 del self._submitted[future]
                 self._result.summary.merge(future.result())
                 self._progress(self._result.summary)
-
-
-@contextlib.contextmanager
-def _sigint_blocked() -> Iterator[None]:
-    """Block SIGINT. Workers started meanwhile inherit the mask, so only the parent gets Ctrl-C."""
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
-    try:
-        yield
-    finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
 
 
 def _joined(ranges: Iterable[range]) -> list[range]:

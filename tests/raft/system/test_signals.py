@@ -8,7 +8,7 @@ import pytest
 
 PROGRAM = """
 import asyncio, signal, time
-from raft.process.signals import ended_by
+from raft.system.signals import ended_by
 
 async def main(held_up):
     leave = asyncio.Event()

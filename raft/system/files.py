@@ -1,0 +1,182 @@
+"""Opens, writes, syncs and replaces files, with the same guarantees on every platform.
+
+Files are descriptors, as in ``os``. Every function raises OSError.
+"""
+
+from __future__ import annotations
+
+import errno
+import logging
+import ntpath
+import os
+import sys
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from functools import cache
+from pathlib import Path, PureWindowsPath
+
+if sys.platform == "win32":
+    from raft.system import win32
+
+BINARY: int = getattr(os, "O_BINARY", 0)
+"""The flag for ``os.open`` without which Windows translates line ends and stops at Ctrl-Z."""
+
+BUSY_SECONDS = 2.0
+"""How long Windows may refuse to replace or remove a file that another program has open."""
+
+_log = logging.getLogger(__name__)
+
+
+def open_existing(path: Path | str, *, writable: bool = False) -> int:
+    """Open a file in binary mode. It can be renamed and removed while it is open.
+
+    On Windows this needs FILE_SHARE_DELETE (see "CreateFileW"), which ``os.open`` does not set.
+    """
+    if sys.platform == "win32":
+        access = win32.GENERIC_READ | (win32.GENERIC_WRITE if writable else 0)
+        return win32.create_file(path, access, win32.OPEN_EXISTING)
+    return os.open(path, os.O_RDWR if writable else os.O_RDONLY)
+
+
+def read_at(file: int, count: int, offset: int) -> bytes:
+    """Read up to ``count`` bytes at ``offset``. Threads must not share the descriptor's use."""
+    if sys.platform == "win32":
+        os.lseek(file, offset, os.SEEK_SET)
+        return os.read(file, count)
+    return os.pread(file, count, offset)
+
+
+def write_at(file: int, data: bytes | memoryview, offset: int) -> int:
+    """Write a prefix of ``data`` at ``offset`` and return its length.
+
+    On Windows this moves the file position, so only one thread at a time may use the descriptor.
+    """
+    if sys.platform == "win32":
+        os.lseek(file, offset, os.SEEK_SET)
+        return os.write(file, data)
+    return os.pwrite(file, data, offset)
+
+
+def sync_data(file: int) -> None:
+    """Make the content and the size of a file durable. It must be open for writing.
+
+    - Linux: fdatasync(2) flushes the data, the metadata needed to read it, and the drive's cache.
+    - macOS: fsync(2) only hands the data to the drive; F_FULLFSYNC in fcntl(2) also flushes the
+      drive's cache. If the file system refuses it, this logs a warning and uses fsync.
+    - Windows: FlushFileBuffers writes the buffered data to the device, and also the metadata (see
+      "FlushFileBuffers function" and "File Caching").
+    """
+    if sys.platform == "win32":
+        win32.flush(file)
+    elif sys.platform == "darwin":
+        _full_sync(file)
+    elif sys.platform == "emscripten":
+        os.fsync(file)
+    else:
+        os.fdatasync(file)
+
+
+def sync_directory(path: Path | str) -> None:
+    """Make the creation, renaming and removal of a directory's entries durable.
+
+    On Windows this calls FlushFileBuffers on the directory, which persists its structure ([MS-FSA],
+    "Server Requests Flushing Cached Data"). Network shares, and directories that the user cannot
+    write, refuse the call. There, durability rests on the write-through of ``replace``.
+    """
+    if sys.platform == "win32":
+        try:
+            flags = win32.BACKUP_SEMANTICS
+            handle = win32.create_file(path, win32.GENERIC_WRITE, win32.OPEN_EXISTING, flags=flags)
+            try:
+                win32.flush(handle)
+            finally:
+                os.close(handle)
+        except OSError as error:
+            refusals = (win32.INVALID_FUNCTION, win32.ACCESS_DENIED, win32.NOT_SUPPORTED)
+            if error.winerror not in refusals:
+                raise
+    else:
+        handle = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            (_full_sync if sys.platform == "darwin" else os.fsync)(handle)
+        finally:
+            os.close(handle)
+
+
+def _full_sync(file: int) -> None:
+    """Sync on macOS. An I/O error is never retried, because a second sync could hide the loss."""
+    if sys.platform == "darwin":
+        import fcntl
+
+        try:
+            fcntl.fcntl(file, fcntl.F_FULLFSYNC)
+        except OSError as error:
+            if error.errno not in (errno.ENOTSUP, errno.EOPNOTSUPP, errno.EINVAL, errno.ENOTTY):
+                raise
+            _warn_of_weak_sync()
+            os.fsync(file)
+
+
+@cache
+def _warn_of_weak_sync() -> None:
+    _log.warning(
+        "this file system does not support F_FULLFSYNC, so fsync is used instead; "
+        "a power failure can lose writes that are still in the drive's cache"
+    )
+
+
+def replace(old: Path | str, new: Path | str) -> None:
+    """Rename a file within its volume, replacing ``new`` if it exists.
+
+    On Windows this is MoveFileExW with MOVEFILE_WRITE_THROUGH, which returns only when the move is
+    on the disk (see "MoveFileExW function"). Microsoft does not promise that it is atomic; NTFS
+    journals a rename as one operation, and FAT does not. If ``new`` is open, the rename uses POSIX
+    semantics (see "FILE_RENAME_INFORMATION"), and ``sync_directory`` makes it durable.
+
+    Either file may be open if ``open_existing`` or ``raft.system.private.create`` opened it.
+    """
+    if sys.platform == "win32":
+
+        def move() -> None:
+            try:
+                win32.move(old, new)
+            except PermissionError:
+                with suppress(OSError):
+                    win32.move_over_open_file(old, new)
+                    return
+                raise
+
+        _retry_while_busy(move)
+    else:
+        os.replace(old, new)
+
+
+def remove(path: Path | str) -> None:
+    """Remove a file, which may be open as for ``replace``.
+
+    On Windows, the name of an open file can stay in use until its last descriptor is closed (see
+    "DeleteFileW function").
+    """
+    if sys.platform == "win32":
+        _retry_while_busy(lambda: os.unlink(path))
+    else:
+        os.unlink(path)
+
+
+def _retry_while_busy(change: Callable[[], None]) -> None:
+    """Repeat a change that Windows refuses while a virus scanner or an indexer reads the file."""
+    deadline = time.monotonic() + BUSY_SECONDS
+    while time.monotonic() < deadline:
+        with suppress(PermissionError):
+            return change()
+        time.sleep(0.01)
+    return change()
+
+
+def is_reserved(path: Path | str) -> bool:
+    """Return whether this platform treats the path as a device, as Windows does CON or NUL.txt."""
+    if sys.platform == "win32" and sys.version_info >= (3, 13):
+        return ntpath.isreserved(path)
+    parts = ntpath.normpath(path).split("\\")
+    return sys.platform == "win32" and any(PureWindowsPath(part).is_reserved() for part in parts)
