@@ -1,0 +1,33 @@
+"""Under Windows' Python, scenarios give the same events as on Linux, and a lesson plays through."""
+
+import subprocess
+import sys
+
+import pytest
+
+from raftviz import scenarios
+from tests.windows.wine import TIMEOUT
+
+pytestmark = pytest.mark.slow
+
+
+def on_linux(arguments):
+    """Return the lines that this Python prints when it runs with these arguments."""
+    finished = subprocess.run([sys.executable, *arguments], capture_output=True, timeout=TIMEOUT)
+    assert finished.returncode == 0, finished.stderr.decode()
+    assert finished.stdout
+    return finished.stdout.decode().splitlines()
+
+
+@pytest.mark.parametrize("backend", [[], ["--in-process"]], ids=["processes", "in-process"])
+@pytest.mark.parametrize("name", scenarios.names())
+def test_a_scenario_gives_the_same_events_as_on_linux(windows, name, backend):
+    arguments = ["-m", "raftviz", "run", name, "--seed", "7", "--comparable", *backend]
+    assert windows.run(*arguments).splitlines() == on_linux(arguments)
+
+
+def test_a_lesson_is_played_to_its_end(windows):
+    arguments = ["-m", "raftviz", "lesson", "check", "elections", "--seeds", "0"]
+    steps = windows.run(*arguments).splitlines()
+    assert steps == on_linux(arguments)
+    assert all(step.startswith("✓") for step in steps)
