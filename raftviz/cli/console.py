@@ -9,6 +9,7 @@ from typing import NoReturn
 import click
 
 from raft.printable import printable
+from raft.system.terminal import is_terminal
 from raftviz.api.exit_status import UNUSABLE
 
 
@@ -19,7 +20,7 @@ def printable_lines(text: str) -> str:
 
 def has_terminal() -> bool:
     """Return whether standard input and output are a terminal that the explorer can draw on."""
-    return os.isatty(0) and os.isatty(1) and os.environ.get("TERM") != "dumb"
+    return is_terminal(0) and is_terminal(1) and os.environ.get("TERM") != "dumb"
 
 
 def require_terminal(alternative: str) -> None:

@@ -151,7 +151,7 @@ def _report(experiment: Experiment, results: Results, svg_file: Path | None) -> 
         click.echo(click.wrap_text(f"Assumed: {experiment.assumed}"))
     if svg_file is not None:
         try:
-            svg_file.write_text(svg(curves), encoding="utf-8")
+            svg_file.write_text(svg(curves), encoding="utf-8", newline="\n")
         except OSError as error:
             fail(f"{svg_file}: {error.strerror}", FAILED)
 

@@ -193,10 +193,10 @@ def _write(lines: Iterable[str], output: Path | None) -> None:
         sys.stdout.writelines(f"{line}\n" for line in lines)
         return
     # Producing the lines can fail midway, and then the output file must keep its content.
-    with naming_file(gettempdir()), TemporaryFile("w+", encoding="utf-8") as staged:
+    with naming_file(gettempdir()), TemporaryFile("w+", encoding="utf-8", newline="\n") as staged:
         staged.writelines(f"{line}\n" for line in lines)
         staged.seek(0)
-        with naming_file(output), output.open("w", encoding="utf-8") as file:
+        with naming_file(output), output.open("w", encoding="utf-8", newline="\n") as file:
             shutil.copyfileobj(staged, file)
 
 

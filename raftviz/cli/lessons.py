@@ -223,7 +223,7 @@ def _create(name: str) -> None:
     text = (folder() / "README.md").read_text(encoding="utf-8")
     example = text.partition("````markdown\n")[2].partition("````")[0]
     try:
-        with open(file, "x", encoding="utf-8") as stream:
+        with open(file, "x", encoding="utf-8", newline="\n") as stream:
             stream.write(example)
     except OSError as error:
         fail(f"{file}: {error.strerror}")

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 
 import click
 
 from raft.printable import printable
+from raft.system.shell import python_command, quote_path
 from raftviz.api.exit_status import FAILED
 from raftviz.cli.console import fail, printable_lines
 from raftviz.cli.usage import Subcommand, examples
@@ -47,4 +47,5 @@ def build_page(folder: Path, recording: Path | None, error_status: int) -> None:
     except BuildError as error:
         click.echo(printable_lines(str(error)), err=True)
         raise click.exceptions.Exit(error_status) from None
-    click.echo(f"to view it: python3 -m http.server --directory {shlex.quote(str(folder))}")
+    server = f"{python_command()} -m http.server"
+    click.echo(f"to view it: {server} --directory {quote_path(str(folder))}")

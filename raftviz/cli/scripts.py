@@ -14,7 +14,7 @@ import click
 from click.shell_completion import CompletionItem
 
 from raft.printable import printable
-from raft.process.signals import ended_by
+from raft.system.signals import EXIT_SIGNALS, ended_by
 from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
 from raftviz.api.flags import lab_options, on_command_line
 from raftviz.api.lab import LabError
@@ -185,7 +185,7 @@ async def _run_until_signal(
             task.cancel()
 
     with ExitStack() as handlers:
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        for number in EXIT_SIGNALS:
             handlers.enter_context(ended_by([number], partial(on_signal, number)))
         await asyncio.wait({task})
     return ENDED_BY_SIGNAL + received[0] if task.cancelled() else task.result()

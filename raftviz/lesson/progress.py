@@ -22,6 +22,7 @@ from itertools import count
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from raft.system.files import replace
 from raftviz.lesson.ids import derive_ids, former_steps
 from raftviz.lesson.lesson import Lesson
 
@@ -235,19 +236,20 @@ class ProgressStore:
     def _move_to_backup(self) -> Path:
         backup = self._create_sibling("bak")
         try:
-            return self._file.replace(backup)
+            replace(self._file, backup)
         except OSError:
             backup.unlink()
             raise
+        return backup
 
     def _write(self, text: str) -> None:
         """Replace the file atomically."""
         self._file.parent.mkdir(parents=True, exist_ok=True)
         temporary = self._create_sibling("tmp")
         try:
-            with temporary.open("w", encoding="utf-8") as stream:
+            with temporary.open("w", encoding="utf-8", newline="\n") as stream:
                 stream.write(text)
-            temporary.replace(self._file)
+            replace(temporary, self._file)
         except BaseException:
             temporary.unlink(missing_ok=True)
             raise

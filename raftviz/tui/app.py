@@ -6,14 +6,14 @@ import asyncio
 import codecs
 import gc
 import os
-import signal
 import sys
 from collections.abc import Callable, Coroutine
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from raft.printable import printable
-from raft.process.signals import end_within, ended_by
+from raft.system import terminal
+from raft.system.signals import EXIT_SIGNALS, end_within, ended_by
 from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab, Past
 from raftviz.api.options import LabOptions
@@ -23,10 +23,10 @@ from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
 if TYPE_CHECKING:
+    from textual.driver import Driver
+
     from raftviz.lesson import Lesson
     from raftviz.script.walkthrough import Walkthrough
-
-EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def run(
@@ -86,9 +86,9 @@ async def _explore(
     gc.disable()  # as in raftviz.__main__
     from raftviz.tui.explorer import Explorer
     from raftviz.tui.output.frame_rate import FrameRate
-    from raftviz.tui.output.terminal import ENCODING, Terminal
     from raftviz.tui.state.preferences.file import SettingsFile
 
+    driver = _driver()
     gc.freeze()
     gc.enable()
     explorer = Explorer(
@@ -97,14 +97,14 @@ async def _explore(
         progress=ProgressStore(),
         preferences=SettingsFile(),
         overrides=overrides,
-        is_utf8=codecs.lookup(ENCODING).name == "utf-8",
+        is_utf8=codecs.lookup(terminal.encoding()).name == "utf-8",
         invite=invite,
         in_class=in_class,
         first=first,
         simulation=simulation,
         pace=FrameRate(),
         before_exit=end_within,
-        driver=Terminal,
+        driver=driver,
     )
     with ended_by(EXIT_SIGNALS, explorer.end):
         try:
@@ -116,6 +116,17 @@ async def _explore(
         print(f"the lab ended: {printable(explorer.state.ended)}", file=sys.stderr)
     # No return code means that Textual stopped by itself, as when its input thread crashes.
     return 1 if explorer.return_code is None else explorer.return_code
+
+
+def _driver() -> type[Driver]:
+    """Import the driver for this platform's terminals."""
+    if terminal.IS_WINDOWS_CONSOLE:
+        from raftviz.tui.output.console import WindowsConsole
+
+        return WindowsConsole
+    from raftviz.tui.output.terminal import Terminal
+
+    return Terminal
 
 
 async def _close(lab: asyncio.Task[Lab]) -> None:

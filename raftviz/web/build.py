@@ -79,7 +79,7 @@ def build(folder: Path, recording: Path | None = None) -> None:
     interruptible()  # or Ctrl-C would leave temporary files behind
     contents |= _compile(parts)
     contents |= {name: (parts / part).read_bytes() for name, part in copied.items()}
-    lock = json.loads((parts / LOCK).read_text())
+    lock = json.loads((parts / LOCK).read_text(encoding="utf-8"))
     contents[Path(LOCK).name] = json.dumps({"info": lock["info"], "packages": {}}).encode()
     _check_folder(folder, names)  # again, because compiling takes a while
     install(folder, contents)
@@ -123,7 +123,7 @@ def _parts() -> Path:
     parts = home / "node_modules"
     if not all((parts / part).is_file() for part in PARTS):
         home.mkdir(parents=True, exist_ok=True)
-        (home / "package.json").write_text(json.dumps({"dependencies": PACKAGES}))
+        (home / "package.json").write_bytes(json.dumps({"dependencies": PACKAGES}).encode())
         _deno(home, "install", "--no-lock", "--quiet", remedy=_download_remedy())
     found = hashlib.sha256(b"".join((parts / part).read_bytes() for part in PARTS)).hexdigest()
     if found != CHECKSUM:
@@ -151,7 +151,14 @@ def _deno(home: Path, *words: str, remedy: str = "") -> None:
     environment = {**defaults, **os.environ, **quiet, "DENO_NO_UPDATE_CHECK": "1"}
     command = [sys.executable, "-P", "-m", "deno", *words]
     done = subprocess.run(
-        command, cwd=home, env=environment, input="", capture_output=True, text=True, check=False
+        command,
+        cwd=home,
+        env=environment,
+        input="",
+        capture_output=True,
+        encoding="utf-8",
+        errors="replace",
+        check=False,
     )
     if done.returncode:
         output = (done.stderr or done.stdout).strip()[-2000:]
@@ -167,7 +174,7 @@ def gather(folder: Path) -> None:
         _copy(beside / "lessons", folder / "raftviz" / "lessons")
     schemas = folder / "raft" / "schemas"
     schemas.mkdir(exist_ok=True)
-    (schemas / LAYOUTS).write_text(json.dumps(layouts(), separators=(",", ":")))
+    (schemas / LAYOUTS).write_bytes(json.dumps(layouts(), separators=(",", ":")).encode())
     for name in _with_dependencies(IMPORTED):
         for source, target in _files_of(name):
             (folder / target).parent.mkdir(parents=True, exist_ok=True)

@@ -59,5 +59,5 @@ def find_in(fetch: Callable[[str], Any]) -> None:
     """Install the finder. ``fetch`` synchronously returns the bytes of a file of the page."""
     global _fetch
     _fetch = fetch
-    names = (files(__package__) / NAMES).read_text().split()
+    names = (files(__package__) / NAMES).read_text(encoding="utf-8").split()
     sys.meta_path.append(ArchiveFinder(names, fetch))

@@ -66,5 +66,5 @@ def _read_manifest(folder: Path) -> set[tuple[str, str]]:
 
 def _write_manifest(folder: Path, staging: Path, entries: Iterable[tuple[str, str]]) -> None:
     text = "".join(f"{checksum}  {name}\n" for checksum, name in sorted(entries))
-    (staging / MANIFEST).write_text(text, encoding="utf-8")
+    (staging / MANIFEST).write_text(text, encoding="utf-8", newline="\n")
     (staging / MANIFEST).replace(folder / MANIFEST)

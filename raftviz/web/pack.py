@@ -56,7 +56,7 @@ def pack(folder: str) -> None:
     for address in TRIED:
         screenshot = _try(address)
         if not address:
-            (work / "still.svg").write_text(screenshot, encoding="utf-8")
+            (work / "still.svg").write_text(screenshot, encoding="utf-8", newline="\n")
     library = next(path for path in sys.path if path.endswith(".zip"))
     needed = {getattr(module, "__file__", None) or "" for module in sys.modules.values()}
     program = work / "program"

@@ -209,7 +209,7 @@ class _Progress(ProgressStore):
             super()._write(kept)
         if legacy:
             self._path.parent.mkdir(parents=True, exist_ok=True)
-            self._path.with_name(LEGACY_FILE).write_text(legacy, encoding="utf-8")
+            self._path.with_name(LEGACY_FILE).write_text(legacy, encoding="utf-8", newline="\n")
 
     def _write(self, text: str) -> None:
         super()._write(text)

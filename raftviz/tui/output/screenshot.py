@@ -22,7 +22,7 @@ def save(time: float, svg: str) -> Path:
     names = itertools.chain([stem], (f"{stem}-{number}" for number in itertools.count(2)))
     paths = (Path(f"{name}.svg") for name in names)
     path = next(path for path in paths if not (path.exists() or path.with_suffix(".png").exists()))
-    with path.open("x", encoding="utf-8") as stream:
+    with path.open("x", encoding="utf-8", newline="\n") as stream:
         stream.write(svg)
     return path
 

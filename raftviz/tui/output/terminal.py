@@ -1,13 +1,10 @@
-"""The terminal driver: Textual's, plus handling of hang-ups, stalls, encodings and Ctrl-Z."""
+"""The POSIX terminal driver: Textual's, plus hang-ups, stalls, encodings and Ctrl-Z."""
 
 from __future__ import annotations
 
 import codecs
 import os
 import select
-import signal
-import sys
-import termios
 import threading
 from collections.abc import Callable
 from contextlib import suppress
@@ -18,11 +15,10 @@ from textual.drivers import linux_driver
 from textual.drivers.linux_driver import LinuxDriver
 
 from raft.process.streams import PLAIN_CELLS
+from raft.system import terminal
 
 HUNG_UP = 129
 """The exit status after the terminal is closed: 128 + SIGHUP, as in shells."""
-ENCODING = sys.__stdout__.encoding if sys.__stdout__ else "utf-8"
-"""The terminal's encoding, according to the user's environment."""
 STALL_TIMEOUT = 1.0
 """A terminal that accepts no byte for this many seconds counts as stalled."""
 
@@ -36,12 +32,12 @@ class Terminal(LinuxDriver):
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         self._restore_output: list[str] | None = None
-        self._file = Output(1, self._repaint, ENCODING)  # standard output
+        self._file = Output(1, self._repaint, terminal.encoding())  # standard output
         threading.Thread(target=self._exit_on_hang_up, name="hang-up", daemon=True).start()
 
     def run_input_thread(self) -> None:
         """Read input, replacing bytes that are invalid in the terminal's encoding."""
-        decoder = partial(codecs.getincrementaldecoder(ENCODING), "replace")
+        decoder = partial(codecs.getincrementaldecoder(terminal.encoding()), "replace")
         # Textual hard-codes strict UTF-8, so patching its module is the only way to choose.
         vars(linux_driver)["getincrementaldecoder"] = lambda name: decoder
         super().run_input_thread()
@@ -54,9 +50,7 @@ class Terminal(LinuxDriver):
 
         Not every terminal sends SIGHUP, and Textual would keep reading from it.
         """
-        hang_up = select.poll()
-        hang_up.register(self.fileno, 0)
-        if any(state & select.POLLHUP for _, state in hang_up.poll()):
+        if terminal.wait_for_hang_up(self.fileno):
             os._exit(HUNG_UP)
 
     def _sigtstp_application(self, *arguments: object) -> None:
@@ -71,18 +65,9 @@ class Terminal(LinuxDriver):
         """
 
     def _suspend(self) -> None:
-        """Restore the terminal, stop the job as Ctrl-Z does, and draw again after ``fg``.
-
-        Textual sends SIGSTOP to this process alone. That hangs the terminal under a wrapper such
-        as ``uv run``, and where no shell can continue the job (``ssh -t host raftviz``). SIGTSTP
-        to the process group stops the wrapper too, and the kernel discards it without a shell.
-        """
+        """Restore the terminal, stop the job as Ctrl-Z does, and draw again after ``fg``."""
         with self._app.suspend():
-            handler = signal.signal(signal.SIGTSTP, signal.SIG_DFL)
-            os.killpg(os.getpgrp(), signal.SIGTSTP)
-            signal.signal(signal.SIGTSTP, handler)
-            with suppress(termios.error):
-                termios.tcdrain(self.fileno)  # after `bg`, this stops the job until `fg`
+            terminal.stop_job(self.fileno)
 
     def write(self, data: str) -> None:
         """Write data. During shutdown, also keep it for ``close`` to resend."""
@@ -109,12 +94,7 @@ class Output:
     """
 
     def __init__(self, descriptor: int, missed: Callable[[], None], encoding: str) -> None:
-        try:
-            # Reopen it: O_NONBLOCK on the inherited descriptor would affect other programs.
-            flags = os.O_WRONLY | os.O_NOCTTY | os.O_NONBLOCK
-            self._terminal = os.open(os.ttyname(descriptor), flags)
-        except OSError:  # in a container, the host's terminal may have no name
-            self._terminal = descriptor
+        self._terminal = terminal.reopen_nonblocking(descriptor)
         self._missed = missed
         self._encoding = encoding
         self._is_reading = True
@@ -137,7 +117,7 @@ class Output:
     def write_if_stalled(self, text: str) -> None:
         """If the terminal is stalled, discard its pending output and write ``text`` instead."""
         if not self._is_reading:
-            termios.tcflush(self._terminal, termios.TCOFLUSH)
+            terminal.discard_output(self._terminal)
             self.write(text)
 
     def flush(self) -> None:

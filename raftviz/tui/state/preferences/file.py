@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import codecs
 import errno
-import fcntl
 import os
 import shutil
 import tempfile
@@ -16,6 +15,7 @@ from pathlib import Path
 import platformdirs
 
 from raft.printable import printable
+from raft.system import files, locks
 from raftviz.tui.state.preferences.document import PreferencesError
 from raftviz.tui.state.preferences.store import PreferenceStore
 
@@ -98,22 +98,24 @@ def _decode(content: bytes) -> tuple[bytes, str]:
 @contextmanager
 def _locked(folder: Path) -> Iterator[None]:
     """Lock the folder. The wait is bounded: the holder may be a suspended explorer."""
-    descriptor = os.open(folder, os.O_RDONLY)
+    descriptor = _lock(folder)
     try:
-        for _ in range(LOCK_ATTEMPTS):
-            try:
-                fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            except BlockingIOError:
-                time.sleep(LOCK_PAUSE)
-                continue
-            except OSError:
-                pass  # some network file systems cannot lock; the replacement is still atomic
-            break
-        else:
-            raise PreferencesError("another explorer is saving it")
         yield
     finally:
-        os.close(descriptor)
+        if descriptor is not None:
+            os.close(descriptor)
+
+
+def _lock(folder: Path) -> int | None:
+    """Return the descriptor that holds the lock, or None if the folder cannot be locked."""
+    for _ in range(LOCK_ATTEMPTS):
+        try:
+            return locks.lock_directory(folder)
+        except BlockingIOError:
+            time.sleep(LOCK_PAUSE)
+        except OSError:
+            return None  # some network file systems cannot lock; the replacement is still atomic
+    raise PreferencesError("another explorer is saving it")
 
 
 def _replace(path: Path, content: bytes) -> None:
@@ -127,7 +129,7 @@ def _replace(path: Path, content: bytes) -> None:
             os.fsync(descriptor)
         with suppress(FileNotFoundError):
             shutil.copymode(path, temporary)
-        os.replace(temporary, path)
+        files.replace(temporary, path)
     except BaseException:
         os.unlink(temporary)
         raise
