@@ -1,7 +1,7 @@
 """Loads the schemas in ``schemas/`` with the available Cap'n Proto implementation.
 
-That is pycapnp, or ``raft.wire.in_python`` where pycapnp is unavailable, as in a browser. No other
-module imports either.
+That is pycapnp, or ``raft.wire.in_python`` where pycapnp is unavailable, as in a browser, or
+where ``RAFT_PURE_PYTHON=1`` is set. No other module imports either.
 """
 
 from __future__ import annotations
@@ -17,10 +17,22 @@ from typing import Any
 
 from raft.wire import in_python
 
-try:
-    import capnp
-except ImportError:
-    capnp = None
+
+def _import_pycapnp() -> Any:
+    """Return pycapnp, or None if it is disabled, is not installed or does not load."""
+    if os.environ.get("RAFT_PURE_PYTHON", "") not in ("", "0"):
+        return None
+    try:
+        import capnp
+    except ImportError:
+        return None
+    return capnp
+
+
+capnp = _import_pycapnp()
+
+USES_PYCAPNP = capnp is not None
+"""Whether pycapnp is the implementation in use."""
 
 KjException: type[Exception] = capnp.KjException if capnp else in_python.MalformedError
 """The exception class that the Cap'n Proto implementation in use raises for malformed bytes.
@@ -29,7 +41,7 @@ Decoding can raise other exceptions too.
 """
 
 LAYOUTS = "layouts.json"
-"""The file next to the schemas that describes their layout for ``raft.wire.in_python``."""
+"""The file in this package that describes the schemas for ``raft.wire.in_python``."""
 
 
 @functools.cache
@@ -57,11 +69,7 @@ def load_schema(name: str) -> Any:
 
 @functools.cache
 def _in_python() -> dict[str, in_python.Plain]:
-    try:
-        data = pkgutil.get_data("raft", f"schemas/{LAYOUTS}")
-    except OSError:
-        raise ImportError("pycapnp is not installed: pip install pycapnp") from None
-    return in_python.load(json.loads(data or "{}"))
+    return in_python.load(json.loads(pkgutil.get_data("raft.wire", LAYOUTS) or "{}"))
 
 
 @contextlib.contextmanager
@@ -83,7 +91,7 @@ def _usable_working_directory() -> Iterator[None]:
         yield
     finally:
         if here is not None:
-            os.fchdir(here)
+            os.chdir(here)
             os.close(here)
         if pwd is not None:
             os.environ["PWD"] = pwd
