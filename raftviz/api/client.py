@@ -1,7 +1,7 @@
 """The client of a lab that runs in another process.
 
 The process that spawns a lab holds the lab's standard input. When that pipe closes, even because
-its holder was killed, the lab stops every server and exits. Viewers connect to the lab's Unix
+its holder was killed, the lab stops every server and exits. Viewers connect to the lab's
 socket and exchange ``ViewerFrame`` messages (``schemas/lab.capnp``). Events and answers share this
 one ordered stream, so an answer never overtakes the events that its command caused.
 """
@@ -11,7 +11,6 @@ from __future__ import annotations
 import asyncio
 import itertools
 import json
-import signal
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -19,6 +18,7 @@ from functools import partial
 from pathlib import Path
 from typing import NoReturn
 
+from raft.system import daemon, sockets
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError, FrameSplitter
 from raftviz.api.frames import (
     Attach,
@@ -37,7 +37,7 @@ from raftviz.api.lab import NOT_FORKING, NOT_STARTED, Answer, LabError, Past, Re
 from raftviz.api.options import (
     LabOptions,
 )
-from raftviz.api.subprocess import StderrTail, send_signal
+from raftviz.api.subprocess import StderrTail
 from raftviz.commands.syntax.reader import MAX_LENGTH, MAX_SCRIPT
 from raftviz.model.events import Event
 
@@ -90,7 +90,7 @@ class _LabProcess:
                 await self.process.wait()
         except TimeoutError:
             # The servers exit too, because their standard input closes with the lab.
-            send_signal(self.process, signal.SIGKILL)
+            daemon.kill(self.process)
             await self.process.wait()
 
 
@@ -164,7 +164,7 @@ class _Connection(asyncio.Protocol):
 
 
 class LabClient:
-    """A ``Lab`` that is reached over its Unix socket."""
+    """A ``Lab`` that is reached over its socket."""
 
     # -P keeps files in the user's working directory from shadowing our modules.
     COMMAND = (sys.executable, "-P", "-m", "raftviz.lab")
@@ -179,7 +179,7 @@ class LabClient:
         watching: bool = False,
     ) -> None:
         self.socket = socket
-        """The path of the lab's Unix socket, to which other clients can also connect."""
+        """The path of the lab's socket, to which other clients can also connect."""
         self.watching = watching
         self._connection = connection
         self._process = process
@@ -203,18 +203,9 @@ class LabClient:
         receives the fraction that is done.
         """
         line = options.to_json().encode() + b"\n"
+        command = (*cls.COMMAND, *([str(len(fork_request))] if fork_request else []))
         try:
-            process = await asyncio.create_subprocess_exec(
-                *cls.COMMAND,
-                *([str(len(fork_request))] if fork_request else []),
-                stdin=asyncio.subprocess.PIPE,
-                stdout=asyncio.subprocess.PIPE,
-                stderr=asyncio.subprocess.PIPE,
-                process_group=0,  # only the viewer receives the terminal's Ctrl-C
-                preexec_fn=None if forked is None else partial(forked, line),
-                # Keep SIGPIPE ignored, or a viewer that disconnects mid-write would kill the lab.
-                restore_signals=False,
-            )
+            process = await daemon.start(command, None if forked is None else partial(forked, line))
         except OSError as error:
             reason = error.strerror or error
             raise LabError(f"{NOT_STARTED}{reason}") from error
@@ -238,11 +229,10 @@ class LabClient:
 
     @classmethod
     async def _connect(cls, socket: Path, attach: Attach, lab: _LabProcess | None) -> LabClient:
-        loop = asyncio.get_running_loop()
         try:
-            _, connection = await loop.create_unix_connection(_Connection, str(socket))
+            connection = await sockets.connect(socket, _Connection)
         except OSError as error:
-            reason = error.strerror or error
+            reason = error.strerror or "it does not respond"
             raise LabError(f"no lab answers at {socket}: {reason}") from error
         connection.send(attach)
         return cls(socket, connection, lab, watching=attach.watching)

@@ -12,11 +12,11 @@ import gc
 import os
 import signal
 import sys
-import threading
 import traceback
 from typing import NoReturn
 
 from raft.process import streams
+from raft.system.daemon import terminate_with_parent
 
 
 def main(options: bytes | None) -> int:
@@ -34,19 +34,12 @@ def main(options: bytes | None) -> int:
         launcher.close()
         return 1
     # Start this before the slow import, during which the parent may exit.
-    threading.Thread(target=_exit_with_parent, name="owner", daemon=True).start()
+    terminate_with_parent()
     from raftviz.lab.launch.daemon import run
 
     gc.freeze()
     gc.enable()
     return run(options, launcher, fork_request)
-
-
-def _exit_with_parent() -> None:
-    """Wait until the parent closes standard input, then send SIGTERM to the main thread."""
-    while os.read(0, 4096):
-        pass
-    signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGTERM)
 
 
 def run_and_exit(options: bytes | None = None) -> NoReturn:

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import copy
 import errno
-import fcntl
 import os
 import shutil
 import stat
@@ -18,10 +17,12 @@ from contextlib import suppress
 from pathlib import Path
 
 from raft.security.secret import read_secret, write_secret
+from raft.system import files, private
+from raft.system.daemon import temporary_folder
+from raft.system.locks import lock_file
+from raft.system.sockets import HAS_UNIX_SOCKETS, MAX_UNIX_PATH
 from raftviz.api.trust import Trusted
 
-MAX_SOCKET_PATH = 103
-"""The longest socket path, in bytes, that every system supports."""
 MIN_FREE_BYTES = 2_000_000
 """The free disk space, in bytes, needed to start a run. The logs of 25 servers allocate this much
 as soon as they start."""
@@ -38,11 +39,13 @@ class RunDirectory:
 
     def __init__(self, data: Trusted[Path] | None = None) -> None:
         """Create the directory. On failure, clean up and raise OSError with advice to the user."""
+        self.uses_tcp = _uses_tcp()
+        """Whether ``socket`` is a file with a loopback address, instead of a Unix socket."""
         remove_stale()
         try:
-            if shutil.disk_usage(_home()).free < MIN_FREE_BYTES:
+            if shutil.disk_usage(temporary_folder()).free < MIN_FREE_BYTES:
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
-            self.path = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=_home()))
+            self.path = Path(tempfile.mkdtemp(prefix=_PREFIX, dir=temporary_folder()))
             self.secret_file = self.path / "secret"
             try:
                 self._lock = _lock(self.path)
@@ -52,18 +55,18 @@ class RunDirectory:
                 shutil.rmtree(self.path, ignore_errors=True)
                 raise
         except OSError as error:
-            reason = f"{_home()}, where a lab stores its files: {error.strerror}"
+            reason = f"{temporary_folder()}, where a lab stores its files: {error.strerror}"
             if error.errno not in (errno.EMFILE, errno.ENFILE):
                 reason += ". Set TMPDIR to a writable folder with free space"
             raise OSError(reason) from error
-        if len(os.fsencode(self.socket)) > MAX_SOCKET_PATH:
+        if not self.uses_tcp and len(os.fsencode(self.socket)) > MAX_UNIX_PATH:
             self.remove()
             raise OSError(f"{self.socket}: too long for a socket; set TMPDIR to a shorter path")
         self.data = self.path if data is None else data.value
 
     @property
     def socket(self) -> Path:
-        """The path of the Unix socket to which viewers connect."""
+        """The path of the socket to which viewers connect."""
         return self.path / _SOCKET
 
     def server_directory(self, server: int) -> Path:
@@ -90,22 +93,22 @@ class RunDirectory:
 
     def remove(self) -> None:
         """Remove the run's directory. A ``data`` directory that the user chose is kept."""
+        os.close(self._lock)  # first, because Windows may not remove the folder of an open file
         _remove(self.path)
-        os.close(self._lock)
 
 
-def _home() -> Path:
-    """Return the folder for temporary files.
-
-    ``tempfile`` would silently fall back to another folder when this one is full, and other
-    processes would not find the running labs there.
-    """
-    return Path(os.environ.get("TMPDIR") or "/tmp")  # noqa: S108 - run directories are private
+def _uses_tcp() -> bool:
+    """Return whether viewers connect over loopback TCP. Raises OSError for an unusable choice."""
+    kinds = ("unix", "tcp") if HAS_UNIX_SOCKETS else ("tcp",)
+    kind = os.environ.get("RAFTVIZ_LAB_SOCKET") or kinds[0]
+    if kind not in kinds:
+        raise OSError(f"RAFTVIZ_LAB_SOCKET is {kind!r}; this system offers {' and '.join(kinds)}")
+    return kind == "tcp"
 
 
 def remove_stale() -> None:
     """Remove the directories of runs that were killed before they could do it themselves."""
-    for path in _home().glob(_PREFIX + "*"):
+    for path in temporary_folder().glob(_PREFIX + "*"):
         if _is_ours(path) and _is_marked(path) and _is_abandoned(path):
             _remove(path)
 
@@ -133,7 +136,7 @@ def running_labs() -> dict[str, Path]:
     Leftovers of earlier runs are removed.
     """
     remove_stale()
-    found = sorted(_home().glob(_PREFIX + "*"))
+    found = sorted(temporary_folder().glob(_PREFIX + "*"))
     sockets = {path.name.removeprefix(_PREFIX): path / _SOCKET for path in found if _is_live(path)}
     return {name: socket for name, socket in sockets.items() if socket.exists()}
 
@@ -147,7 +150,7 @@ def _is_ours(path: Path) -> bool:
         status = path.lstat()
     except FileNotFoundError:
         return False
-    return stat.S_ISDIR(status.st_mode) and status.st_uid == os.geteuid()
+    return stat.S_ISDIR(status.st_mode) and private.is_own(status)
 
 
 def _marker(directory: Path) -> bytes:
@@ -158,18 +161,21 @@ def _is_marked(path: Path) -> bool:
     """Return whether the directory has a lock file that a lab wrote for this very directory."""
     lock, marker = path / _LOCK, _marker(path)
     try:
-        return lock.stat().st_size == len(marker) and lock.read_bytes() == marker
+        if not lock.is_file():
+            return False
+        with open(files.open_existing(lock), "rb") as file:
+            return file.read(len(marker) + 1) == marker
     except OSError:
         return False
 
 
 def _is_abandoned(path: Path) -> bool:
     try:
-        descriptor = os.open(path / _LOCK, os.O_RDWR)
+        descriptor = files.open_existing(path / _LOCK, writable=True)
     except OSError:
         return False  # it is still being created, or is not a run directory
     try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        lock_file(descriptor)
     except BlockingIOError:
         return False
     finally:
@@ -183,8 +189,8 @@ def _lock(directory: Path) -> int:
     The file is renamed into place only once it is locked, so the run never looks abandoned.
     """
     unfinished = directory / (_LOCK + ".new")
-    descriptor = os.open(unfinished, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o600)
-    fcntl.flock(descriptor, fcntl.LOCK_EX)
+    descriptor = private.create(unfinished)
+    lock_file(descriptor)
     os.write(descriptor, _marker(directory))
-    unfinished.rename(directory / _LOCK)
+    files.replace(unfinished, directory / _LOCK)
     return descriptor

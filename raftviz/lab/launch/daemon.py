@@ -1,4 +1,4 @@
-"""The main program of a lab process, which viewers reach through a Unix socket."""
+"""The main program of a lab process, which viewers reach through a private socket."""
 
 from __future__ import annotations
 
@@ -6,11 +6,10 @@ import asyncio
 import functools
 import json
 import pickle
-import signal
 import sys
 from contextlib import closing, suppress
 
-from raft.process.signals import ended_by
+from raft.system.signals import EXIT_SIGNALS, ended_by
 from raftviz.api.lab import LabError
 from raftviz.api.open_files import raise_open_file_limit
 from raftviz.api.options import LabOptions
@@ -74,10 +73,10 @@ async def _serve(options: LabOptions, launcher: Launcher, origin: ForkRequest | 
     switchover = Switchover(ProcessEnvironments(directory, launcher).create, switch_viewers)
     switchover.on_progress = viewers.publish_fork_progress
     # The handlers also cover the cleanup: the signal for the parent's exit may arrive late.
-    with ended_by((signal.SIGTERM, signal.SIGINT, signal.SIGHUP), stop):
+    with ended_by(EXIT_SIGNALS, stop):
         try:
             await switchover.start(options, recorder, origin, lambda done: _report(done=done))
-            await viewers.open(directory.socket)
+            await viewers.open(directory.socket, over_tcp=directory.uses_tcp)
             _report(socket=str(directory.socket))
             await switchover.ended()
         except asyncio.CancelledError:

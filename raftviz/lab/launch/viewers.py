@@ -1,4 +1,4 @@
-"""Serves a lab's viewers over its Unix socket, with a bounded send queue for each.
+"""Serves a lab's viewers over its socket, with a bounded send queue for each.
 
 Only the user can enter the socket's directory. A viewer that stops reading is disconnected, so the
 cluster never waits for a screen.
@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 from raft.printable import printable
+from raft.system import sockets
 from raft.wire.encoding import DecodeError, FrameSplitter
 from raftviz.api.frames import (
     Attach,
@@ -76,10 +77,9 @@ class Viewers:
             self.publish(event)
         self.stream.listener = self.publish
 
-    async def open(self, path: Path) -> None:
+    async def open(self, path: Path, *, over_tcp: bool) -> None:
         """Listen for viewers. Raises OSError."""
-        loop = asyncio.get_running_loop()
-        self._listener = await loop.create_unix_server(lambda: _Viewer(self), str(path))
+        self._listener = await sockets.listen(path, lambda: _Viewer(self), over_tcp=over_tcp)
 
     def publish(self, event: Event) -> None:
         """Send an event to every viewer. It is encoded once, and only if there is a viewer."""

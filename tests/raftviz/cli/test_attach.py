@@ -109,3 +109,10 @@ async def test_watch_plain_prints_sentences_without_a_terminal(apart, start_lab)
         "the lab has ended",
         0,
     )
+
+
+async def test_a_lab_is_found_and_commanded_over_loopback_tcp(apart, start_lab, monkeypatch):
+    monkeypatch.setenv("RAFTVIZ_LAB_SOCKET", "tcp")
+    lab = await start_lab(servers=1)
+    assert lab.client.socket.is_file()
+    assert await raftviz("do", "kill", "1") == (0, "S1 killed")
