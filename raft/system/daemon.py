@@ -28,16 +28,15 @@ async def start(
         return await asyncio.create_subprocess_exec(
             *command, stdin=pipe, stdout=pipe, stderr=pipe, creationflags=flags
         )
-    else:
-        return await asyncio.create_subprocess_exec(
-            *command,
-            stdin=pipe,
-            stdout=pipe,
-            stderr=pipe,
-            process_group=0,
-            preexec_fn=instead,
-            restore_signals=False,  # SIGPIPE stays ignored, or a client's exit would kill it
-        )
+    return await asyncio.create_subprocess_exec(
+        *command,
+        stdin=pipe,
+        stdout=pipe,
+        stderr=pipe,
+        process_group=0,
+        preexec_fn=instead,
+        restore_signals=False,  # SIGPIPE stays ignored, or a client's exit would kill it
+    )
 
 
 def kill(process: asyncio.subprocess.Process) -> None:

@@ -47,10 +47,7 @@ async def listen(
     expected, answer = secrets.token_bytes(_TOKEN_BYTES), secrets.token_bytes(_TOKEN_BYTES)
     server = await loop.create_server(lambda: _Gate(expected, answer, new_protocol), _LOOPBACK, 0)
     try:
-        unfinished = path.with_suffix(".new")
-        with open(private.create(unfinished), "wb") as file:
-            file.write(_ADDRESS.pack(server.sockets[0].getsockname()[1], expected, answer))
-        files.replace(unfinished, path)
+        _write_address(path, server.sockets[0].getsockname()[1], expected, answer)
     except OSError:
         server.close()
         raise
@@ -60,12 +57,9 @@ async def listen(
 async def connect(path: Path, new_protocol: Callable[[], _Protocol]) -> _Protocol:
     """Connect to the process that listens at ``path``, in either way. Raises OSError."""
     loop = asyncio.get_running_loop()
-    if not stat.S_ISREG(path.stat().st_mode):
+    if (address := _read_address(path)) is None:
         return (await loop.create_unix_connection(new_protocol, str(path)))[1]
-    try:
-        port, token, expected = _ADDRESS.unpack(path.read_bytes())
-    except struct.error:
-        raise OSError(errno.EINVAL, "the file holds no address") from None
+    port, token, expected = address
     connection = socket.socket()
     try:
         connection.setblocking(False)
@@ -84,6 +78,23 @@ async def connect(path: Path, new_protocol: Callable[[], _Protocol]) -> _Protoco
     except BaseException:
         connection.close()
         raise
+
+
+def _write_address(path: Path, port: int, client_token: bytes, server_token: bytes) -> None:
+    unfinished = path.with_suffix(".new")
+    with open(private.create(unfinished), "wb") as file:
+        file.write(_ADDRESS.pack(port, client_token, server_token))
+    files.replace(unfinished, path)
+
+
+def _read_address(path: Path) -> tuple[int, bytes, bytes] | None:
+    """Return the content of an address file, or None if ``path`` is not a file. Raises OSError."""
+    if not stat.S_ISREG(path.stat().st_mode):
+        return None
+    try:
+        return _ADDRESS.unpack(path.read_bytes())
+    except struct.error:
+        raise OSError(errno.EINVAL, "the file holds no address") from None
 
 
 class _Gate(asyncio.Protocol):

@@ -77,7 +77,7 @@ class Viewers:
             self.publish(event)
         self.stream.listener = self.publish
 
-    async def open(self, path: Path, *, over_tcp: bool) -> None:
+    async def open(self, path: Path, *, over_tcp: bool = False) -> None:
         """Listen for viewers. Raises OSError."""
         self._listener = await sockets.listen(path, lambda: _Viewer(self), over_tcp=over_tcp)
 
