@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -12,6 +11,7 @@ import click
 
 from raft.core.messages import ServerId
 from raft.printable import printable
+from raft.system import shell
 from raftviz.api.options import SLOW_MOTION, LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.settings import SETTINGS, Setting, ValueSyntax
@@ -70,7 +70,7 @@ def _read_programs(
         server = 0 if target == "all" else read_count(target, MAX_SERVER_NUMBER)
         try:
             command.encode()
-            words = shlex.split(command)
+            words = shell.split(command)
         except ValueError as error:
             reason = f"{printable(text, 40)!r}: {error}"
             raise click.BadParameter(reason, context, parameter) from None

@@ -5,13 +5,13 @@ from __future__ import annotations
 import json
 import math
 import secrets
-import shlex
 from dataclasses import asdict, replace
 from pathlib import Path
 from typing import Any
 
 from raft.core.messages import ServerId
 from raft.core.value import value
+from raft.system import shell
 from raftviz import __version__
 from raftviz.api.lab import RecordingError
 from raftviz.api.trust import Trusted
@@ -121,7 +121,7 @@ class LabOptions:
     def program_of(self, server: ServerId) -> list[str]:
         """Return the argument list of the program for a server; empty for ``raft serve``."""
         commands = {program.server: program.command for program in self.own_programs}
-        return shlex.split(commands.get(server, commands.get(ServerId(0), "")))
+        return shell.split(commands.get(server, commands.get(ServerId(0), "")))
 
     def with_seed(self) -> LabOptions:
         """Return these options with a seed, which is drawn at random if they have none."""

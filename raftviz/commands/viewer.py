@@ -146,10 +146,10 @@ def _share(reader: Reader) -> Share | ShareCommands:
     address = (
         "" if reader.at_end or reader.comes(_PAGE) else reader.word("an address of this host").text
     )
-    page = reader.word("a folder written by raftviz page").value if reader.take("page") else b""
+    page = reader.path("a folder written by raftviz page") if reader.take("page") else b""
     if not reader.take("tls"):
         return Share(address, page)
-    return Share(address, page, b"" if reader.at_end else reader.word("a PEM file").value)
+    return Share(address, page, b"" if reader.at_end else reader.path("a PEM file"))
 
 
 def _save(reader: Reader) -> Save:

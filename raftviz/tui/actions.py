@@ -13,6 +13,7 @@ from textual.app import App
 
 from raft.core.messages import ServerId
 from raft.core.words import message_line
+from raft.system import terminal
 from raftviz.api.lab import NOT_FORKING, Answer, Lab
 from raftviz.api.trust import Trusted
 from raftviz.commands import language
@@ -402,7 +403,10 @@ class Actions:
         self._end()
 
     def _press_suspend(self) -> None:
-        self._app.action_suspend_process()
+        if terminal.IS_WINDOWS_CONSOLE:
+            self._state.notice = "Windows cannot suspend a program; Space freezes time, q quits"
+        else:
+            self._app.action_suspend_process()
 
     def _press_select(self) -> None:
         """Select the next server. Only a click on the footer's ``1-9`` leads here."""

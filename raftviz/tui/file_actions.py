@@ -10,6 +10,7 @@ from pathlib import Path
 
 from textual.app import App
 
+from raft.system.shell import unquote_path
 from raftviz.api.lab import Answer, Lab, LabError, RecordingError
 from raftviz.api.trust import Trusted
 from raftviz.commands import language
@@ -51,7 +52,7 @@ class FileActions:
 
         command = language.parse(line.value)
         assert isinstance(command, language.Save)
-        is_lesson = command.file.endswith(SUFFIX)
+        is_lesson = unquote_path(command.file).endswith(SUFFIX)
         try:
             if is_lesson:
                 from raftviz.export.lesson import lesson
@@ -105,7 +106,7 @@ def _saved(files: str, directory: Path, part: str | None) -> str:
 def _write_new(file: str, text: str) -> Path:
     """Create a file and return its absolute path. Raises OSError, also if the file exists."""
     # Path.expanduser would raise RuntimeError for a name such as "~notes.txt".
-    path = Path(os.path.expanduser(file)).absolute()
-    with path.open("x", encoding="utf-8") as stream:
+    path = Path(os.path.expanduser(unquote_path(file))).absolute()
+    with path.open("x", encoding="utf-8", newline="\n") as stream:
         stream.write(text)
     return path

@@ -139,6 +139,7 @@ _BARE = re.compile(r"\S+")
 _ARROW = re.compile("--?>|[→⟶➔➜\uf0e0\U0001f86a]")  # the last two: Word's replacements for -->
 _SYMBOL = re.compile(rf"{_ARROW.pattern}|[|,]|(?:(?!{_ARROW.pattern})[^\s,|])+")
 _ESCAPE = re.compile(r"\\(?:x([0-9a-fA-F]{2})|(.))", re.DOTALL)
+_WINDOWS_PATH = re.compile(r"""(["'])((?:[A-Za-z]:|\.\.?|~|\\\\[^\\]+)\\(?!\\).*?)\1(?!\S)""")
 _NAMED = {"n": "\n", "r": "\r", "t": "\t"}
 _ID = re.compile(r"[sS]?([0-9]{1,4})")
 _RANGE = re.compile(r"[sS]?([0-9]{1,4})-[sS]?([0-9]{1,4})")
@@ -247,6 +248,15 @@ class Reader:
             return Word(text, column, value.encode("utf-8", "surrogateescape"))
         except UnicodeEncodeError:
             raise ReadingError(column, "valid Unicode") from None
+
+    def path(self, expected: str) -> bytes:
+        """Consume a path: a word, except that the backslashes of a quoted Windows path stay."""
+        match = _WINDOWS_PATH.match(self._typed, self._position)
+        if match is None or not match[2].isprintable():
+            return self.word(expected).value
+        self._position = match.end()
+        self._skip_space()
+        return match[2].encode()
 
     # --- Servers -------------------------------------------------------------------------------
 
