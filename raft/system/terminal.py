@@ -21,15 +21,14 @@ HANG_UP_INTERVAL = 0.25
 
 def is_terminal(descriptor: int) -> bool:
     """Return whether a file is a terminal. On Windows, ``isatty`` also accepts the device NUL."""
-    if sys.platform == "win32":
+    found = os.isatty(descriptor)
+    if sys.platform == "win32" and found:
         import ctypes
         import msvcrt
 
-        if not os.isatty(descriptor):
-            return False
         handle = ctypes.c_void_p(msvcrt.get_osfhandle(descriptor))
-        return bool(ctypes.windll.kernel32.GetConsoleMode(handle, ctypes.byref(ctypes.c_ulong())))
-    return os.isatty(descriptor)
+        found = bool(ctypes.windll.kernel32.GetConsoleMode(handle, ctypes.byref(ctypes.c_ulong())))
+    return found
 
 
 def encoding() -> str:
@@ -75,8 +74,10 @@ def wait_for_hang_up(descriptor: int) -> bool:
     if sys.platform == "linux":
         watcher = select.poll()
         watcher.register(descriptor, 0)
-        return any(state & select.POLLHUP for _, state in watcher.poll())
-    return check_until_hang_up(descriptor)
+        is_closed = any(state & select.POLLHUP for _, state in watcher.poll())
+    else:
+        is_closed = check_until_hang_up(descriptor)
+    return is_closed
 
 
 def check_until_hang_up(descriptor: int) -> bool:

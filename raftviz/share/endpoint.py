@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import secrets
 import socket
 from dataclasses import dataclass
@@ -61,8 +60,7 @@ def listen(address: str, tls: SSLContext | None = None) -> ShareEndpoint:
         family = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)[0][0]
         listener = socket.create_server((host, port), family=family, backlog=512)
     except OSError as error:
-        is_name = isinstance(error, socket.gaierror)
-        reason = error.strerror if is_name else os.strerror(error.errno or 0)
+        reason = str(error.strerror).partition(" (while ")[0]  # create_server adds the address
         where = format_address(host, port) if port else host
         raise ShareError(f"cannot listen at {printable(where)}: {reason}; {_advice()}") from None
     port = listener.getsockname()[1]

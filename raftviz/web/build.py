@@ -25,7 +25,6 @@ from pathlib import Path
 import platformdirs
 
 from raft.process.signals import interruptible
-from raft.wire.schema import LAYOUTS, layouts
 from raftviz.web.more import ARCHIVE
 from raftviz.web.output_folder import foreign_files, install
 
@@ -172,9 +171,6 @@ def gather(folder: Path) -> None:
     beside = Path(str(files("raftviz"))).parent
     if not (folder / "raftviz" / "lessons").is_dir():  # In a checkout they are beside the packages.
         _copy(beside / "lessons", folder / "raftviz" / "lessons")
-    schemas = folder / "raft" / "schemas"
-    schemas.mkdir(exist_ok=True)
-    (schemas / LAYOUTS).write_bytes(json.dumps(layouts(), separators=(",", ":")).encode())
     for name in _with_dependencies(IMPORTED):
         for source, target in _files_of(name):
             (folder / target).parent.mkdir(parents=True, exist_ok=True)
