@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 RESET = "`s` resets the step."
 
@@ -21,6 +21,8 @@ class NoticeKind(enum.Enum):
     """A log changed before the first move. The goal can still count."""
     REFUSED = enum.auto()
     """The lab refused a move that the task names."""
+    MISSED = enum.auto()
+    """The student went on to a later move of the task without completing an earlier one."""
     OVERDUE = enum.auto()
     """The result that the task waits for should have occurred by now."""
     OUTDATED = enum.auto()
@@ -43,5 +45,6 @@ class Notice:
         return f"{self.problem} {self.remedy}"
 
 
-OUTDATED = Notice(NoticeKind.OUTDATED, "The cluster has changed: this describes an earlier moment.")
+OUTDATED = Notice(NoticeKind.OUTDATED, "This describes an earlier moment.", "`s` repeats the step.")
+PAST_GOAL = replace(OUTDATED, problem="This describes the moment when you reached the goal.")
 SKIPPED = Notice(NoticeKind.SKIPPED, "This describes the result of the task that you skipped.")

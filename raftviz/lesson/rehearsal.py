@@ -50,6 +50,7 @@ class _Rehearsal:
             yield
         finally:
             following.cancel()
+            self.run.stop()
 
     async def _follow(self) -> None:
         while events := await self.lab.next_events():
@@ -91,7 +92,8 @@ class _Rehearsal:
             return self._goal_errors[0].problem
         if self.lesson.format == 1 or not run.ready or "does not hold after" not in error.problem:
             return error.problem
-        if (notice := run.notice) is not None and notice.kind is not NoticeKind.OVERDUE:
+        symptoms = NoticeKind.OVERDUE, NoticeKind.MISSED
+        if (notice := run.notice) is not None and notice.kind not in symptoms:
             return f"its solution causes a notice: {notice.problem}"
         if run.pending_moves:
             return f"its solution does not make the move `{run.pending_moves[0]}`"
@@ -113,6 +115,7 @@ class _Rehearsal:
     async def _play_with_broken_rule(self, step: Step, index: int) -> str | None:
         """Play a step with its rule broken. It must fail or violate a safety property."""
         self._broke_rule = False
+        self.run.stop()
         self.run = LessonRun(
             self.lesson, self.lab, self.view, patience=BROKEN_RULE_TIMEOUT, without=step.rule
         )
@@ -123,6 +126,7 @@ class _Rehearsal:
             # The step is expected to fail, but only after the rule was really broken.
             return None if self._broke_rule else error.problem
         finally:
+            self.run.stop()
             self.run = LessonRun(self.lesson, self.lab, self.view)
         if any(one.value in self.view.verdicts for one in SafetyProperty):
             return None

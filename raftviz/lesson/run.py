@@ -116,8 +116,10 @@ class LessonRun:
 
     @property
     def reading(self) -> LessonProgress:
-        """The reader's progress, in the form in which it is saved."""
-        return LessonProgress.of(self.lesson, Position(self.index, self.done, self.answers))
+        """The reader's progress, as it is saved. After a solved step, it resumes at the next."""
+        is_solved = self.goal_met and not self.asks
+        at = min(self.index + is_solved, len(self.lesson.steps) - 1)
+        return LessonProgress.of(self.lesson, Position(at, self.done, self.answers))
 
     def resume(self, reading: LessonProgress) -> int:
         """Restore saved progress, and return the index of the step to continue with."""
@@ -144,11 +146,7 @@ class LessonRun:
         """
         if not 0 <= index < len(self.lesson.steps):
             raise IndexError(f"no step {index + 1} in a lesson of {len(self.lesson.steps)}")
-        if self._scene is not None:
-            self._scene.cancel()
-        if self._freezing is not None:
-            self._freezing.cancel()
-        self._referee = self._freezing = None
+        self.stop()
         self.index = index
         self._goal = None if self.step.goal is None else Condition(self.step.goal)
         self._lost, self._hints = _compile(self.step.lost), _compile(self.step.hints)
@@ -162,6 +160,13 @@ class LessonRun:
             scene.cancel()
         if not scene.cancelled():
             scene.result()
+
+    def stop(self) -> None:
+        """Cancel the run's background tasks. Call this when it stops receiving the lab's events."""
+        for task in (self._scene, self._freezing):
+            if task is not None:
+                task.cancel()
+        self._referee = self._freezing = None
 
     async def solve(self) -> tuple[str, ...]:
         """Play the step's solution and return when the goal is reached. Raises SceneError.

@@ -161,6 +161,7 @@ class _Student:
             yield attempt
         finally:
             following.cancel()
+            attempt.run.stop()
 
     async def examine(self, index: int, seeds: int | None) -> list[Finding]:
         """Return the first finding of each flaw in a step. Raises SceneError."""

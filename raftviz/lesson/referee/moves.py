@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -49,6 +50,12 @@ class Pattern:
             return done
         return frozenset(filter(self._matches, done))
 
+    def first_match(self, commands: Sequence[cmd.Command]) -> cmd.Command | None:
+        """Return the first of the commands that is written as the pattern describes."""
+        if self.command is not None:
+            return self.command if self.command in commands else None
+        return next((one for one in commands if self._matches(str(one))), None)
+
     def _matches(self, text: str) -> bool:
         glob = self.text.replace("[", "[[]").replace("?", "[?]")
         return fnmatchcase(text, glob) or fnmatchcase(text, f"{glob} *")
@@ -79,6 +86,8 @@ class Tally:
     """The indexes of the moves that are not complete."""
     begun: bool = False
     """Whether any action was part of a move."""
+    remaining: dict[int, frozenset[str]] = field(default_factory=dict)
+    """The effects that each begun move still lacks, by its index. A complete move lacks none."""
     strays: dict[str, Action] = field(default_factory=dict)
     """The effects that the task neither names nor allows, each with its action."""
     repairs: dict[str, str] = field(default_factory=dict)
@@ -100,6 +109,9 @@ class Task:
         self._allow = [Pattern.parse(text) for text in step.allow]
         if not strict:
             self._allow += [*self.moves, Pattern("get")]
+        quoted = map(parse_action, re.findall(r"`:([^`]+)`", step.task or ""))
+        self._quoted = [one for one in quoted if one is not None]
+        """The actions that the task's text spells out."""
         named = Counter(move.verb for move in self.moves)
         self.is_open = ANY not in named and any(verb(one) not in named for one in solution)
         """Whether the solution needs actions that the task leaves to the student."""
@@ -127,6 +139,20 @@ class Task:
                     _note_stray(effect, action, tally)
         return tally
 
+    def missed(self, tally: Tally) -> str | None:
+        """Return the command for a pending move that the student has passed over, if any.
+
+        Moves with the same verb may come in any order. A move that the task's text does not spell
+        out is never returned, because finding it may be the task.
+        """
+        for index in tally.pending:
+            move = self.moves[index]
+            later = {self.moves[one].verb for one in tally.remaining if one > index}
+            if later - {move.verb} and (command := move.first_match(self._quoted)) is not None:
+                rest = tally.remaining.get(index, frozenset())
+                return min(rest) if len(rest) == 1 else str(command)
+        return None
+
     def _make_moves(self, action: Action, tally: Tally, made: list[set[str]]) -> set[str]:
         """Credit the action to the pending moves, and return its remaining effects."""
         left, surplus = set(action.effects), set[str]()
@@ -142,7 +168,8 @@ class Task:
             left -= matched
             tally.begun = True
             tally.repairs.clear()  # the move was made on a disturbed cluster
-            if is_wildcard or wanted <= made[index]:
+            tally.remaining[index] = frozenset() if is_wildcard else wanted - made[index]
+            if not tally.remaining[index]:
                 tally.pending.remove(index)
         return left - surplus
 

@@ -14,7 +14,7 @@ from dataclasses import dataclass, replace
 from raft.printable import printable
 from raftviz.commands import language as cmd
 from raftviz.lesson.lesson import Step
-from raftviz.lesson.notices import OUTDATED, RESET, Notice, NoticeKind
+from raftviz.lesson.notices import OUTDATED, PAST_GOAL, RESET, Notice, NoticeKind
 from raftviz.lesson.referee.effects import parse_action
 from raftviz.lesson.referee.moves import Action, Task
 from raftviz.lesson.referee.states import State, change_of_logs, change_of_roles, state_of
@@ -193,7 +193,7 @@ class Referee:
         if self._goal is None:
             return self._drift() if self._premise is not None else None
         drift = None if self._tally.begun or not self._task.moves else self._drift()
-        return self._obstacle() or self._refusal or drift or self._overdue()
+        return self._obstacle() or self._refusal or drift or self._missed() or self._overdue()
 
     def explanation_notice(self) -> Notice | None:
         """Return a notice if the cluster has left the state that the explanation describes."""
@@ -207,10 +207,10 @@ class Referee:
             return None
         if now.verdicts > result.verdicts:
             name = printable(list(self._view.verdicts)[-1])
-            return replace(OUTDATED, problem=f"{OUTDATED.problem} See the verdict on {name}.")
+            return replace(PAST_GOAL, problem=f"{PAST_GOAL.problem} See the verdict on {name}.")
         # The player's own freeze must not falsify a claim about the rate.
         is_true = claim is not None and self._evaluate(claim, {"rate": result.rate})
-        return None if is_true and now.state == result.state else OUTDATED
+        return None if is_true and now.state == result.state else PAST_GOAL
 
     def _obstacle(self) -> Notice | None:
         """Return the reason why no goal counts any more, if there is one."""
@@ -233,6 +233,14 @@ class Referee:
             remedy = f"`:{next(iter(repairs))}` undoes it, or {RESET}"
             return Notice(NoticeKind.OFF_PATH, problem, remedy)
         return Notice(NoticeKind.OFF_PATH, problem)
+
+    def _missed(self) -> Notice | None:
+        if not self._strict or not all(entry.confirmed for entry in self._history):
+            return None  # a command that is still running may be the move
+        if (command := self._task.missed(self._tally)) is None:
+            return None
+        problem = f"The task needs `:{_quoted(command)}` first."
+        return Notice(NoticeKind.MISSED, problem, f"Continue from there, or {RESET}")
 
     def _drift(self) -> Notice | None:
         """Return how the cluster has left the situation that the text describes, if it has."""

@@ -58,7 +58,7 @@ class Header(Panel):
         title = self.guide.heading if self.guide else ""
         items: dict[str, Item] = {
             "name": self._texts("raftviz", ink="foreground", bold=True),
-            "title": self._texts(*(clip(title, n) for n in (14, 24, MAX_TITLE)), ink="foreground"),
+            "title": self._texts(*_title_forms(title), ink="foreground"),
             "rate": self._rate(),
         }
         if state.starting:
@@ -190,6 +190,13 @@ def pace_text(rate: float) -> str:
     if rate == 1:
         return "real time"
     return f"{round(1 / rate, 2):g}× slower" if rate < 1 else f"{rate:g}× faster"
+
+
+def _title_forms(title: str) -> list[str]:
+    """Return a title's forms, shortest first. A final number, such as a seed, is never cut."""
+    if title[-1:].isdigit() and width_of(title) <= MAX_TITLE:
+        return [title.rpartition(", ")[2], title]
+    return [clip(title, width) for width in (14, 24, MAX_TITLE)]
 
 
 def _fitting(items: dict[str, Item], room: int) -> tuple[dict[str, Form], int]:

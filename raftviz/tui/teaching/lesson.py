@@ -39,6 +39,7 @@ NOTICE_LOOKS = {
     NoticeKind.OFF_PATH: Kind.BAD,
     NoticeKind.SPOILED: Kind.BAD,
     NoticeKind.LOST: Kind.BAD,
+    NoticeKind.OUTDATED: Kind.REMARK,
     NoticeKind.SKIPPED: Kind.REMARK,
 }
 """The look of the notices that are not drawn as warnings."""
@@ -211,6 +212,8 @@ class LessonPanel(Panel):
         return run.conceals
 
     def on_unmount(self) -> None:
+        if self._run is not None:
+            self._run.stop()
         self.state.subject, self.state.asks_prediction = NO_SUBJECT, False
         self.state.conceal_faults(on=False)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
-from raftviz.lesson import LessonRun, Step
+from raftviz.lesson import LessonRun, SceneError, Step
 from raftviz.lesson.quiz.proof import PAUSE, Proof
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
@@ -33,6 +33,8 @@ class QuizPanel(LessonPanel):
         self._guess: int | None = None
         self._proof: Proof | None = None
         self._is_proving = False
+        self._is_skipping = False
+        """Whether the proof is being played at full speed."""
         self._is_cut_short = False
         """Whether the last proof ended before its goal."""
 
@@ -55,8 +57,8 @@ class QuizPanel(LessonPanel):
         if stage is Stage.CHOICES:
             self._quiz.answers[run.index] = self._majority if self._guess is None else self._guess
             self._start_proof(run)
-        elif stage is Stage.TASK:
-            self._is_proving = False  # the proof plays on beside the reason
+        elif stage is Stage.TASK and not self._is_skipping:
+            self._start_proof(run, skip=True)
         return stage is not Stage.EXPLANATION
 
     @property
@@ -82,20 +84,43 @@ class QuizPanel(LessonPanel):
     def hint(self) -> None:
         self.state.notice = "a quiz has no hints"
 
-    def _start_proof(self, run: LessonRun) -> None:
+    def _start_proof(self, run: LessonRun, *, skip: bool = False) -> None:
         self.state.last_command, self.state.notice = None, ""
         self._proof, self._is_proving, self._is_cut_short = None, True, False
+        self._is_skipping = skip
         self.run_worker(self._prove(run), group="proof", exclusive=True)
 
     async def _prove(self, run: LessonRun) -> None:
-        await self._set_scene(run.index)  # the cluster has moved on while the reader was thinking
-        if not self._error:
-            run.pass_by()
-            self._proof = Proof(run, self._lab, self.state.live.view, self.pause)
-            self._is_cut_short = not await self._proof.play()
-            await asyncio.sleep(self.pause)
+        """Play the proof. If the reader skips or disturbs it, jump to its end."""
+        if self._is_skipping or not await self._play_slowly(run):
+            self._is_skipping = True
+            await self._play_at_once(run)
         self._is_proving = False
         self._direct_screen()
+
+    async def _play_slowly(self, run: LessonRun) -> bool:
+        """Play the proof so that it can be watched. Return whether it reached the goal."""
+        if not await self._prepare(run):
+            return False
+        self._proof = Proof(run, self._lab, self.state.live.view, self.pause)
+        if not await self._proof.play():
+            return False
+        await asyncio.sleep(self.pause)
+        return True
+
+    async def _play_at_once(self, run: LessonRun) -> None:
+        if not self._error and await self._prepare(run):
+            try:
+                await run.solve()
+            except SceneError:
+                self._is_cut_short = True
+
+    async def _prepare(self, run: LessonRun) -> bool:
+        """Set the scene again, since the cluster has moved on. Return whether that succeeded."""
+        await self._set_scene(run.index)
+        if not self._error:
+            run.pass_by()
+        return not self._error
 
     # --- The sheet ---------------------------------------------------------------------------
 

@@ -21,6 +21,10 @@ BAR = 10
 """The width, in cells, of the poll bar for a choice that the whole class has voted for."""
 EIGHTHS = ("", *"▏▎▍▌▋▊▉")
 
+_GLUE = "\ue000"
+"""Stands for a space at which no row may end. Rich breaks even at a no-break space."""
+_CODE_MARGIN = 6
+"""The cells of a row that a sign, an indent and punctuation may take beside inline code."""
 _TERM = Style(color="blue", bold=True)
 """Stands for the accent colour while Rich renders."""
 _CONSOLE = Console(
@@ -78,7 +82,7 @@ def typeset(blocks: tuple[Block, ...], width: int) -> tuple[Row, ...]:
             rows += _choice(block, width, is_marked, votes)
         else:
             sign, sign_ink, ink = _LOOKS.get(block.kind, ("", "foreground", "foreground"))
-            text = _with_code(block.text, bold=block.kind is Kind.QUESTION)
+            text = _with_code(block.text, width, bold=block.kind is Kind.QUESTION)
             rows += _hanging(Run(sign, sign_ink, bold=True), text, width, ink)
     return tuple(rows)
 
@@ -115,20 +119,33 @@ def _italic(style: Style) -> Style:
 
 def _run(text: str, style: Style, ink: str) -> Run:
     ink = "primary" if style.color == _TERM.color else ink
-    return Run(text.replace("•", "·"), ink, bool(style.bold), bool(style.italic))
+    return Run(
+        text.replace("•", "·").replace(_GLUE, " "), ink, bool(style.bold), bool(style.italic)
+    )
 
 
 @lru_cache(maxsize=128)
 def _markdown(text: str, width: int) -> tuple[Row, ...]:
     from raftviz.tui.teaching.markdown import LessonMarkdown  # slow to import
 
-    return trimmed(wrapped(LessonMarkdown(text), width))
+    markdown = LessonMarkdown(text)
+    for token in (child for parent in markdown.parsed for child in parent.children or ()):
+        if token.type == "code_inline":
+            token.content = _unbroken(token.content, width)
+    return trimmed(wrapped(markdown, width))
 
 
-def _with_code(text: str, *, bold: bool = False) -> Text:
+def _unbroken(code: str, width: int) -> str:
+    """Return inline code as a single word, unless it is too long for a row."""
+    return code.replace(" ", _GLUE) if width_of(code) <= width - _CODE_MARGIN else code
+
+
+def _with_code(text: str, width: int, *, bold: bool = False) -> Text:
     """Return the text with the parts between backticks in bold."""
-    parts = enumerate(printable(" ".join(text.split())).split("`"))
-    return Text.assemble(*((part, "bold" if bold or index % 2 else "") for index, part in parts))
+    parts = printable(" ".join(text.split())).split("`")
+    parts[1::2] = (_unbroken(code, width) for code in parts[1::2])
+    styled = ((part, "bold" if bold or index % 2 else "") for index, part in enumerate(parts))
+    return Text.assemble(*styled)
 
 
 def _hanging(sign: Run, text: Text, width: int, ink: str) -> list[Row]:
@@ -143,7 +160,7 @@ def _choice(block: Block, width: int, is_marked: bool, total: int) -> list[Row]:
     label = f"{sign} {block.letter} " if is_marked else f"{block.letter}  "
     room = width - (BAR + 5 if total else 0)
     letter = Run(label, "primary" if block.mark is ChoiceMark.OPEN else ink, bold=True)
-    rows = _hanging(letter, _with_code(block.text), room, ink)
+    rows = _hanging(letter, _with_code(block.text, room - len(label)), room, ink)
     if total:
         eighths = round(8 * BAR * (block.votes or 0) / total)
         bar = f"{block.votes or 0:>4} {'█' * (eighths // 8)}{EIGHTHS[eighths % 8]}"

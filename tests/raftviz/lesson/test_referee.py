@@ -1,6 +1,7 @@
 """The player on a real in-process lab: what counts as the task, and what it says otherwise."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 
@@ -108,6 +109,7 @@ def test_time_freezes_at_the_goal():
 def test_an_explanation_is_flagged_once_the_cluster_moves_on():
     run, _ = play("kill 1", "wait 1s", "kill leader", **CRASH)
     assert run.notice.kind is NoticeKind.OUTDATED
+    assert run.notice.problem == "This describes the moment when you reached the goal."
     assert not run.explanation_is_current
 
 
@@ -175,3 +177,53 @@ def test_skipping_the_task_reveals_faults_and_flags_the_explanation():
     assert run.conceals
     run.pass_by()
     assert (run.conceals, run.notice.kind) == (False, NoticeKind.SKIPPED)
+
+
+@pytest.mark.parametrize(
+    ("task", "lines", "missed"),
+    [
+        ("`:kill 2 3`, `:isolate 1`", ["kill 2", "isolate 1"], "kill 3"),
+        ("`:kill 2 3`, `:isolate 1`", ["isolate 1"], "kill 2 3"),
+        ("`:kill 2 3`, `:isolate 1`", ["kill 2"], None),
+        ("`:kill 2 3`, `:isolate 1`", ["kill 2", "isolate 1", "kill 3"], None),
+        ("Find the two servers to kill.", ["kill 2", "isolate 1"], None),
+    ],
+)
+def test_a_move_that_was_passed_over_is_named_if_the_task_names_it(task, lines, missed):
+    run, _ = play(*lines, task=task, goal="term == 99", solution=("kill 2 3", "isolate 1"))
+    assert (run.notice and run.notice.problem) == (missed and f"The task needs `:{missed}` first.")
+
+
+def test_progress_resumes_after_a_solved_step():
+    for lines, expected in ([], 0), (["kill 1", "wait 1s"], 1):
+        run, _ = play(*lines, **CRASH)
+        run.lesson = replace(run.lesson, steps=(run.step, Step("Next", "Text")))
+        assert LessonRun(run.lesson, None, None).resume(run.reading) == expected
+
+
+def test_a_stopped_run_leaves_no_freeze_pending():
+    step = Step("Step", "Text", leader=1, goal="!s2.alive", solution=("kill 2",))
+
+    async def main(lab):
+        view = ClusterView()
+        run = LessonRun(Lesson("test", "Test", 3, 0.1, (step,), format=2), lab, view)
+
+        async def follow():
+            while not run.goal_met and not freezes():
+                for event in (events := await lab.next_events()):
+                    view.apply(event)
+                run.view_changed(events)
+
+        def freezes():
+            return [one for one in asyncio.all_tasks() if one.get_coro().__name__ == "_freeze"]
+
+        following = asyncio.create_task(follow())
+        await run.go(0)
+        await lab.command("kill 2\nwait 10ms\n")
+        await following
+        (freeze,) = freezes()
+        run.stop()
+        await asyncio.wait({freeze})
+        return freeze.cancelled()
+
+    assert asyncio.run(run_batch(LabOptions(servers=3, seed=1, in_process=True), main))

@@ -113,3 +113,19 @@ async def test_a_quiz_proves_each_answer_before_it_gives_the_reason(in_class, mo
             await student.press("n")
         for expected in ("1 of 2 correct", "Log 0/1", "Disk 1/1", "Lessons to revisit: x."):
             assert expected in student.box
+
+
+@pytest.mark.parametrize("key", ["n", slow("space")])
+async def test_a_skipped_or_disturbed_proof_ends_before_the_reason_appears(key, monkeypatch):
+    monkeypatch.setattr(QuizPanel, "pause", 60.0 if key == "n" else 0.0)
+    step = replace(STEP, scene=("rate 1/1000",), goal="leader > 1", solution=("kill 1",))
+    quiz = compose(eligible([replace(LESSON, steps=(step,))]), "Quiz, seed 123456")
+    async with student_of(quiz, NARROW) as student:
+        assert "seed 123456" in student.text().splitlines()[0]
+        await student.press("b")
+        if key == "space":
+            await student.until(lambda: not student.app.state.view.servers[1].alive)
+        await student.press(key)
+        await student.until(lambda: QUESTION.why in student.panel.sheet.text)
+        assert student.app.state.view.leader not in (None, 1)
+        assert "interrupted" not in student.box
