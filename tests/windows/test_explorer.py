@@ -25,7 +25,7 @@ def test_a_leader_that_is_killed_by_key_is_replaced(windows, backend):
     explorer.press("k")
     now = explorer.until(lambda now: now.leader not in (None, first), "another leader")
     assert sorted(now.alive) == sorted({1, 2, 3} - {first})
-    explorer.until(lambda now: "SIGKILL" in now.screen, "the screen reports the kill")
+    explorer.until(lambda now: "crashed" in now.screen, "the screen shows the crash")
     explorer.quit()
     assert_no_process_remains(windows)
 

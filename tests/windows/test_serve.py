@@ -44,7 +44,7 @@ class Cluster:
         """Start all servers, and wait until they listen."""
         programs = {server: self.serve(server) for server in self.addresses}
         for server, program in programs.items():
-            assert json.loads(program.read_line())["id"] == server
+            assert json.loads(program.read_line())["address"] == self.addresses[server]
         return programs.values()
 
 
