@@ -7,6 +7,7 @@ from argparse import ArgumentTypeError
 from pathlib import Path
 
 from raft.core.messages import ServerId
+from raft.system.files import is_reserved
 
 _DURATION = re.compile(r"(\d{1,9}(?:\.\d{1,9})?)(ms|s)")
 _SECONDS = {"ms": 0.001, "s": 1.0}
@@ -75,6 +76,11 @@ def path(text: str) -> Path:
     """Reject an empty path, such as an unset "$DATA": ``Path`` would treat it as ``.``."""
     if not text:
         raise ArgumentTypeError("expected the name of a file or directory, not ''")
+    if is_reserved(text):
+        raise ArgumentTypeError(
+            f"{text!r} is not a valid path on Windows: a name must not be a device such as CON or "
+            'NUL, end with a dot or a space, or contain any of <>:"|?*'
+        )
     return Path(text)
 
 

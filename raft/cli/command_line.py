@@ -19,6 +19,7 @@ from raft.cli.subcommand import FAILED as FAILED
 from raft.cli.subcommand import Commands, add_command, fail
 from raft.printable import abridged
 from raft.process import streams
+from raft.system.errors import is_broken_pipe
 
 DESCRIPTION = """\
 Run the servers of a Raft cluster, and read, write and administer the cluster.
@@ -83,11 +84,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
         sys.stdout.flush()
     except KeyboardInterrupt:
         return INTERRUPTED
-    except BrokenPipeError:  # the reader has closed the pipe
-        _drop_output()
-        return FAILED
     except OSError as error:
         _drop_output()
+        if is_broken_pipe(error):
+            return FAILED
         return fail(options, f"{error.filename or 'standard output'}: {error.strerror}")
     return status
 

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import asyncio
 import os
+import threading
+from contextlib import suppress
 
 from raft.server.server import Server
 
@@ -19,11 +21,11 @@ def stop_when_input_ends(server: Server) -> None:
     loop = asyncio.get_running_loop()
 
     def read() -> None:
-        if not os.read(_STANDARD_INPUT, 4096):
-            loop.remove_reader(_STANDARD_INPUT)
-            server.stop()
+        with suppress(OSError):  # closed: no process is at the other end
+            while os.read(_STANDARD_INPUT, 4096):
+                pass
+        with suppress(RuntimeError):  # the server has already stopped, and its loop is closed
+            loop.call_soon_threadsafe(server.stop)
 
-    try:
-        loop.add_reader(_STANDARD_INPUT, read)
-    except OSError:  # a file, /dev/null or closed: no process is at the other end
-        server.stop()
+    # A thread, because the event loops of Windows cannot watch an anonymous pipe.
+    threading.Thread(target=read, name="standard input", daemon=True).start()

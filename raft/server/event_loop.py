@@ -1,7 +1,11 @@
-"""Chooses a server's event loop: uvloop if it is installed, otherwise asyncio's default.
+"""Chooses a server's event loop: uvloop if it is installed, otherwise asyncio's selector loop.
 
 Both behave the same. With uvloop (the ``fast`` extra), a write under full load takes about a sixth
 less CPU time.
+
+The selector loop is asyncio's default, except on Windows. The default there, the proactor loop,
+closes a listening socket for good if one caller resets its connection before it is accepted. The
+selector loop is limited to 512 sockets there, which is more than a ``Listener`` admits.
 """
 
 from __future__ import annotations
@@ -14,6 +18,6 @@ def new_event_loop() -> asyncio.AbstractEventLoop:
     try:
         import uvloop
     except ImportError:
-        return asyncio.new_event_loop()
+        return asyncio.SelectorEventLoop()
     loop: asyncio.AbstractEventLoop = uvloop.new_event_loop()
     return loop

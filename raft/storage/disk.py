@@ -132,6 +132,14 @@ class RealDisk:
         return secrets.randbits(64)
 
 
+def anchored(disk: Disk, path: Path) -> Path:
+    """Return the path in a form that does not depend on the current directory.
+
+    Only the host's file system has drives, so on another disk ``/data`` stays as it is on Windows.
+    """
+    return path if path.root and not isinstance(disk, RealDisk) else path.absolute()
+
+
 def write_all(disk: Disk, file: int, data: bytes, offset: int) -> None:
     """Write all of ``data`` at ``offset``. Raises OSError, possibly after a partial write."""
     rest = memoryview(data)

@@ -26,6 +26,7 @@ from typing import Protocol
 from raft.clock import VirtualClock, simulated_host
 from raft.storage.disk import RealDisk, write_all
 from raft.system import files
+from raft.system.errors import describe
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,10 +40,10 @@ class _Write:
     length: int
     before: bytes
 
-    def undo(self, file: int, end: int) -> None:
-        """Restore the old bytes up to offset ``end``, and zero those that did not exist."""
-        bytes_before = self.before.ljust(self.length, b"\0")[: max(0, end - self.offset)]
-        files.write_at(file, bytes_before, self.offset)
+    def undo(self, content: bytearray) -> None:
+        """Restore the old bytes within ``content``, and zero those that did not exist."""
+        before = self.before.ljust(self.length, b"\0")[: max(0, len(content) - self.offset)]
+        content[self.offset : self.offset + len(before)] = before
 
 
 @dataclass(slots=True)
@@ -58,13 +59,17 @@ class _File:
     This imitates the kernel, which marks such pages clean and never writes them again.
     """
 
+    def durable_content(self) -> bytes:
+        """Return the content that survives a power cut."""
+        content = bytearray(files.read_at(self.handle, self.durable_size, 0))
+        for write in reversed(self.doomed + self.waiting):
+            write.undo(content)
+        return bytes(content)
+
     def undo(self) -> None:
         """Roll the file back to its durable content."""
-        for write in reversed(self.waiting):
-            write.undo(self.handle, write.offset + write.length)
+        write_all(RealDisk(), self.handle, self.durable_content(), 0)
         os.ftruncate(self.handle, self.durable_size)
-        for write in reversed(self.doomed):
-            write.undo(self.handle, self.durable_size)
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,8 +78,6 @@ class _DirectoryChange:
 
     directory: Path
     undo: Callable[[], None]
-    replaced: int = -1
-    """An open descriptor of the file that the change unlinked, or -1 if it unlinked none."""
 
 
 def needs_room(before: bytes, length: int) -> bool:
@@ -151,7 +154,7 @@ class FaultyDisk(RealDisk):
         size = os.fstat(file).st_size
         before = files.read_at(file, len(data), offset)
         if self._full and needs_room(before, len(data)):
-            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
+            raise OSError(errno.ENOSPC, describe(errno.ENOSPC))
         if self._tears:
             self._undo()
             super().write_at(file, data[: max(1, len(data) // 2)], offset)
@@ -173,25 +176,21 @@ class FaultyDisk(RealDisk):
 
     def rename(self, old: Path, new: Path) -> None:
         """Rename a file, replacing ``new`` if it exists."""
-        replaced = _open_if_exists(new)
+        replaced = self._durable_content(new)
         super().rename(old, new)
 
         def undo() -> None:
             files.replace(new, old)
-            if replaced >= 0:
+            if replaced is not None:
                 _put_back(new, replaced)
 
-        self._directory_changes.append(_DirectoryChange(new.parent, undo, replaced))
+        self._directory_changes.append(_DirectoryChange(new.parent, undo))
 
     def remove(self, path: Path) -> None:
         """Unlink a file."""
-        removed = _open_if_exists(path)
-        try:
-            super().remove(path)
-        except OSError:
-            os.close(removed)
-            raise
-        undo = _DirectoryChange(path.parent, lambda: _put_back(path, removed), removed)
+        removed = self._durable_content(path) or b""
+        super().remove(path)
+        undo = _DirectoryChange(path.parent, lambda: _put_back(path, removed))
         self._directory_changes.append(undo)
 
     def sync_directory(self, path: Path) -> None:
@@ -205,7 +204,7 @@ class FaultyDisk(RealDisk):
         host = simulated_host() if self._delay else None
         if self._fails:
             self._fails = False
-            raise OSError(errno.EIO, os.strerror(errno.EIO))
+            raise OSError(errno.EIO, describe(errno.EIO))
         if host is None:
             settle()
         else:
@@ -229,13 +228,25 @@ class FaultyDisk(RealDisk):
 
     def _settle_names(self, directory: Path) -> None:
         """Discard the undo log of a directory's entries."""
-        synced = [change for change in self._directory_changes if change.directory == directory]
         self._directory_changes = [
             change for change in self._directory_changes if change.directory != directory
         ]
-        for change in synced:
-            if change.replaced >= 0:
-                os.close(change.replaced)
+
+    def _durable_content(self, path: Path) -> bytes | None:
+        """Return what a power cut would leave of a file, or None if it does not exist.
+
+        The undo log keeps a copy instead of a descriptor, because Windows may not free the name of
+        a file that is still open.
+        """
+        try:
+            file = self.open(path)
+        except FileNotFoundError:
+            return None
+        try:
+            known = self._files.get(_identity(file))
+            return self.read(file) if known is None else known.durable_content()
+        finally:
+            os.close(file)
 
     def _undo(self) -> None:
         for known in self._files.values():
@@ -249,21 +260,14 @@ def _identity(file: int) -> tuple[int, int]:
     return status.st_dev, status.st_ino
 
 
-def _open_if_exists(path: Path) -> int:
-    try:
-        return files.open_existing(path)
-    except FileNotFoundError:
-        return -1
-
-
 def _unlink(path: Path) -> None:
     with suppress(FileNotFoundError):
         path.unlink()
 
 
-def _put_back(path: Path, file: int) -> None:
-    """Recreate an unlinked file at ``path`` by copying its content from the handle ``file``."""
+def _put_back(path: Path, content: bytes) -> None:
+    """Recreate an unlinked file."""
     disk = RealDisk()
     copy = disk.create(path)
-    write_all(disk, copy, disk.read(file), 0)
+    write_all(disk, copy, content, 0)
     os.close(copy)

@@ -38,7 +38,7 @@ from raft.core.membership import Configuration, ConfigurationError
 from raft.core.messages import Entry, EntryKind, Index, ServerId
 from raft.core.quorum import majority
 from raft.storage.base import Recovered, StorageDamaged, StorageError, StorageFull
-from raft.storage.disk import Disk, NoRoomError, RealDisk, put_file, write_all
+from raft.storage.disk import Disk, NoRoomError, RealDisk, anchored, put_file, write_all
 from raft.storage.formats.known_disks import NAME as KNOWN_NAME
 from raft.storage.formats.known_disks import KnownDisks
 from raft.storage.formats.known_disks import decode as decode_known
@@ -109,10 +109,10 @@ class Wal:
         """
         if len(cluster.encode()) > MAX_CLUSTER:
             raise StorageError(f"the name of the cluster has more than {MAX_CLUSTER} bytes")
-        self.path = Path(directory).absolute()
+        self._disk = disk or RealDisk()
+        self.path = anchored(self._disk, Path(directory))
         self.dropped_tail = 0
         self.notices: list[str] = []
-        self._disk = disk or RealDisk()
         self._owner = cluster, server
         self._members = (server,) if members is None else tuple(members)
         self._segment_bytes = segment_bytes

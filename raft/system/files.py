@@ -9,12 +9,13 @@ import errno
 import logging
 import ntpath
 import os
+import re
 import sys
 import time
 from collections.abc import Callable
 from contextlib import suppress
 from functools import cache
-from pathlib import Path, PureWindowsPath
+from pathlib import Path
 
 if sys.platform == "win32":
     from raft.system import win32
@@ -24,6 +25,13 @@ BINARY: int = getattr(os, "O_BINARY", 0)
 
 BUSY_SECONDS = 2.0
 """How long Windows may refuse to replace or remove a file that another program has open."""
+
+_RESERVED_NAME = re.compile(
+    r"(CON|PRN|AUX|NUL|CONIN\$|CONOUT\$|(COM|LPT)[1-9¹²³]) *(\..*)?"
+    r'|.*[<>:"|?*\x00-\x1f].*'
+    r"|.*[. ]",
+    re.IGNORECASE | re.DOTALL,
+)
 
 _log = logging.getLogger(__name__)
 
@@ -40,7 +48,7 @@ def open_existing(path: Path | str, *, writable: bool = False) -> int:
 
 
 def read_at(file: int, count: int, offset: int) -> bytes:
-    """Read up to ``count`` bytes at ``offset``. Threads must not share the descriptor's use."""
+    """Read up to ``count`` bytes at ``offset``. On Windows, this moves the file position."""
     if sys.platform == "win32":
         os.lseek(file, offset, os.SEEK_SET)
         return os.read(file, count)
@@ -64,8 +72,8 @@ def sync_data(file: int) -> None:
     - Linux: fdatasync(2) flushes the data, the metadata needed to read it, and the drive's cache.
     - macOS: fsync(2) only hands the data to the drive; F_FULLFSYNC in fcntl(2) also flushes the
       drive's cache. If the file system refuses it, this logs a warning and uses fsync.
-    - Windows: FlushFileBuffers writes the buffered data to the device, and also the metadata (see
-      "FlushFileBuffers function" and "File Caching").
+    - Windows: FlushFileBuffers writes the data and the metadata to stable storage (see "File
+      Caching", and [MS-FSA], "Server Requests Flushing Cached Data").
     """
     if sys.platform == "win32":
         win32.flush(file)
@@ -81,8 +89,8 @@ def sync_directory(path: Path | str) -> None:
     """Make the creation, renaming and removal of a directory's entries durable.
 
     On Windows this calls FlushFileBuffers on the directory, which persists its structure ([MS-FSA],
-    "Server Requests Flushing Cached Data"). Network shares, and directories that the user cannot
-    write, refuse the call. There, durability rests on the write-through of ``replace``.
+    "Server Requests Flushing Cached Data"). Some file systems, and directories that the user cannot
+    write, refuse the call. There, durability rests on the flush in ``replace``.
     """
     if sys.platform == "win32":
         try:
@@ -129,27 +137,36 @@ def _warn_of_weak_sync() -> None:
 def replace(old: Path | str, new: Path | str) -> None:
     """Rename a file within its volume, replacing ``new`` if it exists.
 
-    On Windows this is MoveFileExW with MOVEFILE_WRITE_THROUGH, which returns only when the move is
-    on the disk (see "MoveFileExW function"). Microsoft does not promise that it is atomic; NTFS
-    journals a rename as one operation, and FAT does not. If ``new`` is open, the rename uses POSIX
-    semantics (see "FILE_RENAME_INFORMATION"), and ``sync_directory`` makes it durable.
+    On Windows this is MoveFileExW, or a rename with POSIX semantics if ``new`` is open (see
+    "FILE_RENAME_INFORMATION"). MOVEFILE_WRITE_THROUGH is set, but "MoveFileExW function" guarantees
+    a flush only for a move between volumes. The file is therefore flushed afterwards, which stores
+    its metadata (see "File Caching"). Microsoft does not promise that a rename is atomic in a power
+    failure. That rests on the journal of NTFS; FAT has none.
 
     Either file may be open if ``open_existing`` or ``raft.system.private.create`` opened it.
     """
     if sys.platform == "win32":
-
-        def move() -> None:
+        _retry_while_busy(lambda: _move(old, new))
+        with suppress(PermissionError):  # a directory, or a read-only file
+            file = open_existing(new, writable=True)
             try:
-                win32.move(old, new)
-            except PermissionError:
-                with suppress(OSError):
-                    win32.move_over_open_file(old, new)
-                    return
-                raise
-
-        _retry_while_busy(move)
+                sync_data(file)
+            finally:
+                os.close(file)
     else:
         os.replace(old, new)
+
+
+def _move(old: Path | str, new: Path | str) -> None:
+    """Rename on Windows. If both methods fail, the error is that of the first."""
+    if sys.platform == "win32":
+        try:
+            win32.move(old, new)
+        except PermissionError as refusal:
+            try:
+                win32.move_over_open_file(old, new)
+            except OSError:
+                raise refusal from None
 
 
 def remove(path: Path | str) -> None:
@@ -175,8 +192,15 @@ def _retry_while_busy(change: Callable[[], None]) -> None:
 
 
 def is_reserved(path: Path | str) -> bool:
-    """Return whether this platform treats the path as a device, as Windows does CON or NUL.txt."""
-    if sys.platform == "win32" and sys.version_info >= (3, 13):
-        return ntpath.isreserved(path)
-    parts = ntpath.normpath(path).split("\\")
-    return sys.platform == "win32" and any(PureWindowsPath(part).is_reserved() for part in parts)
+    """Return whether this platform cannot store a file under the path. Only Windows has such paths.
+
+    See "Naming Files, Paths, and Namespaces": a name must not be that of a device (CON, NUL.txt),
+    end with a dot or a space, or contain a reserved character. A colon would select a data stream.
+    """
+    return sys.platform == "win32" and is_reserved_on_windows(path)
+
+
+def is_reserved_on_windows(path: Path | str) -> bool:
+    """Return what ``is_reserved`` returns on Windows."""
+    names = re.split(r"[/\\]", ntpath.splitdrive(path)[1])
+    return any(_RESERVED_NAME.fullmatch(name) for name in names if name not in (".", ".."))

@@ -1,4 +1,4 @@
-"""Raises the limit on open files and sockets."""
+"""The limits on open files and worker processes."""
 
 from __future__ import annotations
 
@@ -7,6 +7,9 @@ from contextlib import suppress
 
 MAX_FILES = 8192
 """The limit on open files to ask for: three times the connections of the largest lab."""
+
+MAX_POOL_WORKERS = 61 if sys.platform == "win32" else sys.maxsize
+"""The most workers that a ``ProcessPoolExecutor`` accepts."""
 
 
 def raise_open_file_limit() -> None:

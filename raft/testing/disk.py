@@ -21,12 +21,13 @@ import enum
 import errno
 import functools
 import itertools
-import os
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
+
+from raft.system.errors import describe
 
 SECTOR = 512
 """The size of a sector in bytes: the unit in which the disk writes."""
@@ -437,4 +438,4 @@ def _bind(names: dict[Path, _File], naming: _Naming) -> None:
 
 def _error(number: int, path: Path | None = None) -> OSError:
     """Return the OSError, or its matching subclass, for an errno."""
-    return OSError(number, os.strerror(number), None if path is None else str(path))
+    return OSError(number, describe(number), None if path is None else str(path))

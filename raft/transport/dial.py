@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import errno
-import os
 import re
 import socket
 from collections.abc import Callable
@@ -14,6 +13,7 @@ from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.security.certificate import Certificate
 from raft.security.handshake import CallerHandshake, HandshakeError, Identity
+from raft.system.errors import describe, socket_errno
 from raft.transport.addresses import parse_address, require_loopback
 from raft.transport.connection import HANDSHAKE_SECONDS, Connection
 from raft.wire.encoding import MAX_FRAME, MAX_OBSERVATION
@@ -81,10 +81,11 @@ def _describe_failure(error: OSError) -> str:
     """
     if isinstance(error, socket.gaierror):
         return str(error.strerror)
-    codes = {error.errno} if error.errno else set(map(int, re.findall(r"Errno (\d+)", str(error))))
+    code = socket_errno(error)
+    codes = {code} if code else set(map(int, re.findall(r"Errno (\d+)", str(error))))
     if codes == {errno.ECONNREFUSED}:
         return "connection refused"
-    return ", ".join(map(os.strerror, sorted(codes))) or str(error)
+    return ", ".join(map(describe, sorted(codes))) or error.strerror or str(error)
 
 
 class _Call:

@@ -10,6 +10,7 @@ from concurrent.futures.process import BrokenProcessPool
 from dataclasses import dataclass, field
 from typing import Any, Generic, Protocol, TypeVar
 
+from raft.system.limits import MAX_POOL_WORKERS
 from raft.system.signals import interruptible, interrupts_withheld
 
 CHUNK = 10
@@ -112,7 +113,7 @@ class _WorkerPool(Generic[_Summary]):
     ) -> None:
         self._order = order
         self._left = seeds
-        self._jobs = jobs
+        self._jobs = min(jobs, MAX_POOL_WORKERS)
         self._progress = progress
         self._submitted: dict[Future[_Summary], range] = {}
         self._other_children = set(multiprocessing.active_children())
@@ -137,7 +138,8 @@ class _WorkerPool(Generic[_Summary]):
         try:
             self._submit_chunks(pool)
             while self._submitted:
-                wait(self._submitted, return_when=FIRST_COMPLETED)
+                # On Windows, Ctrl-C takes effect only when the wait returns.
+                wait(self._submitted, timeout=0.25, return_when=FIRST_COMPLETED)
                 self._take_results()
                 for lost in (future for future in self._submitted if future.done()):
                     lost.result()
