@@ -9,7 +9,7 @@ from __future__ import annotations
 import errno
 import os
 import secrets
-from pathlib import Path
+from pathlib import Path, PurePath
 from typing import Protocol
 
 from raft.system import files, locks, private
@@ -132,12 +132,15 @@ class RealDisk:
         return secrets.randbits(64)
 
 
-def anchored(disk: Disk, path: Path) -> Path:
+def anchored(disk: Disk, path: Path | str) -> Path:
     """Return the path in a form that does not depend on the current directory.
 
-    Only the host's file system has drives, so on another disk ``/data`` stays as it is on Windows.
+    Only the host's file system has drives. On another disk, a path object that begins at the root
+    stays as it is, so a ``PurePosixPath`` reads the same in messages on every platform.
     """
-    return path if path.root and not isinstance(disk, RealDisk) else path.absolute()
+    if isinstance(path, PurePath) and path.root and not isinstance(disk, RealDisk):
+        return path
+    return Path(path).absolute()
 
 
 def write_all(disk: Disk, file: int, data: bytes, offset: int) -> None:

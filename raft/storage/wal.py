@@ -110,7 +110,7 @@ class Wal:
         if len(cluster.encode()) > MAX_CLUSTER:
             raise StorageError(f"the name of the cluster has more than {MAX_CLUSTER} bytes")
         self._disk = disk or RealDisk()
-        self.path = anchored(self._disk, Path(directory))
+        self.path = anchored(self._disk, directory)
         self.dropped_tail = 0
         self.notices: list[str] = []
         self._owner = cluster, server

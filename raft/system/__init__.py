@@ -11,6 +11,8 @@ No module outside this package tests the platform or uses a call that a platform
 ``errors``          error numbers whose meaning or text differs
 ``sockets``         connections between the processes of one user
 ``terminal``        the terminal's output queue and job control
+``shell``           splits and quotes command lines
+``daemon``          a background process that ends with its parent
 ``children``        starts, kills and suspends children that end with their parent
 ``process_groups``  the POSIX half of ``children``
 ``job_objects``     the Windows half of ``children``

@@ -11,8 +11,6 @@ LOCK_FILE = ".raft-lock"
 """The file that exists in a locked directory on Windows, which cannot lock the directory itself."""
 
 if sys.platform == "win32":
-    import msvcrt
-
     from raft.system import win32
 
     _LOCKED_BYTE = 2**31 - 2
@@ -28,14 +26,10 @@ def lock_file(file: int) -> None:
     Other processes can still read and write the file.
     """
     if sys.platform == "win32":
-        position = os.lseek(file, 0, os.SEEK_CUR)
-        os.lseek(file, _LOCKED_BYTE, os.SEEK_SET)
         try:
-            msvcrt.locking(file, msvcrt.LK_NBLCK, 1)
+            win32.lock_byte(file, _LOCKED_BYTE)
         except PermissionError:
             raise _held() from None
-        finally:
-            os.lseek(file, position, os.SEEK_SET)
     elif sys.platform != "emscripten":  # a page has one process
         import fcntl
 
@@ -46,7 +40,7 @@ def lock_directory(path: Path) -> int:
     """Lock a directory without waiting, and return the descriptor that holds the lock.
 
     Raises BlockingIOError if it is already locked. On Windows the lock is ``LOCK_FILE``, opened
-    with a share mode of zero: no one can open it again until it is closed (see "CreateFileW").
+    with a share mode of zero: no process can open it again until it is closed (see "CreateFileW").
     Windows then deletes it. A file that a power failure leaves behind locks nothing.
     """
     if sys.platform == "win32":

@@ -6,7 +6,6 @@ count as SIGBREAK. No other process can send SIGTERM there.
 
 from __future__ import annotations
 
-import faulthandler
 import os
 import signal
 import sys
@@ -27,6 +26,8 @@ EXIT_SIGNALS: tuple[signal.Signals, ...]
 """The signals that end an interactive program: ``STOP_SIGNALS``, and the loss of its terminal."""
 
 if sys.platform == "win32":
+    import faulthandler
+
     from raft.system import win32
 
     STOP_SIGNALS = EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGBREAK)
@@ -39,10 +40,7 @@ if sys.platform == "win32":
         # Unlike a Python thread, this one needs no GIL and runs while the interpreter shuts down.
         faulthandler.dump_traceback_later(seconds, exit=True, file=_null_device())
 
-    def _console_events(
-        numbers: Collection[int], handle: Callable[[], None]
-    ) -> AbstractContextManager[None]:
-        return win32.console_handler(numbers, handle)
+    _console_events = win32.console_handler
 
 else:
     STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM)

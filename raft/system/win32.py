@@ -68,6 +68,10 @@ if sys.platform == "win32":
         """Call FlushFileBuffers. Unlike ``os.fsync``, this reports the cause of a failure."""
         _check(_kernel.FlushFileBuffers(_handle(descriptor)))
 
+    def lock_byte(descriptor: int, offset: int) -> None:
+        """Lock one byte of a file without waiting. Raises PermissionError if it is locked."""
+        _check(_kernel.LockFile(_handle(descriptor), offset, 0, 1, 0))
+
     def move(old: os.PathLike[str] | str, new: os.PathLike[str] | str) -> None:
         """Rename a file with MOVEFILE_WRITE_THROUGH. This fails if ``new`` is an open file."""
         replace_existing, write_through = 0x1, 0x8
