@@ -27,7 +27,7 @@ BUSY_SECONDS = 2.0
 """How long Windows may refuse to replace or remove a file that another program has open."""
 
 _RESERVED_NAME = re.compile(
-    r"(CON|PRN|AUX|NUL|CONIN\$|CONOUT\$|(COM|LPT)[1-9¹²³]) *(\..*)?"
+    r"(CON|PRN|AUX|NUL|CONIN\$|CONOUT\$|(COM|LPT)[1-9\xb9\xb2\xb3]) *(\..*)?"
     r'|.*[<>:"|?*\x00-\x1f].*'
     r"|.*[. ]",
     re.IGNORECASE | re.DOTALL,

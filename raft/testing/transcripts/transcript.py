@@ -103,7 +103,7 @@ def rewrite(path: Path) -> bool:
         lines[block.line : block.line + len(block.expected)] = happened
     new = "\n".join(lines) + "\n"
     if new != old:
-        path.write_text(new, encoding="utf-8")
+        path.write_text(new, encoding="utf-8", newline="\n")
     return new != old
 
 
