@@ -34,7 +34,7 @@ def eventually(probe: Callable[[], T | None], what: str, timeout: float = TIMEOU
     deadline = time.monotonic() + timeout
     while not (answer := probe()):
         assert time.monotonic() < deadline, f"never: {what}"
-        time.sleep(0.05)
+        time.sleep(0.2)
     return answer
 
 
