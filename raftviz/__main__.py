@@ -17,13 +17,10 @@ def main() -> NoReturn:
         signal.signal(signal.SIGINT, signal.SIG_DFL)
     gc.disable()  # imports create no garbage, and collecting costs a tenth of the start-up time
     from raft.process import streams
-    from raft.system import terminal
     from raftviz.cli.main import main
 
     gc.enable()
     gc.set_threshold(10_000)  # an in-process cluster allocates many objects but few cycles
-    for stream in (sys.stdin, sys.stdout, sys.stderr):
-        terminal.use_utf8(stream)
     streams.prepare()
     status: object = 1
     try:

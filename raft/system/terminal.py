@@ -42,7 +42,7 @@ def use_utf8(stream: object) -> None:
     Python would use the ANSI code page and CR LF. PYTHONIOENCODING still selects the encoding.
     """
     if sys.platform == "win32" and isinstance(stream, io.TextIOWrapper):
-        if is_terminal(stream.fileno()):
+        if stream.isatty() and is_terminal(stream.fileno()):
             return
         if not os.environ.get("PYTHONIOENCODING", "").partition(":")[0]:
             stream.reconfigure(encoding="utf-8", errors=stream.errors)

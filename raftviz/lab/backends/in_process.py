@@ -15,7 +15,8 @@ import logging
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
+from pathlib import Path, PurePosixPath
+from typing import cast
 
 from raft.cli.serve import FAILED, STORAGE_UNUSABLE
 from raft.clock import VirtualClock, simulated_host
@@ -226,7 +227,8 @@ class InProcessBackend:
         return self._disks[server]
 
     def data_of(self, server: ServerId) -> Path:
-        return Path(f"/s{server}/data").absolute()  # as Wal does, which adds a drive on Windows
+        """Return a path on the simulated disk. Events quote it, so it is POSIX everywhere."""
+        return cast(Path, PurePosixPath(f"/s{server}/data"))
 
     async def start(
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str] = ()
