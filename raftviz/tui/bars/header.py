@@ -10,11 +10,11 @@ from rich.style import Style
 
 from raft.core.events import Role
 from raftviz.model.checkers.linearizability import LINEARIZABILITY
-from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.text.events import enabled_options
 from raftviz.model.text.faults import broken_text
 from raftviz.tui.bars.guide import Guide
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
+from raftviz.tui.state.concealment import PUBLIC
 from raftviz.tui.widgets.panel import Panel
 
 Form = Sequence[tuple[str, Style]]
@@ -30,8 +30,6 @@ BY_PRIORITY = (
 GAP = 2
 WIDE_GAP = 3
 MAX_TITLE = 40
-PUBLIC = frozenset({LINEARIZABILITY, *(one.value for one in SafetyProperty)})
-"""The properties that the header names during a lesson. Any other would give away a broken rule."""
 
 
 class Header(Panel):

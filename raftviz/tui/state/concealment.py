@@ -11,7 +11,11 @@ from typing import TypeGuard
 
 from raft.core.events import RuleApplied
 from raftviz.model import events as ev
+from raftviz.model.checkers.linearizability import LINEARIZABILITY
+from raftviz.model.checkers.properties import SafetyProperty
 
+PUBLIC = frozenset({LINEARIZABILITY, *(one.value for one in SafetyProperty)})
+"""The properties that may be named during a lesson. Any other would give away a broken rule."""
 _CAUSES = (
     ev.LinkChanged,
     ev.DiskChanged,
@@ -31,6 +35,8 @@ def concealed(event: ev.Event) -> ev.Event | None:
             return replace(event, what=replace(what, broken=""))
         case RuleApplied() if what.broken:
             return replace(event, what=replace(what, broken="", right=what.result))
+        case ev.Verdict() if what.promise not in PUBLIC:
+            return None
     return None if isinstance(what, _CAUSES) else event
 
 

@@ -31,6 +31,8 @@ def draw_notes(canvas: Canvas, state: ScreenState, table: LogTable, *, is_main: 
     is_tight = not table.density.gap or any(column.is_shrunk for column in table.columns)
     is_crowded = rows.pitch != TALL and is_tight
     for section, side in zip(rows.sections, groups_of(state.view), strict=False):
+        if state.asks_prediction:  # a remark could answer the question
+            break
         if section.free and (is_asked or (is_main and not is_crowded)):
             servers = [state.view.servers[server] for server in side]
             remark = remark_on(state.shown, servers, state.subject)

@@ -6,8 +6,11 @@ import pytest
 
 from raftviz.lesson import Lesson, Question, Step
 from raftviz.lesson.quiz.questions import compose, eligible
+from raftviz.model.events import Verdict
+from raftviz.tui.state.concealment import concealed
 from raftviz.tui.teaching.quiz_panel import QuizPanel
 from tests.cases import slow
+from tests.fake_lab import Stream
 from tests.gallery.student import student_of
 from tests.raftviz.tui.harness import NARROW, WIDE
 
@@ -129,3 +132,8 @@ async def test_a_skipped_or_disturbed_proof_ends_before_the_reason_appears(key, 
         await student.until(lambda: QUESTION.why in student.panel.sheet.text)
         assert student.app.state.view.leader not in (None, 1)
         assert "interrupted" not in student.box
+
+
+@pytest.mark.parametrize(("name", "shown"), [("Election Safety", True), ("Stable Storage", False)])
+def test_a_verdict_that_names_the_broken_rule_is_concealed(name, shown):
+    assert (concealed(Stream().event(Verdict(name, "§5", "Violated."))) is not None) is shown

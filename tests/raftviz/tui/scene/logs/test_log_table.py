@@ -132,6 +132,9 @@ def test_remark_of_figure_8():
     assert "on 3 of 5, yet not committed (from an older term)" in "".join(
         lines_of(state, 100, 20, is_main=True)
     )
+    state.asks_prediction = True
+    assert "on 3 of 5" not in "".join(lines_of(state, 100, 20, is_main=True))
+    state.asks_prediction = False
     state.subject = Subject(entries=frozenset({(5, 2)}))
     lines = lines_of(state, 100, 20, is_main=True)
     assert "on 1 of 5: not committed" in "".join(lines)
