@@ -11,7 +11,7 @@ from tempfile import TemporaryDirectory
 import click
 
 from raft.printable import printable
-from raft.process.signals import interruptible
+from raft.system.signals import interruptible
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.flags import program_option
 from raftviz.api.lab import LabError, RecordingError

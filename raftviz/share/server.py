@@ -31,7 +31,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.http11 import Request, Response
 
 from raft.printable import printable
-from raftviz.api.open_files import raise_open_file_limit
+from raft.system.limits import raise_open_file_limit
 from raftviz.share.arrivals import ConnectionLimiter
 from raftviz.share.commands import MAX_COMMAND, GuestCommands
 from raftviz.share.endpoint import ShareEndpoint

@@ -24,7 +24,7 @@ from pathlib import Path
 
 import platformdirs
 
-from raft.process.signals import interruptible
+from raft.system.signals import interruptible
 from raftviz.web.more import ARCHIVE
 from raftviz.web.output_folder import foreign_files, install
 

@@ -9,9 +9,9 @@ import pickle
 import sys
 from contextlib import closing, suppress
 
+from raft.system.limits import raise_open_file_limit
 from raft.system.signals import EXIT_SIGNALS, ended_by
 from raftviz.api.lab import LabError
-from raftviz.api.open_files import raise_open_file_limit
 from raftviz.api.options import LabOptions
 from raftviz.lab.backends.base import ServerStartError, first_error
 from raftviz.lab.backends.launcher import Launcher
