@@ -1,0 +1,41 @@
+"""Text files are UTF-8 with LF everywhere. Python's defaults depend on the platform."""
+
+import ast
+
+from tests.test_borders import MODULES, name, nodes
+
+OPENERS = ("open", "fdopen", "TemporaryFile", "NamedTemporaryFile")
+NOT_FILES = ("raft.process.streams", "raftviz.lab.backends.zygote")
+"""These modules open only the null device, or the standard streams of a forked process."""
+
+
+def text_mode(call):
+    """Return the mode in which a call opens a text stream, or None if it opens none."""
+    function = getattr(call.func, "attr", None) or getattr(call.func, "id", None)
+    keywords = {keyword.arg: keyword.value for keyword in call.keywords}
+    if function in ("read_text", "TextIOWrapper"):
+        return None if len(call.args) > (function == "TextIOWrapper") else "r"
+    if function == "write_text":
+        return "w"
+    if keywords.keys() & {"text", "universal_newlines"} and function in ("run", "Popen"):
+        return "r"
+    if function not in OPENERS:
+        return None
+    for argument in (*call.args[:2], keywords.get("mode")):
+        mode = getattr(argument, "value", None)
+        if isinstance(mode, str) and mode and set(mode) <= set("rwxabt+"):
+            return None if "b" in mode else mode
+    return "r" if isinstance(call.func, ast.Name) and function == "open" else None
+
+
+def test_every_text_stream_names_its_encoding_and_line_end():
+    unspecified = [
+        f"{name(path)}:{call.lineno} needs {needed}="
+        for path in MODULES
+        if name(path) not in NOT_FILES
+        for call in nodes(path)
+        if isinstance(call, ast.Call) and (mode := text_mode(call))
+        for needed in (["encoding"] if mode in ("r", "rt") else ["encoding", "newline"])
+        if needed not in {keyword.arg for keyword in call.keywords}
+    ]
+    assert unspecified == []
