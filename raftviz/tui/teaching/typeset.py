@@ -21,7 +21,7 @@ BAR = 10
 """The width, in cells, of the poll bar for a choice that the whole class has voted for."""
 EIGHTHS = ("", *"▏▎▍▌▋▊▉")
 
-_GLUE = "\ue000"
+_GLUE = chr(0xE000)
 """Stands for a space at which no row may end. Rich breaks even at a no-break space."""
 _CODE_MARGIN = 6
 """The cells of a row that a sign, an indent and punctuation may take beside inline code."""
