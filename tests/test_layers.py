@@ -55,8 +55,8 @@ LAYERS = {
 """For each package, its parts from the top row down. Parts in one row do not import each other."""
 
 MAX_MODULES = 13
-PEERS = {"raftviz.commands", "raftviz.lab.commands", "raft.core", "raft.system"}
-"""Folders that may have more modules: command families, parts of Raft, and system facilities."""
+PEERS = {"raftviz.commands", "raftviz.lab.commands", "raft.core"}
+"""Folders that may have more modules: the command families, and the parts of Raft itself."""
 
 PATHS = {name(path): path for path in MODULES}
 

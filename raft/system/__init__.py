@@ -2,21 +2,18 @@
 
 No module outside this package tests the platform or uses a call that a platform lacks.
 
-==================  =================================================================
-``signals``         ends a program on a termination signal, even if it hangs
-``files``           opens, writes, syncs and replaces files
-``private``         files and directories that only their owner can access
-``locks``           locks that end with the process that holds them
-``limits``          the limits on open files and worker processes
-``errors``          error numbers whose meaning or text differs
-``sockets``         connections between the processes of one user
-``terminal``        the terminal's output queue and job control
-``shell``           splits and quotes command lines
-``daemon``          a background process that ends with its parent
-``children``        starts, kills and suspends children that end with their parent
-``process_groups``  the POSIX half of ``children``
-``job_objects``     the Windows half of ``children``
-``fork``            starts a child without loading Python again
-``win32``           the calls of the Windows API that the standard library lacks
-==================  =================================================================
+============  =================================================================
+``signals``   ends a program on a termination signal, even if it hangs
+``files``     opens, writes, syncs and replaces files
+``private``   files and directories that only their owner can access
+``locks``     locks that end with the process that holds them
+``limits``    the limits on open files, worker processes and listening sockets
+``errors``    error numbers whose meaning or text differs
+``sockets``   connections between the processes of one user
+``terminal``  the terminal's output queue and job control
+``shell``     splits and quotes command lines
+``daemon``    a background process that ends with its parent
+``children``  starts, kills and suspends children that end with their parent
+``win32``     the calls of the Windows API that the standard library lacks
+============  =================================================================
 """

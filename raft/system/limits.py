@@ -1,4 +1,4 @@
-"""The limits on open files and worker processes."""
+"""The limits of a platform: open files, worker processes and listening sockets."""
 
 from __future__ import annotations
 
@@ -10,6 +10,9 @@ MAX_FILES = 8192
 
 MAX_POOL_WORKERS = 61 if sys.platform == "win32" else sys.maxsize
 """The most workers that a ``ProcessPoolExecutor`` accepts."""
+
+CAN_LISTEN = sys.platform != "emscripten"
+"""Whether a program can listen on a port. In a web page, it cannot."""
 
 
 def raise_open_file_limit() -> None:

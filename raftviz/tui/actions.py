@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -14,6 +13,7 @@ from textual.app import App
 from raft.core.messages import ServerId
 from raft.core.words import message_line
 from raft.system import terminal
+from raft.system.limits import CAN_LISTEN
 from raftviz.api.lab import NOT_FORKING, Answer, Lab
 from raftviz.api.trust import Trusted
 from raftviz.commands import language
@@ -299,7 +299,7 @@ class Actions:
         """Execute a typed ``share`` command, and show the link if the screen is shared."""
         text, command = line.value, language.parse(line.value)
         assert isinstance(command, Share)
-        if sys.platform == "emscripten":  # a page cannot listen on a port
+        if not CAN_LISTEN:
             self._report(text, Answer(False, "this is already a web page: share its address"))
             return
         from raftviz.share.endpoint import LOOPBACK, ShareError
