@@ -20,7 +20,7 @@ pytestmark = pytest.mark.slow
 
 WRITERS = 4
 WRITES_PER_ROUND = 150
-"""More than ``--snapshot-entries``, so that every round replaces a snapshot and compacts a log."""
+"""Enough for several snapshots, even if each log entry holds a write of every writer."""
 
 
 class Cluster:
@@ -37,7 +37,7 @@ class Cluster:
         return self._windows.start(
             *("-m", "raft", "serve", "--cluster=test", "--secret-file=secret", *peers),
             *(f"--id={server}", f"--listen={listen or self.addresses[server]}"),
-            *(f"--data=s{server}", "--snapshot-entries=100", "--election-timeout=500ms..1s"),
+            *(f"--data=s{server}", "--snapshot-entries=10", "--election-timeout=500ms..1s"),
         )
 
     def start(self):
@@ -81,6 +81,7 @@ async def test_a_cluster_that_is_killed_under_writes_loses_no_acknowledged_write
                     for writer in writers:
                         writer.cancel()
 
+        assert list(windows.directory.glob("s?/snapshot-*"))
         cluster.start()
         with closing(Raft(cluster.addresses, "test", cluster.secret)) as raft:
             assert [(await read(raft, key)).value for key in acknowledged] == acknowledged
