@@ -75,7 +75,11 @@ def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) 
 
 def main(options: argparse.Namespace) -> int:
     """Run ``raft certs`` and return the exit status."""
-    from raft.security.authority import CertsError
+    try:
+        from raft.security.authority import CertsError
+    except ImportError as error:
+        print(f"raft certs: the package 'cryptography' does not load: {error}", file=sys.stderr)
+        return FAILED
     from raft.security.secret import FileTooLargeError
 
     action = {"make": _make, "renew": _renew, "show": _show}[options.action]
