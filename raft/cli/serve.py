@@ -8,7 +8,6 @@ import json
 import logging
 import os
 import signal
-import socket
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -22,6 +21,7 @@ from raft.storage.base import StorageError
 from raft.storage.faulty import FaultyDisk
 from raft.storage.formats.founders import check_founders
 from raft.storage.wal import SEGMENT_BYTES, Wal
+from raft.system.children import parent_connection
 from raft.system.signals import SECONDS_TO_END, STOP_SIGNALS, ended_by, kill_self
 from raft.transport.listener import require_free
 
@@ -117,7 +117,7 @@ def _run_in_lockstep(server: Server, config: ServerConfig) -> int:
     from raft.deterministic.lockstep import LabGoneError, LockstepLoop
 
     try:
-        lab = socket.socket(fileno=os.dup(0))
+        lab = parent_connection()
     except OSError:
         _log.error("--held requires standard input to be a socket that is connected to a lab")
         return FAILED

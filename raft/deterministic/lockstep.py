@@ -1,8 +1,8 @@
 """Runs a server in lockstep with a lab, which provides its time and its network.
 
-The server's standard input is a TCP socket to the lab. That socket multiplexes all the server's
-connections and carries the time. The server has no other input, so every run is identical,
-regardless of the load on the host::
+The server's standard input is a TCP socket to the lab (on Windows, two pipes take its place). That
+socket multiplexes all the server's connections and carries the time. The server has no other input,
+so every run is identical, regardless of the load on the host::
 
     lab                                     server
     Opened, Carried + bytes, …  ──▶
@@ -20,12 +20,12 @@ import errno
 import itertools
 import os
 import signal
-import socket
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from raft.deprecated.members import old_members
 from raft.deterministic.loop import ConnectionEnd, DeterministicLoop
+from raft.system.children import ParentConnection
 from raft.wire.encoding import MAX_FRAME, FrameSplitter, decode, encode
 from raft.wire.frames import Carried, Closed, Frame, Opened, Resting, Turn
 
@@ -35,6 +35,8 @@ READ_SIZE = 64 * 1024
 A much larger buffer would cost a memory mapping for each read.
 """
 
+STOP = Closed(0)
+"""The frame that the lab sends instead of SIGTERM, which Windows lacks. No connection is 0."""
 
 WireItem = Frame | tuple[int, bytes]
 """One unit of data on the socket between a server and the lab that controls it.
@@ -203,7 +205,7 @@ class LockstepLoop(ServerLoop):
     The constructor blocks until the lab sends the first Turn, which sets the time.
     """
 
-    def __init__(self, holder: socket.socket, seed: int = 0) -> None:
+    def __init__(self, holder: ParentConnection, seed: int = 0) -> None:
         super().__init__(seed, os.getpid())
         self._socket = holder
         self._decoder = ItemDecoder()
@@ -231,7 +233,10 @@ class LockstepLoop(ServerLoop):
                     self.advance_to(what.now)
                     del self._received[: at + 1]
                     return
-                self.multiplexer.receive(what)
+                if what == STOP:
+                    signal.raise_signal(signal.SIGTERM)
+                else:
+                    self.multiplexer.receive(what)
             self._received.clear()
             if not (data := self._socket.recv(READ_SIZE)):
                 raise LabGoneError

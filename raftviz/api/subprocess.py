@@ -1,15 +1,13 @@
-"""Helpers for child processes: describing how one exited, and signalling it."""
+"""Describes how a child process exited."""
 
 from __future__ import annotations
 
 import asyncio
-import os
 import re
-import signal
-from contextlib import suppress
 from typing import Protocol
 
 from raft.printable import printable
+from raft.system.children import describe_signal
 
 MAX_TAIL_BYTES = 4096
 """The number of trailing bytes of a process's standard error that are kept."""
@@ -62,17 +60,6 @@ class StderrTail:
         """Wait until the process is reaped, and describe how it exited."""
         status = await self._process.wait()
         if status < 0:
-            names = (number.name for number in signal.Signals if number == -status)
-            return f"killed ({next(names, f'signal {-status}')})"
+            return f"killed ({describe_signal(-status)})"
         reason = await self.reason()
         return f"exit status {status}: {reason}" if reason else f"exit status {status}"
-
-
-def send_signal(process: asyncio.subprocess.Process, number: signal.Signals) -> None:
-    """Send a signal to a child process that may have exited already.
-
-    ``Process.send_signal`` would also reap it, and take the exit status from those waiting for it.
-    """
-    if process.returncode is None:
-        with suppress(ProcessLookupError):
-            os.kill(process.pid, number)

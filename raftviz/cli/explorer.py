@@ -163,8 +163,10 @@ def explore(
     try:
         from raftviz.api.client import LabClient
         from raftviz.lab.__main__ import run_forked
+        from raftviz.lab.backends.launcher import start_method
 
-        return run(partial(LabClient.spawn, forked=run_forked))
+        forked = run_forked if start_method() == "fork" else None
+        return run(partial(LabClient.spawn, forked=forked))
     finally:
         remove_stale_labs()
 

@@ -1,11 +1,24 @@
-"""Chooses how server processes are started, and defines what the lab needs of a launcher."""
+"""Chooses how server processes are started, and defines what the lab needs of a launcher.
+
+The zygote forks them where that is safe. The spawner starts them anywhere. A run has the same
+events with either.
+"""
 
 from __future__ import annotations
 
 import asyncio
-import signal
+import errno
+import os
 from collections.abc import Callable, Sequence
-from typing import Protocol
+from typing import Literal, Protocol
+
+from raft.printable import printable
+from raft.system.children import CAN_FORK, FORK_IS_SAFE, SignalName
+
+START_METHOD = "RAFTVIZ_START_METHOD"
+"""The environment variable that overrides the platform's start method."""
+CANNOT_RUN = 127
+"""The exit status when a program cannot be executed, as in shells."""
 
 
 class LaunchedProcess(Protocol):
@@ -13,11 +26,16 @@ class LaunchedProcess(Protocol):
 
     pid: int
     stderr: asyncio.StreamReader
+    takes_sigterm: bool
+    """Whether SIGTERM stops it in lockstep. If not, the lab sends it a frame instead."""
+
+    async def connect(self, protocol: asyncio.Protocol) -> asyncio.WriteTransport:
+        """Pass the process's output to ``protocol``, and return the transport to its input."""
 
     async def wait(self) -> int:
         """Wait for the exit. Return the exit status, or the negated number of the signal."""
 
-    def send_signal(self, number: signal.Signals, sent: Callable[[], object]) -> None:
+    def send_signal(self, name: SignalName, sent: Callable[[], object]) -> None:
         """Send a signal if the process still exists, then call ``sent``."""
 
 
@@ -25,15 +43,30 @@ class Launcher(Protocol):
     """Starts server processes, none of which outlives the lab."""
 
     gone: bool
-    """Whether the launcher has died and must be replaced."""
+    """Whether the launcher can start no more processes, and must be replaced."""
 
-    async def spawn(
-        self, arguments: Sequence[str], stdin: int, program: Sequence[str] = ()
-    ) -> LaunchedProcess:
+    async def spawn(self, arguments: Sequence[str], program: Sequence[str] = ()) -> LaunchedProcess:
         """Start ``raft serve``, or ``program`` if given, with these arguments. Raises OSError."""
+
+    def replenish(self) -> None:
+        """Prepare for later starts in the background, now that the servers are up."""
 
     def close(self) -> None:
         """Kill all processes that the launcher has started."""
+
+
+def start_method() -> Literal["fork", "spawn"]:
+    """Return how processes are started. Raises OSError if the environment's choice is unusable."""
+    match os.environ.get(START_METHOD) or ("fork" if FORK_IS_SAFE else "spawn"):
+        case "spawn":
+            return "spawn"
+        case "fork" if CAN_FORK:
+            return "fork"
+        case "fork":
+            reason = "this system has no fork; use 'spawn'"
+        case other:
+            reason = f"expected 'fork' or 'spawn', found {printable(other, 40)!r}"
+    raise OSError(errno.EINVAL, reason, START_METHOD)
 
 
 def start_launcher() -> Launcher:
@@ -41,6 +74,16 @@ def start_launcher() -> Launcher:
 
     Call this early: before a thread or an event loop exists, and before slow imports.
     """
-    from raftviz.lab.backends.zygote import Zygote
+    if start_method() == "spawn":
+        from raftviz.lab.backends.spawner import Spawner
 
-    return Zygote.start()
+        return Spawner()
+    from raftviz.lab.backends.zygote import start_zygote
+
+    return start_zygote()
+
+
+def cannot_run(program: Sequence[str], error: OSError) -> str:
+    """Return the message for a program that cannot be executed, in the same words everywhere."""
+    reason = os.strerror(error.errno) if error.errno else error
+    return f"cannot run {printable(program[0])}: {reason}"

@@ -1,23 +1,18 @@
-"""A server that runs in lockstep as an operating-system process.
-
-No process outlives its lab. However the lab ends, a server reads EOF on its standard input and
-exits. A paused process reads nothing, so each server is also its own process group in the lab's
-session: when the lab dies the group is orphaned, and the kernel sends SIGHUP and SIGCONT to a
-stopped member. On Linux the server also requests SIGKILL on its parent's death.
-"""
+"""A server that runs in lockstep as an operating-system process."""
 
 from __future__ import annotations
 
 import asyncio
 import math
-import signal
-import socket
+import os
+import re
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from raft.core.messages import ServerId
-from raft.deterministic.lockstep import ItemDecoder, WireItem, encode_all
+from raft.deterministic.lockstep import STOP, ItemDecoder, WireItem, encode_all
 from raft.printable import printable
+from raft.system.children import SignalName
 from raft.wire.encoding import DecodeError
 from raft.wire.frames import Closed, Opened, Resting, Turn
 from raftviz.api.subprocess import StderrTail
@@ -73,10 +68,10 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         """``_turns`` counts the server's turns since the scheduler last finished all due work, to
         detect a livelock. ``_round`` is the value of ``Scheduler.rounds`` for that count."""
         self._signals = 0
-        """The number of POSIX signals requested for this process but not yet delivered. The server
+        """The number of signals requested for this process but not yet delivered. The server
         does not get another turn to run until this is 0."""
         self._in_turn = self._hangs = self._lost = self._ending = False
-        self._transport: asyncio.Transport | None = None
+        self._transport: asyncio.WriteTransport | None = None
         self._process: LaunchedProcess | None = None
         self._is_foreign = False
         """Whether the process runs a program given with ``--program`` instead of ``raft serve``."""
@@ -86,19 +81,18 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
     async def spawn(
         self, arguments: Sequence[str], launcher: Launcher, program: Sequence[str] = ()
     ) -> None:
-        """Start the process, with a TCP connection for its standard input. Raises OSError."""
+        """Start the process and connect to it. Raises OSError."""
         self._is_foreign = bool(program)
-        ours, theirs = _connected()
-        with theirs:
-            self._process = await launcher.spawn(arguments, theirs.fileno(), program)
-        self.pid = self._process.pid
-        await asyncio.get_running_loop().create_connection(lambda: self, sock=ours)
-        self._reaping = asyncio.create_task(self._reap(self._process, StderrTail(self._process)))
+        process = await launcher.spawn(arguments, program)
+        self.pid = process.pid
+        self._process = process
+        self._transport = await process.connect(self)
+        self._reaping = asyncio.create_task(self._reap(process, StderrTail(process)))
         if self._ending:
             self.kill()  # the start was cancelled meanwhile
 
     async def _reap(self, process: LaunchedProcess, stderr_tail: StderrTail) -> None:
-        text = (await stderr_tail.ended()).replace(str(self._home), "")
+        text = _relative(await stderr_tail.ended(), self._home)
         status = await process.wait()
         if self._violation is not None:
             # The process may have exited before the signal arrived; that race must not show.
@@ -112,10 +106,6 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         self._scheduler.wake()
         if self._transport is not None:  # the process's children may keep the other end open
             asyncio.get_running_loop().call_later(CLOSE_SECONDS, self._transport.abort)
-
-    def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        assert isinstance(transport, asyncio.Transport)
-        self._transport = transport
 
     def data_received(self, data: bytes) -> None:
         """Decode the server's output. A ``Resting`` frame ends its turn."""
@@ -148,7 +138,7 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
         if self._violation is None:
             self._violation = violation
             self._ending = True
-            self._signal(signal.SIGKILL)
+            self._signal("SIGKILL")
 
     def connection_lost(self, exc: Exception | None) -> None:
         """Expect the process to exit, and kill it if it does not."""
@@ -210,27 +200,33 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
 
     def kill(self) -> None:
         self.killed = self._ending = True
-        self._signal(signal.SIGKILL)
+        self._signal("SIGKILL")
 
     def stop(self) -> None:
-        """Send SIGTERM, and schedule a turn now so that the server handles it."""
+        """Ask the server to shut down, and schedule a turn now so that it does."""
         self.killed = True
-        self._signal(signal.SIGTERM)
+        self._ask_to_stop()
         self._next = 0.0
+
+    def _ask_to_stop(self) -> None:
+        if self._process is None or self._process.takes_sigterm:
+            self._signal("SIGTERM")
+        else:
+            self._multiplexer.outbox.insert(0, STOP)  # a signal would overtake the input too
 
     def pause(self) -> None:
         self.paused = True
-        self._signal(signal.SIGSTOP)
+        self._signal("SIGSTOP")
 
     def resume(self) -> None:
         self.paused = False
-        self._signal(signal.SIGCONT)
+        self._signal("SIGCONT")
         self._next = 0.0
 
-    def _signal(self, number: signal.Signals) -> None:
+    def _signal(self, name: SignalName) -> None:
         if self._process is not None:
             self._signals += 1
-            self._process.send_signal(number, self._signal_sent)
+            self._process.send_signal(name, self._signal_sent)
 
     def _signal_sent(self) -> None:
         self._signals -= 1
@@ -243,16 +239,7 @@ def _name(items: WireItem) -> str:
     return name[0].lower() + name[1:]
 
 
-def _connected() -> tuple[socket.socket, socket.socket]:
-    """Return the two ends of a loopback TCP connection."""
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        ours = socket.create_connection(listener.getsockname())
-        while True:
-            theirs, address = listener.accept()
-            if address == ours.getsockname():
-                break
-            theirs.close()  # another process connected first
-    for end in (ours, theirs):
-        end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    ours.setblocking(False)
-    return ours, theirs
+def _relative(text: str, home: Path) -> str:
+    """Remove ``home`` from the paths in ``text``, and write them with slashes on every platform."""
+    path = re.escape(str(home)) + r"(\S*)"
+    return re.sub(path, lambda found: found[1].replace(os.sep, "/"), text)

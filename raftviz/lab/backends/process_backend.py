@@ -72,6 +72,7 @@ class ProcessBackend:
         except asyncio.CancelledError:
             process.kill()
             raise
+        self.launcher.replenish()
         return process
 
     def close(self) -> None:

@@ -175,6 +175,9 @@ class RealTimeServer(ServerProcess):
         await super().begin()
         await asyncio.sleep(self._scheduler.clock.now() - self._scheduler.inner_loop.time())
 
+    def _ask_to_stop(self) -> None:
+        self._signal("SIGTERM")
+
     def _send(self, items: Sequence[WireItem]) -> None:
         if self._endpoint is None:
             self._begin_turn()

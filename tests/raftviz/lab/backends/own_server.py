@@ -63,6 +63,8 @@ class Server:
             case "opened":
                 self.lines[frame.opened.connection] = Line(frame.opened.connection)
                 self.say("opened", connection=frame.opened.connection, port=frame.opened.port)
+            case "closed" if frame.closed.connection == 0:  # in place of SIGTERM
+                sys.exit()
             case "closed":
                 self.lines.pop(frame.closed.connection, None)
             case "carried":

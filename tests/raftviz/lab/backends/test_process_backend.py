@@ -10,6 +10,7 @@ import psutil
 import pytest
 
 from raft.deterministic.loop import DeterministicLoop
+from raft.system.children.fork import Zygote
 from raft.transport import Identity, connect
 from raft.wire.frames import Caller, Campaign, CutPower, SetDisk
 from raftviz.api.options import CLUSTER, LabOptions
@@ -18,7 +19,6 @@ from raftviz.lab.backends import process as held_process
 from raftviz.lab.backends.base import Seeds, ServerStartError
 from raftviz.lab.backends.process_backend import ProcessBackend
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.zygote import Zygote
 from raftviz.lab.clock.scheduler import Scheduler
 
 PEERS = {1: "127.0.0.1:1", 2: "127.0.0.1:2", 3: "127.0.0.1:3"}

@@ -15,7 +15,7 @@ from raftviz.api.options import LabOptions
 from raftviz.export.from_lab import clusters_of
 from raftviz.lab import replayer
 from raftviz.lab.backends.run_directory import RunDirectory
-from raftviz.lab.backends.zygote import Zygote
+from raftviz.lab.backends.zygote import start_zygote
 from raftviz.lab.fork import checkpoints
 from raftviz.lab.launch import embedded
 from raftviz.lab.launch.embedded import EmbeddedLab
@@ -36,7 +36,7 @@ def _near(monkeypatch):
 def on_processes(monkeypatch):
     """Run the servers of ``after`` as processes. Yield their parent."""
     directory = RunDirectory()
-    with closing(Zygote.start()) as zygote:
+    with closing(start_zygote()) as zygote:
         environments = ProcessEnvironments(directory, zygote)
         monkeypatch.setattr(embedded, "EmbeddedLab", partial(EmbeddedLab, environments.create))
         yield psutil.Process(zygote.pid)

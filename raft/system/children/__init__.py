@@ -1,0 +1,162 @@
+"""How is a child process started so that it cannot outlive its parent, even while suspended?
+
+A child's standard input and output are its connection to the parent: one TCP socket on POSIX, and
+two pipes on Windows, where a program cannot use a socket as a standard stream. Signals apply to the
+child and its descendants. ``process_groups`` and ``job_objects`` are the two implementations.
+``fork`` is a faster way to start many copies of one program, where ``FORK_IS_SAFE``.
+"""
+
+from __future__ import annotations
+
+import os
+import shlex
+import signal
+import socket
+import sys
+from collections.abc import Mapping, Sequence
+from typing import IO, TYPE_CHECKING, Literal, Protocol
+
+if TYPE_CHECKING:
+    import asyncio
+
+SignalName = Literal["SIGKILL", "SIGTERM", "SIGSTOP", "SIGCONT"]
+
+KILLED = -9
+"""The status of a child that SIGKILL has ended, on every platform."""
+
+HAS_SIGTERM = sys.platform != "win32"
+"""Whether SIGTERM is a real signal. On Windows, Ctrl-Break and the end of input stand in for it."""
+
+CAN_FORK = hasattr(os, "fork")
+
+FORK_IS_SAFE = CAN_FORK and sys.platform != "darwin"
+"""Whether a forked process may continue without ``exec``.
+
+macOS allows only async-signal-safe calls there (see "Caveats" in its fork(2)), and Python's
+``multiprocessing`` documents that such a process can crash.
+"""
+
+_ESSENTIAL_VARIABLES = {"PATH", "PYTHONPATH", "PYTHONHOME", "LANG", "LC_ALL", "LC_CTYPE", "TMPDIR"}
+if sys.platform == "win32":
+    _ESSENTIAL_VARIABLES |= {"SYSTEMROOT", "SYSTEMDRIVE", "COMSPEC", "PATHEXT", "TEMP", "TMP"}
+
+
+class Child(Protocol):
+    """A child process, together with its descendants."""
+
+    pid: int
+    stderr: IO[bytes]
+    """A pipe for ``loop.connect_read_pipe``."""
+
+    async def connect(self, protocol: asyncio.Protocol) -> asyncio.WriteTransport:
+        """Pass the child's output to ``protocol``, and return the transport to its input."""
+
+    def send_signal(self, name: SignalName) -> None:
+        """Send a signal, or have its effect. This does nothing after ``close``."""
+
+    def has_exited(self) -> bool:
+        """Return whether the child has exited, without blocking."""
+
+    def wait(self) -> int:
+        """Block until the exit, in any thread. Return the status, or the negated signal number."""
+
+    def close(self) -> None:
+        """Kill the child and its descendants, and release all but the pipes that a loop owns."""
+
+
+class Children(Protocol):
+    """A set of child processes that are killed when this process ends, however it ends."""
+
+    def start(self, command: Sequence[str], environment: Mapping[str, str]) -> Child:
+        """Start a program. Raises OSError."""
+
+    def close(self) -> None:
+        """Kill and reap all children."""
+
+
+def new_children() -> Children:
+    """Return an empty set of children. Raises OSError."""
+    if sys.platform == "win32":
+        from raft.system.children.job_objects import Jobs
+
+        return Jobs()
+    from raft.system.children.process_groups import ProcessGroups
+
+    return ProcessGroups()
+
+
+def essential_environment() -> dict[str, str]:
+    """Return the environment variables without which programs may not run."""
+    return {name: value for name, value in os.environ.items() if name in _ESSENTIAL_VARIABLES}
+
+
+def interpreter() -> tuple[str, dict[str, str]]:
+    """Return the executable of this Python, and the environment variables that it needs.
+
+    In a virtual environment on Windows, ``sys.executable`` only starts the real interpreter as its
+    child. This bypasses it, as ``multiprocessing`` does, so that the child's pid is the real one.
+    """
+    real: str = getattr(sys, "_base_executable", sys.executable)
+    if sys.platform == "win32" and real != sys.executable:
+        return real, {"__PYVENV_LAUNCHER__": sys.executable}
+    return sys.executable, {}
+
+
+def split_command(command: str) -> list[str]:
+    """Split a command into words as a POSIX shell does. Raises ValueError.
+
+    On Windows, a backslash is an ordinary character, because it separates directories.
+    """
+    words = shlex.shlex(command, posix=True)
+    words.whitespace_split, words.commenters = True, ""
+    if sys.platform == "win32":
+        words.escape = ""
+    return list(words)
+
+
+def describe_signal(number: int) -> str:
+    """Return the name of a signal that has ended a child."""
+    names = {known.value: known.name for known in signal.Signals} | {-KILLED: "SIGKILL"}
+    return names.get(number, f"signal {number}")
+
+
+# --- Inside a child --------------------------------------------------------------------------
+
+
+class ParentConnection(Protocol):
+    """A child's blocking connection to its parent."""
+
+    def recv(self, size: int, /) -> bytes:
+        """Return at most ``size`` bytes, or none at the end of the input. Raises OSError."""
+
+    def sendall(self, data: bytes, /) -> None:
+        """Send all bytes. Raises OSError."""
+
+
+class _StandardStreams:
+    """The ``ParentConnection`` on Windows."""
+
+    def recv(self, size: int) -> bytes:
+        return os.read(0, size)
+
+    def sendall(self, data: bytes) -> None:
+        while data:
+            data = data[os.write(1, data) :]
+
+
+def parent_connection() -> ParentConnection:
+    """Return this process's connection to its parent. Raises OSError if there is none."""
+    if sys.platform == "win32":
+        if os.isatty(0):
+            raise OSError("standard input is not a pipe")
+        return _StandardStreams()
+    return socket.socket(fileno=os.dup(0))
+
+
+def set_process_name(name: str) -> None:
+    """On Linux, set the name by which ``ps`` and ``top`` list this process."""
+    if sys.platform == "linux":
+        import ctypes
+
+        set_name = 15
+        ctypes.CDLL(None).prctl(set_name, name.encode())

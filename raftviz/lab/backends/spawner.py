@@ -1,0 +1,143 @@
+"""The launcher that needs no fork: each server is a new interpreter.
+
+An interpreter takes far longer to import a server's modules than a server takes to start. The
+spawner therefore keeps spares, which have done their imports. The first ones load while the lab
+itself still imports. Their replacements serve the next restart, lesson step, fork or checkpoint
+cluster.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import threading
+from collections import deque
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+
+from raft.system.children import (
+    HAS_SIGTERM,
+    Child,
+    SignalName,
+    essential_environment,
+    interpreter,
+    new_children,
+)
+from raftviz.lab.backends.launcher import CANNOT_RUN, cannot_run
+from raftviz.lab.backends.spare import encode_arguments
+
+SPARES = 5
+"""The number of spares: enough for a new cluster of the usual size."""
+REPLENISH_SECONDS = 0.25
+"""The real seconds before each replacement of a spare. That is about the time that one takes to
+load, so that the replacements occupy only one processor."""
+INTERPRETER_VARIABLES = {
+    *("HOME", "APPDATA", "PYTHONUSERBASE", "PYTHONNOUSERSITE"),  # for ``pip install --user``
+    *("PYTHONPYCACHEPREFIX", "PYTHONDONTWRITEBYTECODE", "RAFT_PURE_PYTHON"),
+}
+"""The environment variables that a spare needs to import the same modules as the lab."""
+
+
+class SpawnedProcess:
+    """A ``LaunchedProcess`` of the spawner. ``greeting`` precedes all other input."""
+
+    def __init__(self, child: Child, greeting: bytes, *, takes_sigterm: bool) -> None:
+        self.pid = child.pid
+        self.stderr = asyncio.StreamReader()
+        self.takes_sigterm = takes_sigterm
+        self._child = child
+        self._greeting = greeting
+        self._loop = asyncio.get_running_loop()
+        self._status: asyncio.Future[int] = self._loop.create_future()
+
+    async def connect(self, protocol: asyncio.Protocol) -> asyncio.WriteTransport:
+        transport = await self._child.connect(protocol)
+        transport.write(self._greeting)
+        errors = asyncio.StreamReaderProtocol(self.stderr)
+        await self._loop.connect_read_pipe(lambda: errors, self._child.stderr)
+        # Not in the loop's executor, which has too few threads for a large cluster.
+        threading.Thread(target=self._watch, name=f"wait {self.pid}", daemon=True).start()
+        return transport
+
+    def _watch(self) -> None:
+        status = self._child.wait()
+        with suppress(RuntimeError):  # the loop is closed
+            self._loop.call_soon_threadsafe(self._on_exit, status)
+
+    def _on_exit(self, status: int) -> None:
+        self._child.close()  # a program may have left other processes behind
+        self._status.set_result(status)
+
+    async def wait(self) -> int:
+        return await asyncio.shield(self._status)
+
+    def send_signal(self, name: SignalName, sent: Callable[[], object]) -> None:
+        self._child.send_signal(name)
+        sent()
+
+
+class Spawner:
+    """The ``Launcher`` that starts a new process for each server. Raises OSError."""
+
+    gone = False
+
+    def __init__(self) -> None:
+        self._python, needed = interpreter()
+        inherited = {name: os.environ[name] for name in INTERPRETER_VARIABLES & os.environ.keys()}
+        self._environment = essential_environment() | inherited | needed
+        self._children = new_children()
+        self._spares: deque[Child] = deque()
+        self._loop: asyncio.AbstractEventLoop | None = None
+        self._timer: asyncio.TimerHandle | None = None
+        with suppress(OSError):  # ``spawn`` tries again, and reports the error
+            while len(self._spares) < SPARES:
+                self._spares.append(self._start_spare())
+
+    async def spawn(self, arguments: Sequence[str], program: Sequence[str] = ()) -> SpawnedProcess:
+        self._loop = asyncio.get_running_loop()
+        if program:
+            child = self._start_program(program, arguments)
+            return SpawnedProcess(child, b"", takes_sigterm=HAS_SIGTERM)
+        # No SIGTERM on any platform, so that all of them run the same code.
+        return SpawnedProcess(self._take_spare(), encode_arguments(arguments), takes_sigterm=False)
+
+    def replenish(self) -> None:
+        if self._loop is not None and self._timer is None and len(self._spares) < SPARES:
+            self._timer = self._loop.call_later(REPLENISH_SECONDS, self._add_spare)
+
+    def close(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+        if not self.gone:
+            self.gone, self._loop = True, None
+            self._children.close()
+
+    def _add_spare(self) -> None:
+        self._timer = None
+        with suppress(OSError):  # ``spawn`` tries again, and reports the error
+            self._spares.append(self._start_spare())
+            self.replenish()
+
+    def _take_spare(self) -> Child:
+        while self._spares:
+            spare = self._spares.popleft()
+            if not spare.has_exited():
+                return spare
+            spare.close()
+        return self._start_spare()
+
+    def _start_spare(self) -> Child:
+        return self._start_python("-m", "raftviz.lab.backends.spare")
+
+    def _start_program(self, program: Sequence[str], arguments: Sequence[str]) -> Child:
+        try:
+            return self._children.start([*program, *arguments], essential_environment())
+        except OSError as error:
+            # A forked process reports a failed ``exec`` by its exit. The events must be the same.
+            code = f"import sys; print(sys.argv[1], file=sys.stderr); sys.exit({CANNOT_RUN})"
+            return self._start_python("-c", code, cannot_run(program, error))
+
+    def _start_python(self, *arguments: str) -> Child:
+        # -P: a file named like a module in the user's directory is not ours to import.
+        command = [self._python, "-P", "-X", "utf8", *arguments]
+        return self._children.start(command, self._environment)
