@@ -10,6 +10,7 @@ import asyncio
 import subprocess
 import sys
 import time
+from statistics import median
 
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
@@ -17,9 +18,9 @@ from tests.bench.machine import asked, describe, spread
 from tests.bench.terminal import Explorer
 
 
-def once() -> tuple[float, float]:
+def once(method: str) -> tuple[float, float]:
     """Start the explorer; return seconds to five servers, and to a leader, on the screen."""
-    explorer = Explorer("--rate", "1")
+    explorer = Explorer("--rate", "1", RAFTVIZ_START_METHOD=method)
     try:
         servers = explorer.until(lambda: all(f"S{n}" in explorer.shown for n in range(1, 6)))
         leader = explorer.until(lambda: "leader S" in explorer.shown)
@@ -52,10 +53,13 @@ def scenario(*options: str) -> float:
 
 def main() -> None:
     times = asked(__doc__, "TIMES", int, 10)
-    measured = [once() for _ in range(times)]
+    pairs = [(once("fork"), once("spawn")) for _ in range(times)]
+    measured, spawned = [fork for fork, _ in pairs], [spawn[0] for _, spawn in pairs]
+    ratio = median(spawned) / median(servers for servers, _ in measured)
     print(describe())
     print(f"{times} starts (files cached; the first one {1000 * measured[0][1]:.0f} ms)")
     print(f"five servers on the screen   {spread([servers for servers, _ in measured])}")
+    print(f"the same without fork        {spread(spawned)}: {ratio:.2f} times as long")
     print(f"a leader on the screen       {spread([leader for _, leader in measured])}")
     print(f"restart 3                    {spread(asyncio.run(restarts(times)))}")
     for name, options in (("on processes", ()), ("in one process", ("--in-process",))):

@@ -2,22 +2,18 @@
 
 A child's standard input and output are its connection to the parent: one TCP socket on POSIX, and
 two pipes on Windows, where a program cannot use a socket as a standard stream. Signals apply to the
-child and its descendants. ``process_groups`` and ``job_objects`` are the two implementations.
-``fork`` is a faster way to start many copies of one program, where ``FORK_IS_SAFE``.
+child and its descendants. ``start`` has the interface, which ``process_groups`` and ``job_objects``
+implement. ``fork`` is a faster way to start many copies of one program, where ``FORK_IS_SAFE``.
 """
 
 from __future__ import annotations
 
 import os
-import shlex
 import signal
 import socket
 import sys
 from collections.abc import Mapping, Sequence
 from typing import IO, TYPE_CHECKING, Literal, Protocol
-
-if TYPE_CHECKING:
-    import asyncio
 
 SignalName = Literal["SIGKILL", "SIGTERM", "SIGSTOP", "SIGCONT"]
 
@@ -41,50 +37,6 @@ if sys.platform == "win32":
     _ESSENTIAL_VARIABLES |= {"SYSTEMROOT", "SYSTEMDRIVE", "COMSPEC", "PATHEXT", "TEMP", "TMP"}
 
 
-class Child(Protocol):
-    """A child process, together with its descendants."""
-
-    pid: int
-    stderr: IO[bytes]
-    """A pipe for ``loop.connect_read_pipe``."""
-
-    async def connect(self, protocol: asyncio.Protocol) -> asyncio.WriteTransport:
-        """Pass the child's output to ``protocol``, and return the transport to its input."""
-
-    def send_signal(self, name: SignalName) -> None:
-        """Send a signal, or have its effect. This does nothing after ``close``."""
-
-    def has_exited(self) -> bool:
-        """Return whether the child has exited, without blocking."""
-
-    def wait(self) -> int:
-        """Block until the exit, in any thread. Return the status, or the negated signal number."""
-
-    def close(self) -> None:
-        """Kill the child and its descendants, and release all but the pipes that a loop owns."""
-
-
-class Children(Protocol):
-    """A set of child processes that are killed when this process ends, however it ends."""
-
-    def start(self, command: Sequence[str], environment: Mapping[str, str]) -> Child:
-        """Start a program. Raises OSError."""
-
-    def close(self) -> None:
-        """Kill and reap all children."""
-
-
-def new_children() -> Children:
-    """Return an empty set of children. Raises OSError."""
-    if sys.platform == "win32":
-        from raft.system.children.job_objects import Jobs
-
-        return Jobs()
-    from raft.system.children.process_groups import ProcessGroups
-
-    return ProcessGroups()
-
-
 def essential_environment() -> dict[str, str]:
     """Return the environment variables without which programs may not run."""
     return {name: value for name, value in os.environ.items() if name in _ESSENTIAL_VARIABLES}
@@ -100,18 +52,6 @@ def interpreter() -> tuple[str, dict[str, str]]:
     if sys.platform == "win32" and real != sys.executable:
         return real, {"__PYVENV_LAUNCHER__": sys.executable}
     return sys.executable, {}
-
-
-def split_command(command: str) -> list[str]:
-    """Split a command into words as a POSIX shell does. Raises ValueError.
-
-    On Windows, a backslash is an ordinary character, because it separates directories.
-    """
-    words = shlex.shlex(command, posix=True)
-    words.whitespace_split, words.commenters = True, ""
-    if sys.platform == "win32":
-        words.escape = ""
-    return list(words)
 
 
 def describe_signal(number: int) -> str:

@@ -5,6 +5,8 @@ A job includes the descendants of its processes, such as the real interpreter th
 closes, and thus when this process ends.
 """
 
+# mypy: disable-error-code="attr-defined"
+
 from __future__ import annotations
 
 import asyncio
@@ -13,19 +15,27 @@ import shutil
 import signal
 import subprocess
 import sys
-from asyncio import windows_utils
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from ctypes import wintypes
 from functools import cache
-from typing import IO, Any, cast
-
-import psutil
+from typing import IO, TYPE_CHECKING, Any, cast
 
 from raft.system.children import KILLED, SignalName
 from raft.system.signals import KILLED_STATUS
 
-assert sys.platform == "win32"
+if sys.platform == "win32":
+    from asyncio import windows_utils
+
+    import psutil
+
+    _kernel32 = ctypes.WinDLL("kernel32", use_last_error=True)
+    _kernel32.CreateJobObjectW.restype = _kernel32.OpenProcess.restype = wintypes.HANDLE
+elif TYPE_CHECKING:
+    import psutil
+
+    windows_utils: Any
+    _kernel32: Any
 
 CREATE_SUSPENDED = 0x4
 PROCESS_TERMINATE, PROCESS_SET_QUOTA = 0x1, 0x100
@@ -48,10 +58,6 @@ class _Limits(ctypes.Structure):
         ("io_counters", ctypes.c_uint64 * 6),
         ("memory_limits", ctypes.c_size_t * 4),
     )
-
-
-_kernel32 = ctypes.WinDLL("kernel32", use_last_error=True)
-_kernel32.CreateJobObjectW.restype = _kernel32.OpenProcess.restype = wintypes.HANDLE
 
 
 def _checked(result: int | None) -> int:

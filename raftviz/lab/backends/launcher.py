@@ -17,8 +17,6 @@ from raft.system.children import CAN_FORK, FORK_IS_SAFE, SignalName
 
 START_METHOD = "RAFTVIZ_START_METHOD"
 """The environment variable that overrides the platform's start method."""
-CANNOT_RUN = 127
-"""The exit status when a program cannot be executed, as in shells."""
 
 
 class LaunchedProcess(Protocol):
@@ -81,9 +79,3 @@ def start_launcher() -> Launcher:
     from raftviz.lab.backends.zygote import start_zygote
 
     return start_zygote()
-
-
-def cannot_run(program: Sequence[str], error: OSError) -> str:
-    """Return the message for a program that cannot be executed, in the same words everywhere."""
-    reason = os.strerror(error.errno) if error.errno else error
-    return f"cannot run {printable(program[0])}: {reason}"

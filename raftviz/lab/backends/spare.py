@@ -12,9 +12,12 @@ import os
 import sys
 from collections.abc import Sequence
 
+from raft.printable import printable
 from raft.system.children import set_process_name
 
 LENGTH_BYTES = 4
+CANNOT_RUN = 127
+"""The exit status when a program cannot be executed, as in shells."""
 
 
 def encode_arguments(arguments: Sequence[str]) -> bytes:
@@ -30,6 +33,12 @@ def serve(arguments: Sequence[str]) -> int:
     gc.enable()
     set_process_name(f"raft serve {arguments[arguments.index('--id') + 1]}")
     return command_line.main(["serve", *arguments])
+
+
+def cannot_run(program: Sequence[str], error: OSError) -> str:
+    """Return the message for a program that cannot be executed, in the same words everywhere."""
+    reason = os.strerror(error.errno) if error.errno else error
+    return f"cannot run {printable(program[0])}: {reason}"
 
 
 def _read(size: int) -> bytes:

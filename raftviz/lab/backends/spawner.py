@@ -17,14 +17,12 @@ from contextlib import suppress
 
 from raft.system.children import (
     HAS_SIGTERM,
-    Child,
     SignalName,
     essential_environment,
     interpreter,
-    new_children,
 )
-from raftviz.lab.backends.launcher import CANNOT_RUN, cannot_run
-from raftviz.lab.backends.spare import encode_arguments
+from raft.system.children.start import Child, new_children
+from raftviz.lab.backends.spare import CANNOT_RUN, cannot_run, encode_arguments
 
 SPARES = 5
 """The number of spares: enough for a new cluster of the usual size."""

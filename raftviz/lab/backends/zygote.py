@@ -9,8 +9,7 @@ import sys
 
 from raft.cli import command_line
 from raft.system.children import fork
-from raftviz.lab.backends.launcher import CANNOT_RUN, cannot_run
-from raftviz.lab.backends.spare import serve
+from raftviz.lab.backends.spare import CANNOT_RUN, cannot_run, serve
 
 
 def start_zygote() -> fork.Zygote:

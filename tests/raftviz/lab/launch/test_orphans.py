@@ -85,6 +85,14 @@ async def test_when_the_lab_is_killed_its_servers_end(tmp_path, state, monkeypat
     assert list(tmp_path.iterdir()) == [], "listing the labs removes its leftovers"
 
 
+async def test_when_the_lab_is_killed_spawned_servers_and_spares_end(tmp_path, monkeypatch):
+    monkeypatch.setenv("RAFTVIZ_START_METHOD", "spawn")
+    run = await Run.start(tmp_path, STATES["paused"])
+    await run.ready()
+    os.kill(run.lab, signal.SIGKILL)
+    await run.ends()
+
+
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
 async def test_a_signal_ends_the_lab_and_all_that_is_in_it(tmp_path, number):
     run = await Run.start(tmp_path, STATES["paused"])
