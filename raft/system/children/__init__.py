@@ -12,8 +12,7 @@ import os
 import signal
 import socket
 import sys
-from collections.abc import Mapping, Sequence
-from typing import IO, TYPE_CHECKING, Literal, Protocol
+from typing import Literal, Protocol
 
 SignalName = Literal["SIGKILL", "SIGTERM", "SIGSTOP", "SIGCONT"]
 

@@ -5,7 +5,7 @@ A job includes the descendants of its processes, such as the real interpreter th
 closes, and thus when this process ends.
 """
 
-# mypy: disable-error-code="attr-defined"
+# mypy: disable-error-code="attr-defined, import-untyped"
 
 from __future__ import annotations
 

@@ -15,8 +15,9 @@ SCRIPT = """
     wait settled
     stop leader
     wait leader != 0
-    kill leader
-    restart dead
+    restart all
+    kill 2
+    restart 2
     wait settled
 """
 
