@@ -33,7 +33,7 @@ sys.dont_write_bytecode = False
 # A shell ignores these signals for what it starts in the background of a script, and whatever we
 # start would inherit that, and never hear its Ctrl-C. A handler is not inherited: this one ignores
 # them for us alone.
-for _number in (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
+for _number in (one for one in signal.Signals if one.name in ("SIGINT", "SIGQUIT", "SIGHUP")):
     if signal.getsignal(_number) is signal.SIG_IGN:
         signal.signal(_number, lambda *_: None)
 
@@ -121,8 +121,8 @@ def _give_up(reason: str, error: int) -> None:
             if isinstance(task, asyncio.Task) and not task.done():
                 task.print_stack(file=out)
     for process in psutil.Process().children(recursive=True):
-        with suppress(ProcessLookupError):
-            os.kill(process.pid, signal.SIGKILL)
+        with suppress(psutil.NoSuchProcess):
+            process.kill()
     os._exit(1)
 
 
@@ -139,6 +139,6 @@ def no_process_left_behind() -> Iterator[None]:
 def _does_not_end_with_us(process: psutil.Process) -> bool:
     """All but what Python's own package starts for itself, which ``tests.warm`` uses."""
     try:
-        return "-c from multiprocessing." not in " ".join(process.cmdline())
+        return not any("from multiprocessing." in word for word in process.cmdline())
     except psutil.Error:
         return False  # it is gone

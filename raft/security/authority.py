@@ -28,6 +28,7 @@ from raft.security.secret import (
     replace_private,
     write_private,
 )
+from raft.system import private
 
 AUTHORITY_FILE = "ca.pem"
 AUTHORITY_DAYS = 3650
@@ -139,10 +140,12 @@ def open_authority(directory: Path, cluster: str | None) -> Authority:
         except ValueError as error:
             raise CertsError(str(error)) from None
         with suppress(FileExistsError):
-            directory.mkdir(mode=0o700)
+            directory.parent.stat()  # A missing parent is an error; it is not created.
+            private.make_directory(directory)
         if not directory.is_dir():
             raise CertsError(f"{directory}: not a directory")
-        if directory.stat().st_mode & 0o077:
+        # Windows has no modes. There, each file has its own access control list.
+        if os.stat in os.supports_dir_fd and directory.stat().st_mode & 0o077:
             raise CertsError(f"{directory}: other users have access to it; chmod 700 it first")
         write_private(path, Authority.new(cluster).pem())
     authority = read_authority(directory)

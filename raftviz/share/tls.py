@@ -8,11 +8,8 @@ import ssl
 import tempfile
 from pathlib import Path
 
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
-
 from raft.printable import printable
+from raft.security.secret import write_private
 from raftviz.share.endpoint import ShareError
 
 VALID = datetime.timedelta(days=2)
@@ -35,27 +32,41 @@ def from_file(path: Path) -> ssl.SSLContext:
 
 def self_signed(host: str) -> ssl.SSLContext:
     """Create a context with a new certificate, about which browsers warn. Raises ShareError."""
+    try:
+        pem = _key_and_certificate(host)
+    except ImportError as error:
+        reason = f"the package 'cryptography' does not load ({printable(str(error), 200)})"
+        raise ShareError(f"cannot make a certificate: {reason}; use tls FILE") from None
+    try:
+        # ssl loads keys only from files, and Windows cannot reopen an open temporary file.
+        with tempfile.TemporaryDirectory() as directory:
+            path = Path(directory, "share.pem")
+            write_private(path, pem)
+            return from_file(path)
+    except OSError as error:
+        raise ShareError(f"cannot make a certificate: {error.strerror}") from None
+
+
+def _key_and_certificate(host: str) -> bytes:
+    """Return a new key and its self-signed certificate as PEM. Raises ImportError."""
+    from cryptography import x509
+    from cryptography.hazmat.primitives import hashes, serialization
+    from cryptography.hazmat.primitives.asymmetric import ec
+
+    address: x509.GeneralName
+    try:
+        address = x509.IPAddress(ipaddress.ip_address(host))
+    except ValueError:
+        address = x509.DNSName(host.encode("idna").decode())
     key, now = ec.generate_private_key(ec.SECP256R1()), datetime.datetime.now(datetime.UTC)
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "raftviz")])
     certificate = (
         x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number())
         .not_valid_before(now - VALID)
         .not_valid_after(now + VALID)
-        .add_extension(x509.SubjectAlternativeName([_name_of(host)]), critical=False)
+        .add_extension(x509.SubjectAlternativeName([address]), critical=False)
         .sign(key, hashes.SHA256())
     )
     pem, plain = serialization.Encoding.PEM, serialization.NoEncryption()
-    try:
-        with tempfile.NamedTemporaryFile(buffering=0) as file:  # ssl loads keys only from files
-            file.write(key.private_bytes(pem, serialization.PrivateFormat.PKCS8, plain))
-            file.write(certificate.public_bytes(pem))
-            return from_file(Path(file.name))
-    except OSError as error:
-        raise ShareError(f"cannot make a certificate: {error.strerror}") from None
-
-
-def _name_of(host: str) -> x509.GeneralName:
-    try:
-        return x509.IPAddress(ipaddress.ip_address(host))
-    except ValueError:
-        return x509.DNSName(host.encode("idna").decode())
+    secret = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, plain)
+    return secret + certificate.public_bytes(pem)
