@@ -139,8 +139,9 @@ def open_authority(directory: Path, cluster: str | None) -> Authority:
             require_cluster_name(cluster)
         except ValueError as error:
             raise CertsError(str(error)) from None
+        if not directory.parent.exists():
+            raise CertsError(f"{directory}: No such file or directory")
         with suppress(FileExistsError):
-            directory.parent.stat()  # A missing parent is an error; it is not created.
             private.make_directory(directory)
         if not directory.is_dir():
             raise CertsError(f"{directory}: not a directory")
