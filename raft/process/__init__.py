@@ -1,5 +1,4 @@
-"""How does a program handle its signals and standard streams?
+"""How does a program keep its standard streams usable?
 
-This package contains helpers that end a program on a termination signal, and that keep its standard
-streams usable.
+``streams`` prepares streams that are closed or cannot encode Unicode.
 """
