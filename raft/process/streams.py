@@ -5,13 +5,12 @@ from __future__ import annotations
 import codecs
 import io
 import os
-import stat
 import sys
 import unicodedata
 from collections.abc import Callable
-from contextlib import suppress
 from functools import partial
 
+from raft.system.files import close_others as close_others
 from raft.system.terminal import use_utf8
 
 PLAIN = "raft.plain"
@@ -43,18 +42,6 @@ def prepare() -> None:
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors=PLAIN)
-
-
-def close_others() -> None:
-    """Close the file descriptors that a forked process inherited, except the standard streams.
-
-    Directories stay open, because Cap'n Proto loads schemas through them.
-    """
-    for name in os.listdir("/dev/fd"):
-        number = int(name)
-        with suppress(OSError):  # the descriptor that ``listdir`` used is closed by now
-            if number > 2 and not stat.S_ISDIR(os.fstat(number).st_mode):
-                os.close(number)
 
 
 def _look_alike(character: str) -> str | None:

@@ -10,6 +10,7 @@ import logging
 import ntpath
 import os
 import re
+import stat
 import sys
 import time
 from collections.abc import Callable
@@ -189,6 +190,18 @@ def _retry_while_busy(change: Callable[[], None]) -> None:
             return change()
         time.sleep(0.01)
     return change()
+
+
+def close_others() -> None:
+    """Close the file descriptors that a forked process inherited, except the standard streams.
+
+    Directories stay open, because Cap'n Proto loads schemas through them.
+    """
+    for name in os.listdir("/dev/fd"):
+        number = int(name)
+        with suppress(OSError):  # the descriptor that ``listdir`` used is closed by now
+            if number > 2 and not stat.S_ISDIR(os.fstat(number).st_mode):
+                os.close(number)
 
 
 def is_reserved(path: Path | str) -> bool:

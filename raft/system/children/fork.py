@@ -28,9 +28,9 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any, NoReturn
 
-from raft.process.streams import close_others
 from raft.system.children import SignalName, essential_environment
 from raft.system.children.process_groups import connect_socket, connected_sockets, signal_group
+from raft.system.files import close_others
 from raft.system.signals import die_with_parent
 
 READ_SIZE = 1 << 16
