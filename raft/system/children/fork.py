@@ -9,7 +9,7 @@ However the owner ends, the zygote kills all children and exits. If the zygote i
 kills them.
 """
 
-# mypy: disable-error-code="attr-defined"
+# mypy: disable-error-code="attr-defined, no-any-return"
 
 from __future__ import annotations
 
