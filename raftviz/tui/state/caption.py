@@ -31,7 +31,7 @@ BLINK = 0.3
 SLOW = 0.2
 """The rate up to which events can be followed one by one, each after a glance at the last."""
 RECENT = 0.3
-"""The simulated seconds for which an event can be the caption while time stands still."""
+"""The simulated seconds for which an event can be the caption while time is frozen."""
 INSTANT = 0.001
 """The simulated seconds within which events count as simultaneous."""
 MAX_HURRIED = 2
@@ -114,7 +114,7 @@ class Caption:
         self._show(statement, item)
 
     def settle(self, view: ClusterView) -> None:
-        """Describe the last step, for a view that stands still: frozen time, or the past."""
+        """Describe the last step, for a static view: frozen time, or the past."""
         self._settled, situation = view.sequence, situation_of(view)
         true = [
             (statement, item)

@@ -25,7 +25,7 @@ _STROKES = {Phase.CRASHED: "╌", Phase.PAUSED: "╌", Phase.REMOVED: " "}
 
 
 class TimeAxis:
-    """Maps simulated time to columns. Its range grows in steps, so that the lanes stand still."""
+    """Maps simulated time to columns. Its range grows in steps, so that the lanes do not move."""
 
     def __init__(self, now: float, panel_width: int) -> None:
         self.width = max(panel_width - LEFT - RIGHT, 2)
