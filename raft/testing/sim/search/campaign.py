@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import enum
 import multiprocessing
+import os
+import threading
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
@@ -124,7 +126,8 @@ class _WorkerPool(Generic[_Summary]):
         result = self._result
         try:
             # Spawn rather than fork, because the parent may have threads.
-            with ProcessPoolExecutor(self._jobs, multiprocessing.get_context("spawn")) as pool:
+            context = multiprocessing.get_context("spawn")
+            with ProcessPoolExecutor(self._jobs, context, _exit_with_parent) as pool:
                 self._collect(pool)
         except (BrokenProcessPool, KeyboardInterrupt) as cut:
             broken = isinstance(cut, BrokenProcessPool)
@@ -164,6 +167,18 @@ class _WorkerPool(Generic[_Summary]):
                 del self._submitted[future]
                 self._result.summary.merge(future.result())
                 self._progress(self._result.summary)
+
+
+def _exit_with_parent() -> None:
+    """Make this worker exit if its parent is killed. It would wait for more seeds forever."""
+    parent = multiprocessing.parent_process()
+    assert parent is not None
+
+    def watch() -> None:
+        parent.join()
+        os._exit(1)
+
+    threading.Thread(target=watch, name="parent", daemon=True).start()
 
 
 def _joined(ranges: Iterable[range]) -> list[range]:

@@ -26,14 +26,16 @@ def start(*arguments: str) -> "subprocess.Popen[str]":
     )
 
 
-def workers_at_work(process: "subprocess.Popen[str]") -> list[psutil.Process]:
+def workers_at_work(
+    process: "subprocess.Popen[str]", cpu_seconds: float = 1.0
+) -> list[psutil.Process]:
     """Wait until both workers have done something."""
     while True:
         assert process.poll() is None, process.communicate()
         workers = [
             child
             for child in psutil.Process(process.pid).children()
-            if "spawn_main" in " ".join(child.cmdline()) and child.cpu_times().user > 1.0
+            if "spawn_main" in " ".join(child.cmdline()) and child.cpu_times().user > cpu_seconds
         ]
         if len(workers) == 2:
             return workers
@@ -58,6 +60,18 @@ def test_a_killed_workers_seeds_are_reported_as_incomplete() -> None:
     assert "..100000 did not complete" in err
     assert "Traceback" not in err
     check_that_every_seed_is_accounted_for(out, err)
+
+
+def test_the_workers_exit_when_their_parent_is_killed() -> None:
+    process = start("--jobs", "2")
+    workers = workers_at_work(process, cpu_seconds=0.05)
+    process.kill()
+    try:
+        process.communicate(timeout=60)  # the workers hold the pipes until they exit
+    except subprocess.TimeoutExpired:
+        for worker in workers:
+            worker.kill()
+        raise
 
 
 @pytest.mark.parametrize("jobs", ["1", "2"])
