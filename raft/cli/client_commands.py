@@ -36,6 +36,7 @@ from raft.machine.kv import (
     encode_query,
 )
 from raft.printable import printable
+from raft.system.loop import run_loop
 from raft.wire.codec import DecodeError
 from raft.wire.frames import Consistency, Members, Status
 
@@ -55,7 +56,7 @@ def use(raft: Raft, options: Namespace) -> None:
             await operation(raft, options)
 
     try:
-        asyncio.run(work())
+        run_loop(work())
     except TooLongError as error:
         raise CannotError(str(error)) from None
     except DecodeError as error:

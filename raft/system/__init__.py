@@ -9,6 +9,7 @@ No module outside this package tests the platform or uses a call that a platform
 ``locks``     locks that end with the process that holds them
 ``limits``    the limits on open files, worker processes and listening sockets
 ``errors``    error numbers whose meaning or text differs
+``loop``      an event loop that survives a peer's reset
 ``sockets``   connections between the processes of one user
 ``terminal``  the terminal's output queue and job control
 ``shell``     splits and quotes command lines

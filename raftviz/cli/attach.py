@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 import click
 from click.shell_completion import CompletionItem
 
+from raft.system.loop import run_loop
 from raft.system.signals import interruptible
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
@@ -63,7 +64,7 @@ def watch(context: click.Context, lab: str | None, plain: bool) -> None:
     if not plain:
         context.exit(_open(lab, watching=True))
     try:
-        asyncio.run(_watch_plain(_find_socket(lab)))
+        run_loop(_watch_plain(_find_socket(lab)))
     except LabError as error:
         fail(str(error))
 
@@ -129,7 +130,7 @@ def _send(socket: Path, command: str) -> Answer:
     is_fork = command.lower().split()[:1] == ["fork"]
     if is_fork:
         interruptible()
-    return asyncio.run(_attach_and_send(socket, command, is_fork))
+    return run_loop(_attach_and_send(socket, command, is_fork))
 
 
 async def _attach_and_send(socket: Path, command: str, is_fork: bool) -> Answer:

@@ -14,6 +14,7 @@ import click
 from click.shell_completion import CompletionItem
 
 from raft.printable import printable
+from raft.system.loop import run_loop
 from raft.system.signals import EXIT_SIGNALS, ended_by
 from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, UNUSABLE
 from raftviz.api.flags import lab_options, on_command_line
@@ -158,11 +159,11 @@ def _load(file: str, overrides: Mapping[str, Any], *, on_screen: bool = False) -
 
 def _run_script(script: Script, transcript: Transcript) -> int:
     if script.options.in_process:
-        return asyncio.run(_run_until_signal(script, transcript))
+        return run_loop(_run_until_signal(script, transcript))
     from raftviz.lab.backends.launcher import start_launcher
 
     with closing(start_launcher()) as launcher:  # must fork before an event loop exists
-        return asyncio.run(_run_until_signal(script, transcript, launcher))
+        return run_loop(_run_until_signal(script, transcript, launcher))
 
 
 async def _run_until_signal(

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from raft.printable import printable
 from raft.system import terminal
+from raft.system.loop import run_loop
 from raft.system.signals import EXIT_SIGNALS, end_within, ended_by
 from raftviz.api.client import LabClient
 from raftviz.api.lab import Lab, Past
@@ -44,7 +45,7 @@ def run(
     ``overrides`` replaces saved settings for this session. Every process that was started has
     exited on return, however the explorer ended.
     """
-    return asyncio.run(
+    return run_loop(
         _explore(
             start(options),
             lesson,
@@ -59,12 +60,12 @@ def run(
 
 def attach(socket: Path, *, watching: bool = False, overrides: Preferences = NO_PREFERENCES) -> int:
     """Show a lab that is already running, as ``run`` does. The lab keeps running afterwards."""
-    return asyncio.run(_explore(LabClient.attach(socket, watching=watching), None, overrides))
+    return run_loop(_explore(LabClient.attach(socket, watching=watching), None, overrides))
 
 
 def show(lab: Coroutine[Any, Any, Lab], *, overrides: Preferences = NO_PREFERENCES) -> int:
     """Show the lab that a coroutine returns, as ``run`` does."""
-    return asyncio.run(_explore(lab, None, overrides))
+    return run_loop(_explore(lab, None, overrides))
 
 
 async def _explore(

@@ -7,7 +7,7 @@ from tests.windows.wine import windows_path
 
 pytestmark = pytest.mark.slow
 
-PORTABLE = ("test_files.py", "test_console.py")
+PORTABLE = ("test_files.py", "test_console.py", "test_loop.py")
 
 
 def test_the_platform_layer_passes_its_tests(windows):

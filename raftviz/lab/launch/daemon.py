@@ -10,6 +10,7 @@ import sys
 from contextlib import closing, suppress
 
 from raft.system.limits import raise_open_file_limit
+from raft.system.loop import run_loop
 from raft.system.signals import EXIT_SIGNALS, ended_by
 from raftviz.api.lab import LabError
 from raftviz.api.options import LabOptions
@@ -40,7 +41,7 @@ def run(options_json: bytes, launcher: Launcher, fork_request: bytes = b"") -> i
     origin = pickle.loads(fork_request) if fork_request else None  # noqa: S301 - from our parent
     try:
         with closing(launcher):
-            asyncio.run(_serve(options, launcher, origin))
+            run_loop(_serve(options, launcher, origin))
     except* (ServerStartError, LabError, OSError) as errors:
         failures.append(first_error(errors))
     for failure in failures:
