@@ -25,7 +25,9 @@ def main() -> NoReturn:
     status: object = 1
     try:
         try:
-            main(prog_name="raftviz")
+            # On Windows, click expands ~, wildcards and variables even in quotes. That suits file
+            # names, but would corrupt the keys and values of a command.
+            main(prog_name="raftviz", windows_expand_args="do" not in sys.argv)
         except SystemExit as end:
             status = end.code
         sys.stdout.flush()

@@ -35,6 +35,8 @@ def test_a_second_process_sends_commands_to_the_lab(windows):
     elected(explorer)
     windows.run("-m", "raftviz", "do", "put", "city", "Zürich")
     assert "Zürich" in windows.run("-m", "raftviz", "do", "get", "city")
+    windows.run("-m", "raftviz", "do", "put", "name", "$SYSTEMROOT")
+    assert "$SYSTEMROOT" in windows.run("-m", "raftviz", "do", "get", "name")
     windows.run("-m", "raftviz", "do", "kill", "2")
     explorer.until(lambda now: sorted(now.alive) == [1, 3], "S2 is dead")
     explorer.quit()
