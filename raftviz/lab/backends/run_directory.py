@@ -142,13 +142,15 @@ def running_labs() -> dict[str, Path]:
 
 
 def _is_live(path: Path) -> bool:
-    return _is_ours(path) and (path / _LOCK).exists() and not _is_abandoned(path)
+    # Not ``Path.exists``, which raises for a directory that this process may not enter. On Windows
+    # that can be the directory of a lab that runs as administrator.
+    return _is_ours(path) and os.path.exists(path / _LOCK) and not _is_abandoned(path)
 
 
 def _is_ours(path: Path) -> bool:
     try:
         status = path.lstat()
-    except FileNotFoundError:
+    except OSError:  # removed; Windows denies access while the removal is pending
         return False
     return stat.S_ISDIR(status.st_mode) and private.is_own(status)
 
