@@ -49,8 +49,8 @@ def kill(process: asyncio.subprocess.Process) -> None:
                 os.kill(process.pid, signal.SIGKILL)
 
 
-def terminate_with_parent() -> None:
-    """Raise SIGTERM in the main thread once the parent closes this process's standard input."""
+def on_end_of_input(callback: Callable[[], object]) -> None:
+    """Call ``callback`` on another thread once the parent closes this process's standard input."""
     # On Windows, a pending read blocks every other use of its handle, and each DLL that brings its
     # own C runtime inspects the standard input. The thread therefore reads from a private copy.
     parent = os.dup(0)
@@ -61,12 +61,21 @@ def terminate_with_parent() -> None:
         with suppress(OSError):
             while os.read(parent, 4096):
                 pass
+        callback()
+
+    threading.Thread(target=watch, name="standard input", daemon=True).start()
+
+
+def terminate_with_parent() -> None:
+    """Raise SIGTERM in the main thread once the parent closes this process's standard input."""
+
+    def terminate() -> None:
         if sys.platform == "win32":
             signal.raise_signal(signal.SIGTERM)
         else:
             signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGTERM)
 
-    threading.Thread(target=watch, name="owner", daemon=True).start()
+    on_end_of_input(terminate)
 
 
 def temporary_folder() -> Path:

@@ -13,6 +13,9 @@ import sys
 import time
 from contextlib import suppress
 
+if sys.platform == "win32":
+    from raft.system import win32
+
 IS_WINDOWS_CONSOLE = sys.platform == "win32"
 """Whether this platform's terminals are Windows consoles. Otherwise they are POSIX terminals."""
 HANG_UP_INTERVAL = 0.25
@@ -21,14 +24,9 @@ HANG_UP_INTERVAL = 0.25
 
 def is_terminal(descriptor: int) -> bool:
     """Return whether a file is a terminal. On Windows, ``isatty`` also accepts the device NUL."""
-    found = os.isatty(descriptor)
-    if sys.platform == "win32" and found:
-        import ctypes
-        import msvcrt
-
-        handle = ctypes.c_void_p(msvcrt.get_osfhandle(descriptor))
-        found = bool(ctypes.windll.kernel32.GetConsoleMode(handle, ctypes.byref(ctypes.c_ulong())))
-    return found
+    if sys.platform == "win32":
+        return os.isatty(descriptor) and win32.is_console(descriptor)
+    return os.isatty(descriptor)
 
 
 def encoding() -> str:

@@ -1,6 +1,6 @@
 """The calls of the Windows API that the standard library lacks. Elsewhere, this module is empty.
 
-Only the other modules of this package use it. Every failure raises OSError.
+Only the other modules of this package use it. A call that can fail raises OSError.
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ if sys.platform == "win32":
     _kernel = ctypes.WinDLL("kernel32", use_last_error=True)
     _security = ctypes.WinDLL("advapi32", use_last_error=True)
     _kernel.CreateFileW.restype = HANDLE
+    _kernel.CreateJobObjectW.restype = _kernel.OpenProcess.restype = HANDLE
     _kernel.CreateFileW.argtypes = (LPCWSTR, DWORD, DWORD, LPVOID, DWORD, DWORD, HANDLE)
 
     def _check(succeeded: object, path: os.PathLike[str] | str | None = None) -> None:
@@ -148,7 +149,7 @@ if sys.platform == "win32":
             size = ctypes.sizeof(user)
             _check(_security.GetTokenInformation(token, token_user, user, size, byref(DWORD())))
         finally:
-            _kernel.CloseHandle(token)
+            close_handle(token)
         return _sid_text(LPVOID(user[0]))
 
     def grants(descriptor: int) -> list[tuple[str, int]] | None:
@@ -177,6 +178,51 @@ if sys.platform == "win32":
             return found
         finally:
             _kernel.LocalFree(security)
+
+    # --- Job objects -------------------------------------------------------------------------
+
+    class _JobLimits(ctypes.Structure):
+        """``JOBOBJECT_EXTENDED_LIMIT_INFORMATION``, with the fields that are not used grouped."""
+
+        _fields_ = (
+            ("time_limits", ctypes.c_int64 * 2),
+            ("flags", DWORD),
+            ("working_set_limits", ctypes.c_size_t * 2),
+            ("process_limit", DWORD),
+            ("affinity", ctypes.c_size_t),
+            ("scheduling", DWORD * 2),
+            ("io_counters", ctypes.c_uint64 * 6),
+            ("memory_limits", ctypes.c_size_t * 4),
+        )
+
+    def create_job(pid: int) -> HANDLE:
+        """Put a process in a new job, whose processes are killed when its handle closes."""
+        extended_limit_information, kill_on_job_close = 9, 0x2000
+        terminate, set_quota = 0x1, 0x100
+        job, process = HANDLE(_kernel.CreateJobObjectW(None, None)), HANDLE()
+        _check(job)
+        try:
+            limits = _JobLimits(flags=kill_on_job_close)
+            arguments = (job, extended_limit_information, byref(limits), ctypes.sizeof(limits))
+            _check(_kernel.SetInformationJobObject(*arguments))
+            process.value = _kernel.OpenProcess(terminate | set_quota, False, pid)
+            _check(process)
+            _check(_kernel.AssignProcessToJobObject(job, process))
+        except OSError:
+            close_handle(job)
+            raise
+        finally:
+            if process:
+                close_handle(process)
+        return job
+
+    def terminate_job(job: HANDLE, status: int) -> None:
+        """Start to kill the processes of a job. They exit with ``status``."""
+        _kernel.TerminateJobObject(job, status)
+
+    def close_handle(handle: HANDLE) -> None:
+        """Call CloseHandle."""
+        _kernel.CloseHandle(handle)
 
     # --- The console -------------------------------------------------------------------------
 
@@ -218,6 +264,14 @@ if sys.platform == "win32":
             yield
         finally:
             _handlers.remove(handler)
+
+    def is_console(descriptor: int) -> bool:
+        """Return whether a file is a console."""
+        return bool(_kernel.GetConsoleMode(_handle(descriptor), byref(DWORD())))
+
+    def send_ctrl_break(group: int) -> None:
+        """Send Ctrl-Break to a process group. Without a shared console, this does nothing."""
+        _kernel.GenerateConsoleCtrlEvent(_CTRL_BREAK, group)
 
     def ignore_ctrl_c(ignore: bool) -> None:
         """Set whether this process ignores Ctrl-C. A child process inherits the setting."""

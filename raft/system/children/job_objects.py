@@ -10,88 +10,41 @@ closes, and thus when this process ends.
 from __future__ import annotations
 
 import asyncio
-import ctypes
+import os
 import shutil
 import signal
 import subprocess
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from ctypes import wintypes
 from functools import cache
 from typing import IO, TYPE_CHECKING, Any, cast
 
+import psutil
+
+from raft.system import win32
 from raft.system.children import KILLED, SignalName
 from raft.system.signals import KILLED_STATUS
 
 if sys.platform == "win32":
     from asyncio import windows_utils
-
-    import psutil
-
-    _kernel32 = ctypes.WinDLL("kernel32", use_last_error=True)
-    _kernel32.CreateJobObjectW.restype = _kernel32.OpenProcess.restype = wintypes.HANDLE
 elif TYPE_CHECKING:
-    import psutil
-
     windows_utils: Any
-    _kernel32: Any
 
 CREATE_SUSPENDED = 0x4
-PROCESS_TERMINATE, PROCESS_SET_QUOTA = 0x1, 0x100
-JOB_OBJECT_EXTENDED_LIMIT_INFORMATION = 9
-JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE = 0x2000
+CONTROL_C_EXIT = 0xC000_013A
+"""The exit status of a process that does not handle Ctrl-Break."""
 EXIT_SECONDS = 5.0
 """The real seconds to wait for the descendants of a killed child to exit."""
 
-
-class _Limits(ctypes.Structure):
-    """``JOBOBJECT_EXTENDED_LIMIT_INFORMATION``, with the fields that are not used grouped."""
-
-    _fields_ = (
-        ("time_limits", ctypes.c_int64 * 2),
-        ("flags", wintypes.DWORD),
-        ("working_set_limits", ctypes.c_size_t * 2),
-        ("process_limit", wintypes.DWORD),
-        ("affinity", ctypes.c_size_t),
-        ("scheduling", wintypes.DWORD * 2),
-        ("io_counters", ctypes.c_uint64 * 6),
-        ("memory_limits", ctypes.c_size_t * 4),
-    )
-
-
-def _checked(result: int | None) -> int:
-    """Return the result of a Windows call. Raises OSError if the call has failed."""
-    if not result:
-        raise ctypes.WinError(ctypes.get_last_error())
-    return result
-
-
-def _job_of(pid: int) -> wintypes.HANDLE:
-    """Put a process in a new job, which ends when its handle closes. Raises OSError."""
-    job = wintypes.HANDLE(_checked(_kernel32.CreateJobObjectW(None, None)))
-    process = wintypes.HANDLE()
-    try:
-        limits = _Limits(flags=JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE)
-        kind, size = JOB_OBJECT_EXTENDED_LIMIT_INFORMATION, ctypes.sizeof(limits)
-        _checked(_kernel32.SetInformationJobObject(job, kind, ctypes.byref(limits), size))
-        access = PROCESS_TERMINATE | PROCESS_SET_QUOTA
-        process.value = _checked(_kernel32.OpenProcess(access, False, pid))
-        _checked(_kernel32.AssignProcessToJobObject(job, process))
-    except OSError:
-        _kernel32.CloseHandle(job)
-        raise
-    finally:
-        if process:
-            _kernel32.CloseHandle(process)
-    return job
+_POSIX_STATUS = {KILLED_STATUS: KILLED, CONTROL_C_EXIT: -signal.SIGTERM}
 
 
 @cache
 def _enter_own_job() -> None:
     """Put this process in a job, which covers each new child until it has a job of its own."""
     with suppress(OSError):  # an enclosing job may forbid it
-        _job_of(psutil.Process().pid)
+        win32.create_job(os.getpid())
 
 
 class Job:
@@ -121,7 +74,7 @@ class Job:
         self._dying: list[psutil.Process] = []
         self._connected = self._closed = False
         try:
-            self._job = _job_of(self.pid)
+            self._job = win32.create_job(self.pid)
             psutil.Process(self.pid).resume()
         except (OSError, psutil.Error) as error:
             self._process.kill()
@@ -141,9 +94,10 @@ class Job:
         match name:
             case "SIGKILL":
                 self._dying = self._dying or self._members()
-                _kernel32.TerminateJobObject(self._job, KILLED_STATUS)
+                win32.terminate_job(self._job, KILLED_STATUS)
             case "SIGTERM":
-                _kernel32.GenerateConsoleCtrlEvent(int(signal.CTRL_BREAK_EVENT), self.pid)
+                if not self.has_exited():  # only then does its process group surely exist
+                    win32.send_ctrl_break(self.pid)
                 if self._input is not None:
                     self._input.close()
             case "SIGSTOP" if not self._suspended:  # Windows counts suspensions
@@ -171,7 +125,7 @@ class Job:
         status = self._process.wait()
         with suppress(psutil.Error):  # until the descendants have exited, their files stay locked
             psutil.wait_procs(self._dying[1:], EXIT_SECONDS)
-        return KILLED if status == KILLED_STATUS else status
+        return _POSIX_STATUS.get(status, status)
 
     def close(self) -> None:
         if self._closed:
@@ -179,7 +133,7 @@ class Job:
         self.send_signal("SIGKILL")
         self._closed = True
         self.wait()
-        _kernel32.CloseHandle(self._job)
+        win32.close_handle(self._job)
         if not self._connected:
             self._close_pipes()
         self._on_close(self)

@@ -19,7 +19,7 @@ from typing import IO
 
 from raft.system.children import SignalName
 
-WATCHDOG = 'trap "" HUP; while read -r line; do all=$line; done; kill -s KILL -- $all'
+WATCHDOG = 'trap "" HUP; all=; while read -r line; do all=$line; done; kill -s KILL -- $all'
 """The watchdog's script. Each line of its input lists the negated ids of all current groups."""
 
 
