@@ -82,7 +82,9 @@ def numbered_tests() -> dict[int, list[str]]:
     """The tests that name a bug, by its number: ``test_bug_4_and_5_…`` is one of both."""
     found: dict[int, list[str]] = {}
     for path in TESTS.rglob("test_*.py"):
-        for match in re.finditer(r"def (test_bug_(\d+)(?:_and_(\d+))?_\w+)", path.read_text()):
+        for match in re.finditer(
+            r"def (test_bug_(\d+)(?:_and_(\d+))?_\w+)", path.read_text("utf-8")
+        ):
             for number in filter(None, match.groups()[1:]):
                 found.setdefault(int(number), []).append(match[1])
     return found
@@ -97,6 +99,6 @@ def test_the_numbers_are_those_of_the_list() -> None:
 def test_the_bug_has_a_test(number: int) -> None:
     if number in ELSEWHERE:
         file, _, name = ELSEWHERE[number].partition("::")
-        assert f"def {name}" in (TESTS / file).read_text()
+        assert f"def {name}" in (TESTS / file).read_text("utf-8")
     else:
         assert number in numbered_tests(), BUGS[number]

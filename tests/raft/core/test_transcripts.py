@@ -77,7 +77,7 @@ def test_nothing_expected_is_missing_from_what_was_read() -> None:
 
 def test_a_difference_names_the_line_what_was_written_and_what_happened(tmp_path: Path) -> None:
     path = tmp_path / "wrong.txt"
-    path.write_text(GOOD.replace("S3  RequestVote  term 1", "S3  RequestVote  term 2"))
+    path.write_text(GOOD.replace("S3  RequestVote  term 1", "S3  RequestVote  term 2"), "utf-8")
     with pytest.raises(TranscriptMismatch) as caught:
         check(path)
     text = str(caught.value)
@@ -89,10 +89,10 @@ def test_a_difference_names_the_line_what_was_written_and_what_happened(tmp_path
 def test_a_missing_line_and_a_line_too_many_are_differences(tmp_path: Path) -> None:
     path = tmp_path / "wrong.txt"
     lines = GOOD.splitlines()
-    path.write_text("\n".join(lines[:7] + lines[8:]))
+    path.write_text("\n".join(lines[:7] + lines[8:]), "utf-8")
     with pytest.raises(TranscriptMismatch, match=r"wrong\.txt:8: "):
         check(path)
-    path.write_text("\n".join([*lines[:8], "S1 is tired", *lines[8:]]))
+    path.write_text("\n".join([*lines[:8], "S1 is tired", *lines[8:]]), "utf-8")
     with pytest.raises(TranscriptMismatch, match=r"wrong\.txt:9: "):
         check(path)
 
@@ -100,9 +100,9 @@ def test_a_missing_line_and_a_line_too_many_are_differences(tmp_path: Path) -> N
 def test_rewriting_writes_down_what_happens_and_keeps_the_prose(tmp_path: Path) -> None:
     path = tmp_path / "new.txt"
     lines = GOOD.splitlines()
-    path.write_text("\n".join([*lines[:4], "nonsense", *lines[8:]]))
+    path.write_text("\n".join([*lines[:4], "nonsense", *lines[8:]]), "utf-8")
     assert rewrite(path)
-    assert path.read_text() == GOOD
+    assert path.read_text("utf-8") == GOOD
     assert not rewrite(path)
 
 
@@ -175,7 +175,7 @@ def test_a_command_before_there_are_servers() -> None:
 
 def test_a_wrong_command_in_a_file_names_file_and_line(tmp_path: Path) -> None:
     path = tmp_path / "wrong.txt"
-    path.write_text("Something.\n\n> servers 3\n> jump 1\n")
+    path.write_text("Something.\n\n> servers 3\n> jump 1\n", "utf-8")
     with pytest.raises(TranscriptError, match=r"wrong\.txt:4: `jump 1`: there is no command"):
         check(path)
 
@@ -190,12 +190,12 @@ def test_a_file_that_is_no_transcript(content: bytes, tmp_path: Path) -> None:
 
 def test_the_command_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     good, wrong = tmp_path / "good.txt", tmp_path / "wrong.txt"
-    good.write_text(GOOD)
-    wrong.write_text(GOOD.replace("term 1", "term 3"))
+    good.write_text(GOOD, "utf-8")
+    wrong.write_text(GOOD.replace("term 1", "term 3"), "utf-8")
     assert main([str(good)]) == 0
     assert main([str(good), str(wrong)]) == 1
     assert "went another way" in capsys.readouterr().err
     assert main([str(tmp_path / "none.txt")]) == 2
     assert "none.txt cannot be read" in capsys.readouterr().err
     assert main(["--rewrite", str(wrong)]) == 0
-    assert wrong.read_text() == GOOD
+    assert wrong.read_text("utf-8") == GOOD
