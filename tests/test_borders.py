@@ -227,6 +227,7 @@ def test_the_top_level_is_the_design() -> None:
     top = {line.split("/")[0] for line in tracked.stdout.splitlines()}
     assert top == {
         ".ci",
+        ".gitattributes",
         ".gitignore",
         "LICENSE",
         "README.md",
