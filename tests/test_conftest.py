@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 import psutil
+import pytest
 
 from tests.bench.terminal import Explorer
 
@@ -58,11 +59,13 @@ def run(folder: Path, program: str, *options: str) -> subprocess.CompletedProces
     )
 
 
+@pytest.mark.thorough
 def test_what_tests_start_hears_signals_also_in_the_background(tmp_path: Path) -> None:
     finished = run(tmp_path, CHILD)
     assert finished.returncode == 0, finished.stdout
 
 
+@pytest.mark.thorough
 def test_a_test_that_hangs_is_named_and_ended_and_the_others_run(tmp_path: Path) -> None:
     finished = run(tmp_path, HANGING, "-n", "1", "--limit", "2")
     assert "1 failed, 1 passed" in finished.stdout

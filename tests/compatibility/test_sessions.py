@@ -108,6 +108,7 @@ def test_an_export_states_the_simulation_version(recording, form, stated):
     assert stated in raftviz("export", str(recording), "--to", form).stdout
 
 
+@pytest.mark.thorough
 def test_shipped_scenarios_and_lessons_are_for_this_simulation_version():
     versions = {name: load_script(name, {}).options.simulation for name in scenarios.names()}
     versions |= {name: load(name).simulation for name in names()}

@@ -22,6 +22,7 @@ TOO_EARLY = (
 """What ``lesson check`` of releases 9a1ba67 and 3349094 also reports for the oldest lesson."""
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("file", "problems"),
     [

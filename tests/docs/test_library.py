@@ -6,6 +6,8 @@ import subprocess
 import sys
 import time
 
+import pytest
+
 from raft.security.secret import write_secret
 from tests.cluster import free_ports
 from tests.docs.blocks import with_free_ports
@@ -48,6 +50,7 @@ def buy(port, request):
             return lines.readline().strip()
 
 
+@pytest.mark.thorough
 def test_each_seat_is_sold_once_although_a_server_is_killed(tmp_path):
     assert len(save(tmp_path / "seats.py", "class Seats(").splitlines()) <= 40
     write_secret(tmp_path / "demo.secret")
@@ -71,12 +74,14 @@ def test_each_seat_is_sold_once_although_a_server_is_killed(tmp_path):
             process.wait()
 
 
+@pytest.mark.thorough
 def test_the_sqlite_store_keeps_a_value_across_runs(tmp_path):
     save(tmp_path / "sqlite_store.py", "class SqliteStore:")
     assert run_python(tmp_path, "sqlite_store.py") == "Holds(value=b'')\n"
     assert run_python(tmp_path, "sqlite_store.py") == "Holds(value=b'remembered')\n"
 
 
+@pytest.mark.thorough
 def test_the_examples_pass_the_conformance_suites(tmp_path, monkeypatch):
     save(tmp_path / "counter.py", "class Counter(")
     save(tmp_path / "sqlite_store.py", "class SqliteStore:")

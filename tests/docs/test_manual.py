@@ -27,6 +27,7 @@ def test_mentioned_subcommands_and_flags_exist(page):
     assert list(wrong_commands(page)) == []
 
 
+@pytest.mark.thorough
 @each_page
 def test_examples_work(page, tmp_path):
     run_page(page, tmp_path)

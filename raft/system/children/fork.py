@@ -241,8 +241,8 @@ def _keep_files(stdin: int, stdout: int, stderr: int) -> None:
     close_others()
     # The old stream objects have cached properties of the files that they replaced.
     sys.stdin = open(0, encoding="utf-8", closefd=False)  # noqa: SIM115 - stays open
-    sys.stdout = open(1, "w", 1, encoding="utf-8", closefd=False)  # noqa: SIM115
-    sys.stderr = open(2, "w", 1, encoding="utf-8", closefd=False)  # noqa: SIM115
+    sys.stdout = open(1, "w", 1, encoding="utf-8", newline="\n", closefd=False)  # noqa: SIM115
+    sys.stderr = open(2, "w", 1, encoding="utf-8", newline="\n", closefd=False)  # noqa: SIM115
 
 
 class _Parent:

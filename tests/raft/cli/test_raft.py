@@ -314,6 +314,7 @@ def without(streams: str, *command: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(script, capture_output=True, text=True, timeout=TIMEOUT, check=False)
 
 
+@pytest.mark.thorough
 def test_standard_streams_may_be_closed(tmp_path: Path) -> None:
     raft = (sys.executable, "-m", "raft")
     made = without(">&-", *raft, "secret", str(tmp_path / "one"))
@@ -422,6 +423,7 @@ async def refusal(directory: Path, *more: str) -> tuple[int | None, str]:
     return process.returncode, lines[-1]
 
 
+@pytest.mark.thorough
 async def test_two_servers_on_one_directory(tmp_path: Path) -> None:
     async with serving(tmp_path):
         status, line = await refusal(tmp_path)
@@ -429,6 +431,7 @@ async def test_two_servers_on_one_directory(tmp_path: Path) -> None:
     assert f"{tmp_path / 'data'}: in use by another process" in line
 
 
+@pytest.mark.thorough
 async def test_another_servers_directory(tmp_path: Path) -> None:
     async with serving(tmp_path):
         pass
@@ -437,6 +440,7 @@ async def test_another_servers_directory(tmp_path: Path) -> None:
     assert "belongs to server 1 of cluster 'test', not to server 1 of cluster 'other'" in line
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("now", "told"),
     [
@@ -460,6 +464,7 @@ async def test_other_members_than_it_was_founded_with(
         pass
 
 
+@pytest.mark.thorough
 async def test_as_long_as_the_log_is_empty_the_founders_may_be_others(tmp_path: Path) -> None:
     """An operator who mistyped one at the first start can retry."""
     for founders in (("--peer", "2=127.0.0.1:1"), ("--join",)):
@@ -470,6 +475,7 @@ async def test_as_long_as_the_log_is_empty_the_founders_may_be_others(tmp_path: 
     assert read_founders(RealDisk(), tmp_path / "data") == (1,)
 
 
+@pytest.mark.thorough
 async def test_a_damaged_log(tmp_path: Path) -> None:
     async with serving(tmp_path):
         pass
@@ -487,6 +493,7 @@ def newest_segment(directory: Path) -> Path:
     return max(directory.glob("log-*"), key=lambda path: int(path.name.removeprefix("log-")))
 
 
+@pytest.mark.thorough
 async def test_an_address_that_is_taken_or_not_loopback(tmp_path: Path) -> None:
     other = ("--data", str(tmp_path / "other"), "--listen")
     async with serving(tmp_path) as process:

@@ -123,6 +123,7 @@ def check_neighbours(rules: Rules, changes: list[list[Change]]) -> None:
         assert majorities_overlap(one, other), f"{one} → {other}"
 
 
+@pytest.mark.thorough
 @fails_with("changed-in-one-step")
 def test_majorities_of_neighbouring_configurations_share_a_server(rules: Rules) -> None:
     check_neighbours(rules)
@@ -473,6 +474,7 @@ def check_round_trips(rules: Rules, logs: tuple[list[int], list[int]]) -> None:
     assert network.core(2).log.entries(1, 99) == log.entries(1, log.last_index)
 
 
+@pytest.mark.thorough
 @fails_with("conflict-one-by-one", "hint-not-used", "conflict-kept", "gaps-accepted")
 def test_a_conflict_takes_at_most_one_round_trip_for_each_divergent_term(rules: Rules) -> None:
     check_round_trips(rules)

@@ -494,6 +494,7 @@ def exactly_once(
                 lost[client.session].remove(perform)
 
 
+@pytest.mark.thorough
 @given(STEPS)
 @settings(max_examples=200)
 def test_exactly_once_in_any_history(steps: list[tuple[int, int, int]]) -> None:

@@ -29,6 +29,7 @@ def texts(path: Path) -> str:
     )
 
 
+@pytest.mark.thorough
 def test_all_that_we_draw_with_has_a_plain_form():
     files = [*(ROOT / "raft").rglob("*.py"), *(ROOT / "raftviz").rglob("*.py")]
     files += (ROOT / "lessons").glob("*.md")

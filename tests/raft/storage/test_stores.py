@@ -222,6 +222,7 @@ ENTRIES = st.lists(
 HARD_STATES = st.builds(hard_state, st.integers(0, 2**63), st.none() | st.integers(1, 9))
 
 
+@pytest.mark.thorough
 @given(st.data())
 @settings(max_examples=100)
 def test_both_stores_keep_the_same(data: st.DataObject) -> None:

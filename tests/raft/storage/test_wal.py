@@ -120,6 +120,7 @@ def opened(disk: SimulatedDisk) -> Wal:
 # --- A torn tail -----------------------------------------------------------------------------
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("rest", [b"", bytes(4096)], ids=["as made", "longer"])
 def test_bugs_41_43_a_crash_at_any_byte_leaves_whole_batches(rest: bytes) -> None:
     """41: a torn tail. 43: a crash between cutting a conflict and appending what replaces it."""
@@ -179,6 +180,7 @@ def test_an_unfinished_creation_is_started_over() -> None:
 # --- Damage ----------------------------------------------------------------------------------
 
 
+@pytest.mark.thorough
 def test_no_flipped_bit_is_accepted_or_loses_a_batch() -> None:
     """Every single bit of a log, the last batch not excepted."""
     whole, states, _ = life()
@@ -200,6 +202,7 @@ def test_a_flipped_bit_in_the_last_batch_is_found() -> None:
             recover(holding(flip(whole, bit)))
 
 
+@pytest.mark.thorough
 def test_a_flipped_bit_is_found_by_the_checksum() -> None:
     data = bytes(range(256)) * 3
     checksum = zlib.crc32(data, 17)
@@ -554,6 +557,7 @@ def test_a_missing_segment_is_damage() -> None:
             recover(SimulatedDisk(files=gone))
 
 
+@pytest.mark.thorough
 def test_no_flipped_bit_in_a_sealed_segment_is_accepted() -> None:
     """Nor is one harmless in what stands behind its end: that is not looked at."""
     disk, _ = filled()
@@ -591,6 +595,7 @@ def test_a_sealed_segment_that_ends_too_early_is_damage() -> None:
 # --- {term, vote} a second time ----------------------------------------------------------------
 
 
+@pytest.mark.thorough
 def test_every_bit_of_the_vote_file_may_flip() -> None:
     """The log says the same; and both copies are written anew."""
     disk = SimulatedDisk()

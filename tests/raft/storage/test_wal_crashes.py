@@ -400,15 +400,18 @@ def test_a_crash_at_any_step_leaves_the_state_before_or_after(states: int) -> No
     assert check_crashes(every_seed(), states, samples=3) >= states
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", [1, slow(0)])
 def test_a_crash_in_the_middle_of_a_recovery_changes_nothing(seed: int) -> None:
     assert check_double_crashes(iter([seed]), 500, samples=2) >= 500
 
 
+@pytest.mark.thorough
 def test_a_power_cut_after_a_process_was_killed_loses_nothing() -> None:
     assert check_kills(every_seed(), 1_000, samples=2) >= 1_000
 
 
+@pytest.mark.thorough
 def test_the_old_snapshot_stays_until_the_new_log_is_durable() -> None:
     """A process is killed when it has named the new log, and the next one finds that name.
 
@@ -450,6 +453,7 @@ def test_segments_that_a_snapshot_replaces_go_one_with_each_save(monkeypatch) ->
     assert oldest[:4] == ["log-1", "log-2", "log-3", "log-4"]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seeds", [1, slow(3)])
 def test_an_error_of_any_call_loses_nothing(seeds: int) -> None:
     assert check_errors(iter(range(seeds))) > 100 * seeds

@@ -135,6 +135,7 @@ def test_files_that_are_gone(name: str) -> None:
     assert new(disk).load() == found
 
 
+@pytest.mark.thorough
 def test_every_bit_of_every_file() -> None:
     """Nothing false is accepted, nothing of what is kept is wrong, and term and vote stay."""
     disk = filled(snapshot=6)

@@ -307,10 +307,12 @@ async def test_a_hundred_thousand_hostile_frames_against_a_live_server(served):
     assert await storm(served, random.Random(20), 1_000) >= 100_000
 
 
+@pytest.mark.thorough
 async def test_hostile_frames_under_tls(encrypted):
     assert await storm(encrypted, random.Random(21), 10) >= 1_000
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("count", [80, slow(1_000)])
 async def test_hostile_bytes_in_the_place_of_tls(encrypted, count):
     """Plain frames, and mutations of what a caller's TLS would say first."""

@@ -53,6 +53,7 @@ pytestmark = pytest.mark.processes
 # --- Real labs -----------------------------------------------------------------------
 
 
+@pytest.mark.thorough
 async def test_spawn_returns_with_all_servers_up_and_close_leaves_none(start_lab):
     lab = await start_lab(servers=3)
     await lab.until(lambda view: view.sequence > 0)
@@ -66,6 +67,7 @@ async def test_spawn_returns_with_all_servers_up_and_close_leaves_none(start_lab
     assert await lab.client.command("kill 1") == Answer(False, "the lab ended")
 
 
+@pytest.mark.thorough
 async def test_a_viewer_that_comes_late_sees_the_same_and_may_leave_again(start_lab):
     lab = await start_lab(seed=1, servers=3)
     await lab.leader()
@@ -89,6 +91,7 @@ async def test_a_viewer_that_comes_late_sees_the_same_and_may_leave_again(start_
     await lab.do("resume 3")
 
 
+@pytest.mark.thorough
 async def test_after_the_initial_state_events_are_numbered_without_a_gap(start_lab):
     lab = await start_lab(seed=2, servers=3)
     await lab.leader()
@@ -100,6 +103,7 @@ async def test_after_the_initial_state_events_are_numbered_without_a_gap(start_l
     assert isinstance(lab.events[-1].what, CommandGiven)
 
 
+@pytest.mark.thorough
 async def test_kept_data_serves_the_next_lab(start_lab, tmp_path):
     first = await start_lab(servers=1, directory=Trusted(tmp_path / "data"))
     await first.do("put x 1")

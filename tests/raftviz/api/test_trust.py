@@ -181,7 +181,7 @@ def without_screen(monkeypatch):
 
 def test_every_subcommand_is_tried():
     tried = {words[0] for words in INVOCATIONS}
-    assert set(main.commands) - tried == {"share"}, "its only argument is an address"
+    assert set(main.commands) - tried == {"share", "quiz"}, "these take no file"
 
 
 @pytest.mark.parametrize("file", [*TEXTS, *RECORDED])

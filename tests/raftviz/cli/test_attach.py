@@ -41,6 +41,7 @@ def name(lab):
     return lab.client.socket.parent.name.removeprefix("raftviz-")
 
 
+@pytest.mark.thorough
 async def test_the_one_that_runs_is_found_and_of_several_the_one_that_is_named(apart, start_lab):
     assert await raftviz("do", "kill", "1") == (2, "no lab is running; start one with raftviz")
     one = await start_lab(servers=3, rate=0)
@@ -59,6 +60,7 @@ async def test_the_one_that_runs_is_found_and_of_several_the_one_that_is_named(a
     assert await raftviz("do", "kill", "1") == (2, "no lab is running; start one with raftviz")
 
 
+@pytest.mark.thorough
 async def test_a_watcher_gets_all_events_and_its_commands_are_refused(start_lab):
     lab = await start_lab(servers=3, rate=0)
     watcher = await LabClient.attach(lab.client.socket, watching=True)
@@ -96,6 +98,7 @@ async def test_ctrl_c_cancels_a_fork_and_the_cluster_keeps_running(apart, start_
     assert await lab.do("get x") == "x is 1"
 
 
+@pytest.mark.thorough
 async def test_watch_plain_prints_sentences_without_a_terminal(apart, start_lab):
     lab = await start_lab(servers=1, rate=0)
     words = (sys.executable, "-m", "raftviz", "watch", "--plain")
@@ -111,6 +114,7 @@ async def test_watch_plain_prints_sentences_without_a_terminal(apart, start_lab)
     )
 
 
+@pytest.mark.thorough
 async def test_a_lab_is_found_and_commanded_over_loopback_tcp(apart, start_lab, monkeypatch):
     monkeypatch.setenv("RAFTVIZ_LAB_SOCKET", "tcp")
     lab = await start_lab(servers=1)

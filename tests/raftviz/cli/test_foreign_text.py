@@ -1,5 +1,6 @@
 """Lessons and scenarios come from anywhere: each is either read or refused with a message."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -35,6 +36,7 @@ def spoilt(text: str, mistakes: list[Mistake]) -> bytes:
     return text.encode("utf-8", "surrogatepass")
 
 
+@pytest.mark.thorough
 @given(st.sampled_from([*LESSONS]), MISTAKES)
 def test_every_mistake_in_a_lesson_gets_an_error_message(
     name: str, mistakes: list[Mistake]
@@ -47,6 +49,7 @@ def test_every_mistake_in_a_lesson_gets_an_error_message(
         assert len(str(error)) < 1000  # noqa: PT017
 
 
+@pytest.mark.thorough
 @given(st.sampled_from([*SCENARIOS]), MISTAKES)
 def test_every_mistake_in_a_scenario_gets_an_error_message(
     name: str, mistakes: list[Mistake]

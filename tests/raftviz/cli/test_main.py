@@ -341,6 +341,7 @@ def test_a_script_that_cannot_be_read(tmp_path: Path) -> None:
 HEAD = "#!/usr/bin/env -S raftviz run --servers 3 --seed 7 --pre-vote --one-entry\nkill 1"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("arguments", "options"),
     [

@@ -133,6 +133,7 @@ SCRIPTS = {
 }
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", few(SCRIPTS, 2))
 def test_a_scenario_holds(name: str) -> None:
     servers = "5" if name == "partition" else "3"
@@ -144,6 +145,7 @@ def test_a_scenario_holds(name: str) -> None:
     )
 
 
+@pytest.mark.thorough
 def test_a_failed_expectation_is_exit_status_1() -> None:
     status, out, err = play(
         "wait leader != 0\nexpect s1.kv.x == '1' within 50ms\nkill 1", "--servers", "1"
@@ -155,17 +157,20 @@ def test_a_failed_expectation_is_exit_status_1() -> None:
     assert "line 3" not in out
 
 
+@pytest.mark.thorough
 def test_a_refused_command_is_exit_status_1() -> None:
     status, out, _ = play("restart 1", "--servers", "1")
     assert status == 1
     assert "line 1  restart 1  →  REFUSED: S1 is not dead" in out
 
 
+@pytest.mark.thorough
 def test_servers_in_this_process_print_no_log() -> None:
     lost = "wait leader != 0\nkill 2\ndisk 2 wipe\nrestart 2\nwait 1s"
     assert play(lost, "--in-process", "--seed", "1")[::2] == (0, "")
 
 
+@pytest.mark.thorough
 def test_a_locale_without_arrows_is_no_traceback() -> None:
     status, out, _ = play("kill 1", "--servers", "1", PYTHONIOENCODING="ascii")
     assert status == 0
@@ -183,6 +188,7 @@ def test_an_unusable_script_is_exit_status_2_and_starts_nothing() -> None:
     ]
 
 
+@pytest.mark.thorough
 def test_every_event_is_a_line_of_json(tmp_path: Path) -> None:
     file = tmp_path / "demo.raft"
     file.write_text("wait leader != 0\nexpect size(servers) == 3 && rate == 2.0\nkill 2\n")
@@ -202,6 +208,7 @@ def children_of(process: subprocess.Popen[str]) -> list[psutil.Process]:
     return list(psutil.Process(process.pid).children(recursive=True))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGKILL])
 def test_an_interrupted_script_leaves_no_process(number: signal.Signals, tmp_path: Path) -> None:
     process = start("--servers", "3", "-", TMPDIR=str(tmp_path))

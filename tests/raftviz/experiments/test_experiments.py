@@ -104,6 +104,7 @@ def test_a_write_takes_a_round_trip_to_a_majority(tmp_path):
     assert "ms that a message takes" in result.output
 
 
+@pytest.mark.thorough
 def test_one_line_alone_adds_to_the_same_table(tmp_path):
     run(tmp_path, WRITES, "--trials", "1")
     result, rows = run(tmp_path, WRITES, "--trials", "2", "--line", "2")

@@ -165,6 +165,7 @@ async def session(lab):
     await lab.command("freeze")
 
 
+@pytest.mark.thorough
 def test_a_session_can_be_played_again_as_a_scenario(tmp_path):
     first, again, script = (tmp_path / name for name in ("first", "again", "script.txt"))
     options = LabOptions(servers=3, seed=5, in_process=True, record=Trusted(first), pre_vote=True)
@@ -321,6 +322,7 @@ def test_a_command_that_fails_in_one_run_only_is_named(tmp_path):
     assert raftviz("compare", *map(str, files)).stdout.endswith("kept: `restart 2` failed\n")
 
 
+@pytest.mark.thorough
 def test_a_moment_can_be_exported_as_png(recording, tmp_path, monkeypatch):
     file = tmp_path / "run.png"
     export(recording, "png", "--output", str(file))

@@ -59,6 +59,7 @@ async def test_a_killed_leader_is_replaced_in_a_higher_term_and_follows_when_it_
     assert commands(back)[before:] == ["x=1", "y=2"]
 
 
+@pytest.mark.thorough
 async def test_a_minority_acknowledges_nothing_and_takes_over_what_the_majority_did(start_lab):
     lab = await start_lab(seed=1)
     old = await lab.leader()

@@ -17,6 +17,7 @@ def marked(name):
     return name if name in OFTEN else pytest.param(name, marks=pytest.mark.slow)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", map(marked, scenarios.names()))
 def test_a_scenario_meets_its_expectations(name):
     played = CliRunner().invoke(main, ["run", name])

@@ -34,6 +34,7 @@ def test_a_lesson_has_a_summary_a_reading_and_every_former_step(name):
     assert former_steps(name).keys() <= {step.id for step in read.steps}
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", lesson.names())
 def test_every_step_can_be_solved_in_either_order(name: str) -> None:
     assert wrong_with(name, rules=name in ("elections", "figure-8"), backwards=True) == []

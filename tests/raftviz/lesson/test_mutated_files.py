@@ -66,6 +66,7 @@ def script_lines_blamed(raw: bytes) -> list[int]:
     return []
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("count", [100, pytest.param(10_000, marks=pytest.mark.slow)])
 def test_a_mutated_file_is_read_or_refused_with_its_line(count: int) -> None:
     chance = random.Random(1)

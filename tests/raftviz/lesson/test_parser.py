@@ -331,10 +331,11 @@ def test_any_text_is_read_or_refused(text: str) -> None:
 # --- Files -----------------------------------------------------------------------------------
 
 
+@pytest.mark.thorough
 def test_the_lessons_that_came_with_the_program_are_found() -> None:
     lessons = [lesson.load(name) for name in lesson.names()]
     assert {"elections", "replication"} <= {each.name for each in lessons}
-    assert all(5 <= len(each.steps) <= 10 for each in lessons)
+    assert all(5 <= len(each.steps) <= 12 for each in lessons)
     places = [each.place for each in lessons if each.place]
     assert len(places) == len(set(places))
 

@@ -53,6 +53,7 @@ async def prove(quiz):
     return await run_batch(LabOptions(servers=quiz.servers, seed=1, in_process=True), main)
 
 
+@pytest.mark.thorough
 def test_a_seed_decides_the_questions_and_they_cover_the_topics():
     pool = built_in()
     quiz = draw(pool, 7, 10)
@@ -90,6 +91,7 @@ def test_the_score_counts_by_topic_and_names_the_lessons_with_a_miss():
     assert score.revisit == ("b", "c")
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("count", [3, pytest.param(1000, marks=pytest.mark.slow, id="all")])
 async def test_the_proof_of_a_built_in_question_reaches_its_goal(count):
     quiz = draw(built_in(), 1, count)

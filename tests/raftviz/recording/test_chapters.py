@@ -63,6 +63,7 @@ def recorded(tmp_path_factory):
     return path, asyncio.run(run_batch(options, main))
 
 
+@pytest.mark.thorough
 async def test_any_moment_can_be_seen_again(recorded):
     path, events = recorded
     lab = await RecordedLab.open(path)
@@ -149,6 +150,7 @@ def test_a_file_from_before_the_checksums_can_be_read(recorded):
     assert [list(one.events()) for one in read(io.BytesIO(old))] == [list(chapter.events())]
 
 
+@pytest.mark.thorough
 def test_long_logs_are_kept_once_and_every_chapter_begins_exactly(tmp_path, monkeypatch):
     """Also where logs differ, begin at snapshots, and are those of the dead."""
     monkeypatch.setattr("raftviz.recording.log_parts.PART_ENTRIES", 7)
@@ -195,6 +197,7 @@ async def test_a_live_lab_keeps_its_history(start_lab):
     assert folded(past.events).servers.keys() == lab.view.servers.keys()
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_a_lab_process_serves_its_history(start_lab):
     lab = await start_lab(seed=1, servers=3)
@@ -203,6 +206,7 @@ async def test_a_lab_process_serves_its_history(start_lab):
     assert folded(past.events).leader == lab.view.leader
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_the_secret_of_the_cluster_is_not_recorded(start_lab, tmp_path):
     lab = await start_lab(seed=1, servers=3, record=Trusted(tmp_path / "run"))
@@ -225,6 +229,7 @@ class FullDisk(io.BytesIO):
         return super().write(raw)
 
 
+@pytest.mark.thorough
 def test_a_lab_outlives_its_full_disk_and_says_where_the_recording_ends(monkeypatch):
     async def main(lab):
         assert (await lab.command("load 200/s\nwait 2s")).ok
@@ -236,6 +241,7 @@ def test_a_lab_outlives_its_full_disk_and_says_where_the_recording_ends(monkeypa
     assert warned == ["the recording ends here: No space left on device"]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("in_process", [True, slow(False)])
 async def test_a_recording_can_be_forked(recorded, in_process):
     lab = await RecordedLab.open(recorded[0], in_process=in_process)
@@ -262,6 +268,7 @@ async def test_a_recording_can_be_forked(recorded, in_process):
         await lab.close()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("in_process", [True, False])
 @pytest.mark.parametrize("leaves", [True, False])
 async def test_a_cancelled_fork_leaves_nothing(recorded, in_process, leaves):
@@ -302,6 +309,7 @@ def test_a_cluster_that_is_too_large_for_processes_is_forked_in_process(tmp_path
     assert asyncio.run(fork()) == (True, 4)
 
 
+@pytest.mark.thorough
 def test_a_recorder_can_take_over_the_file_of_another(recorded, tmp_path):
     path = tmp_path / "both"
     first, second = Recorder(path.open("wb")), Recorder()

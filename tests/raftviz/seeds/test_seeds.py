@@ -27,6 +27,7 @@ def test_a_seed_is_one_plan_and_another_seed_another() -> None:
     assert planned(7) != planned(8)
 
 
+@pytest.mark.thorough
 def test_every_plan_and_its_first_part_is_a_scenario() -> None:
     for seed in range(200):
         plan = planned(seed)
@@ -36,6 +37,7 @@ def test_every_plan_and_its_first_part_is_a_scenario() -> None:
             assert read_script(raw, plan.options.servers)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", range(1, 4))
 def test_a_cluster_keeps_its_invariants_under_faults(seed: int) -> None:
     outcome = SeedJob().run(seed)
@@ -52,12 +54,14 @@ def test_many_clusters_keep_their_invariants(block: int) -> None:
         assert outcome.failure is None, outcome.scenario()
 
 
+@pytest.mark.thorough
 def test_a_run_is_the_same_when_it_is_repeated() -> None:
     plan = planned(3)
     part = plan.until(plan.end // 3)
     assert run(part) == run(part)
 
 
+@pytest.mark.thorough
 def test_a_broken_rule_is_caught_and_its_scenario_repeats_it() -> None:
     found = CliRunner().invoke(main, ["seeds", "1..5", "--break", "vote-twice"])
     assert found.exit_code == 1, found.output
@@ -76,6 +80,7 @@ def test_a_broken_rule_is_caught_by_what_it_breaks(rule: str) -> None:
     assert failure.what == CAUGHT[rule]
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 def test_what_was_found_in_one_process_is_repeated_on_processes() -> None:
     outcome = shrink(SeedJob("vote-twice").run(1))

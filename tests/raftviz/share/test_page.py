@@ -55,6 +55,7 @@ def visit(link: str, profile: Path) -> tuple[Any, list[str]]:
         return colours, page.errors
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(CHROMIUM is None, reason="needs Chromium")
 async def test_a_browser_shows_the_screen_and_votes(room: ShareServer, tmp_path: Path) -> None:
     room.ballot.ask(POLL)

@@ -50,6 +50,7 @@ def is_gone(explorer: Explorer) -> bool:
     return explorer.process.poll() is not None
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("moment", "way"),
     [  # "while it loads" a key waits for the screen
@@ -75,6 +76,7 @@ def test_nothing_is_left(tmp_path: Path, moment: str, way: str) -> None:
     os.close(explorer.terminal)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "signals", [[], [signal.SIGHUP, signal.SIGCONT]], ids=["silently", "SIGHUP"]
 )
@@ -91,6 +93,7 @@ def test_nothing_is_left_when_the_terminal_is_closed(
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.thorough
 def test_nothing_is_left_when_the_explorer_is_killed(tmp_path: Path) -> None:
     explorer = start(tmp_path)
     explorer.until(lambda: "1 of 1 up" in explorer.shown)
@@ -101,6 +104,7 @@ def test_nothing_is_left_when_the_explorer_is_killed(tmp_path: Path) -> None:
     os.close(explorer.terminal)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("way", few(["q", "SIGTERM"], 1))
 def test_a_stalled_terminal_blocks_nothing(tmp_path: Path, way: str) -> None:
     explorer = start(tmp_path)

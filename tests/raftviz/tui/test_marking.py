@@ -115,6 +115,7 @@ async def test_in_the_command_line_the_key_copies_what_is_marked_there() -> None
         assert await copied(pilot) == "kill"
 
 
+@pytest.mark.thorough
 async def test_help_and_lessons_can_be_copied() -> None:
     lesson = Lesson("copy", "To copy", 5, 0.1, (Step("One", "Type `partition 1 2 | 3 4 5` now."),))
     async with explorer(lab_of(replication()), lesson=lesson) as pilot:

@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from raftviz.api.lab import Lab
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
@@ -111,6 +113,7 @@ def record(path: Path) -> int:
     )
 
 
+@pytest.mark.thorough
 def test_it_elects_a_leader_and_another_when_a_key_kills_that_one(tmp_path: Path) -> None:
     gather(tmp_path)
     end = record(tmp_path / "run.raftviz")

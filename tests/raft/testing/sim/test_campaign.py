@@ -51,6 +51,7 @@ def check_that_every_seed_is_accounted_for(out: str, err: str) -> None:
     assert judged + sum(int(last) - int(first) + 1 for first, last in missing) == 100_000
 
 
+@pytest.mark.thorough
 def test_a_killed_workers_seeds_are_reported_as_incomplete() -> None:
     process = start("--jobs", "2")
     os.kill(workers_at_work(process)[0].pid, signal.SIGKILL)
@@ -74,6 +75,7 @@ def test_the_workers_exit_when_their_parent_is_killed() -> None:
         raise
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("jobs", ["1", "2"])
 def test_ctrl_c_reports_the_completed_seeds(jobs: str) -> None:
     process = start("--jobs", jobs)

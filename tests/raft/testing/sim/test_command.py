@@ -63,6 +63,7 @@ def test_states_that_were_not_reached_are_named(capsys: pytest.CaptureFixture[st
     assert missing[1] == ", ".join(unseen)
 
 
+@pytest.mark.thorough
 def test_on_a_terminal_a_bar_shows_how_far_it_is() -> None:
     ours, theirs = pty.openpty()
     process = subprocess.Popen(
@@ -110,6 +111,7 @@ def test_a_broken_rule_is_caught_by_the_seed_of_the_table(
     assert command.caught_by(outcome) == (invariant, seed)
 
 
+@pytest.mark.thorough
 def test_a_mutant_that_nothing_catches_is_named_and_is_exit_status_1(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -86,6 +86,7 @@ def test_a_change_that_relies_on_servers_that_are_down_is_noticed(
     assert failure.invariant == "32 living majority"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seeds", [5, slow(15)])
 def test_no_other_kind_does_that(seeds: int) -> None:
     states: Counter[str] = Counter()
@@ -161,6 +162,7 @@ def test_a_server_uses_its_own_clock() -> None:
     assert math.isclose(world.nodes[S2].now, 1.5)
 
 
+@pytest.mark.thorough
 def test_a_clock_jump_expires_a_followers_election_timeout() -> None:
     elections = {}
     for kind in ("short-write", "clock-jump"):
@@ -311,6 +313,7 @@ def test_a_server_that_refuses_for_no_reason_is_noticed() -> None:
     assert outcome.failure.invariant == "26 an undamaged disk opens"
 
 
+@pytest.mark.thorough
 def test_a_server_must_not_be_started_from_an_old_copy_of_its_disk() -> None:
     for seed in range(1, 100):
         outcome = Order(mutant="old-copy-restored").run(seed)

@@ -28,6 +28,7 @@ def test_fifty_seeds(first: int) -> None:
     check(Order(), first, BLOCK)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", [47, slow(190)])
 def test_long_seeds_with_a_lease_while_a_voter_without_a_leader_joins(seed: int) -> None:
     check(Order(seconds=LONG), seed, 1)
@@ -52,6 +53,7 @@ def test_seeds_in_which_a_snapshot_covers_replaced_entries(seed: int) -> None:
     check(Order(kinds=("backlog",)), seed, 1)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", few([13, 21, 25], 1))
 def test_long_seeds_with_very_many_faults_serve_their_clients_in_between(seed: int) -> None:
     outcome = Order(seconds=LONG).run(seed)
@@ -71,6 +73,7 @@ def test_damage_spares_a_majority_of_the_previous_configuration() -> None:
     check(Order(seconds=LONG, keep=faults, until=6.211, operations=5), 4577, 1)
 
 
+@pytest.mark.thorough
 def test_a_snapshot_whose_answers_come_twice_and_late_does_not_fill_the_network() -> None:
     """Each piece of it was answered, and each answer sent a piece, of which some came twice."""
     check(Order(seconds=LONG), 570, 1)

@@ -29,6 +29,7 @@ for seed in range(int(sys.argv[1])):
 """
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seeds", [4, slow(12)])
 def test_a_seed_is_one_run_in_every_process(seeds: int) -> None:
     """Nothing depends on the order of a set, on an address, or on what hash() makes of bytes."""
@@ -54,6 +55,7 @@ def test_a_run_may_be_repeated_without_one_of_its_faults() -> None:
     assert fewer == faults[1:]
 
 
+@pytest.mark.thorough
 def test_every_kind_of_fault_happens() -> None:
     on_events: Counter[str] = Counter()
     states: Counter[str] = Counter()
@@ -83,6 +85,7 @@ def test_every_kind_of_fault_happens() -> None:
         assert states[state], state
 
 
+@pytest.mark.thorough
 def test_a_failure_becomes_small_and_one_command_repeats_it(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
@@ -129,6 +132,7 @@ def test_an_invalid_command_line_gets_a_clear_error(
     assert reason in capsys.readouterr().err
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seconds", ["1", slow("4")])
 def test_several_workers_find_the_same_as_one(seconds: str) -> None:
     """In a process of its own: the pool's last helper ends only with its parent."""
@@ -147,6 +151,7 @@ def test_several_workers_find_the_same_as_one(seconds: str) -> None:
     assert shown[0][-1] == shown[1][-1]
 
 
+@pytest.mark.thorough
 def test_the_messages_of_some_seeds_are_encoded() -> None:
     encoded = [seed for seed in range(60) if scenario(seed).codec]
     assert encoded

@@ -22,6 +22,7 @@ SCRIPT = """
 """
 
 
+@pytest.mark.thorough
 def test_spawned_servers_give_the_same_events_as_forked_ones(monkeypatch):
     monkeypatch.setattr(spawner, "SPARES", 1)
     events = {}

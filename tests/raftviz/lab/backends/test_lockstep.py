@@ -57,10 +57,12 @@ def first_difference(one, other):
     return next((pair for pair in zip_longest(one, other) if pair[0] != pair[1]), None)
 
 
+@pytest.mark.thorough
 def test_one_seed_gives_one_trace_on_processes_and_without():
     assert first_difference(story(1), story(1, "--in-process")) is None
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("options", "script"),
     [
@@ -134,6 +136,7 @@ def test_a_busy_host_changes_nothing_of_the_trace(first):
         assert first_difference(quiet[run], busy[run]) is None, run
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_a_server_that_hangs_is_reported_and_time_advances(start_lab):
     lab = await start_lab(seed=1, servers=3)

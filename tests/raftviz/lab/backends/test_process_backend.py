@@ -99,6 +99,7 @@ async def test_a_killed_server_is_reported_as_killed(place):
     assert await place.ended(server) == "killed (SIGKILL)"
 
 
+@pytest.mark.thorough
 async def test_servers_end_with_the_process_that_they_were_forked_from_and_others_can_start(place):
     server = await place.start()
     process = psutil.Process(server.pid)

@@ -58,6 +58,7 @@ def play(script, *options, **programs):
     return CliRunner().invoke(main, ["run", "-", "--seed", "1", *options, *own], input=script)
 
 
+@pytest.mark.thorough
 def test_a_server_that_was_written_by_the_page_votes_and_keeps_the_log():
     script = """
         put x 1
@@ -81,6 +82,7 @@ def test_a_server_that_predates_the_client_secret_answers_the_clients_of_the_lab
     assert "put x 1 @1  →  nothing was done: server 1 does not lead" in played.output
 
 
+@pytest.mark.thorough
 def test_raft_serve_as_a_program_of_its_own_gives_the_same_trace():
     script = "wait leader != 0\nload 50/s\nadd 4\npause 2\nkill 3\nwait 500ms\nrestart 3\nstop 1"
     options = "--comparable", "--servers", "3"
@@ -90,6 +92,7 @@ def test_raft_serve_as_a_program_of_its_own_gives_the_same_trace():
     assert own.stdout.splitlines()[1:] == ours.stdout.splitlines()[1:]
 
 
+@pytest.mark.thorough
 def test_what_wrong_programs_do_is_reported_and_the_cluster_continues(tmp_path):
     def says(*frames):
         """Return a program that answers its first turn like this."""
@@ -135,6 +138,7 @@ def test_a_program_for_a_server_that_is_not_there_is_mentioned():
     assert "there is no S9: its program starts with `add 9`" in played.output
 
 
+@pytest.mark.thorough
 def test_a_program_that_sends_the_state_of_another_server_is_killed(tmp_path):
     (tmp_path / "other.py").write_text(MISTAKEN)
     other = f"{sys.executable} {tmp_path / 'other.py'} {Path(__file__).parent}"
@@ -150,6 +154,7 @@ def test_a_silent_program_is_killed_with_all_that_it_started(monkeypatch):
     assert "S3 exited unexpectedly: no response in 0.2 s" in played.output
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_a_server_not_in_lockstep_takes_part_in_real_time(start_lab):
     lab = await start_lab(servers=3, programs=Trusted((Program(3, SERVE),)), real_time=True)

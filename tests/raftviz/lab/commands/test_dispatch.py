@@ -64,6 +64,7 @@ async def unborn(start_lab):
 # --- Processes -------------------------------------------------------------------------------
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_every_server_is_a_process_of_its_own_with_its_own_port_and_data(unborn):
     servers = unborn.view.servers.values()
@@ -119,6 +120,7 @@ async def test_a_follower_that_is_restarted_leaves_the_leader_in_peace(lab):
     assert lab.view.term == term
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_pause_stops_the_process_and_resume_continues_it(unborn):
     still = unborn
@@ -137,6 +139,7 @@ async def test_pause_stops_the_process_and_resume_continues_it(unborn):
     ]
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_a_server_that_dies_by_itself_is_reported_and_the_lab_continues(start_lab):
     lab = await start_lab(seed=1, servers=3)

@@ -80,6 +80,7 @@ async def test_a_new_load_takes_the_place_of_the_old_one(lab):
     assert second == lab.view.load == "load 2 clients put 50% get 50% keys 10"
 
 
+@pytest.mark.thorough
 @shared
 async def test_nothing_begins_and_nothing_is_measured_while_time_is_frozen(lab):
     await lab.do("load 200/s")

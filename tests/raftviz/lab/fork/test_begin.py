@@ -44,6 +44,7 @@ async def trace_of(lab, script):
     ]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("in_process", [True, slow(False)])
 def test_the_same_settings_give_the_same_events(in_process):
     async def main(lab):
@@ -135,6 +136,7 @@ def cluster_events(events):
     return list(lines)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", few(range(1, 201), 1))
 def test_an_unchanged_fork_continues_like_the_original(seed):
     async def main(lab):
@@ -299,6 +301,7 @@ async def until_forking(lab):
             await asyncio.sleep(0)
 
 
+@pytest.mark.thorough
 async def test_a_fork_reports_progress_and_can_be_cancelled(long_lab):
     await long_lab.command("\nthaw\nwait 8s\nfreeze")  # or it might be done before we stop it
     forked = asyncio.ensure_future(long_lab.command("fork 10s"))

@@ -62,6 +62,7 @@ async def kept(lab):
     return [one.lab for one in lab._switchover.checkpoints._all]
 
 
+@pytest.mark.thorough
 async def test_in_process_checkpoints_reach_far_back():
     async with after("wait 10s\nfreeze", in_process=True) as (lab, states):
         assert len(states) == checkpoints.MAX_IN_PROCESS
@@ -106,6 +107,7 @@ async def test_checkpoints_end_when_another_cluster_begins():
         assert [state.main.finished.done() for state in states] == [True, True]
 
 
+@pytest.mark.thorough
 async def test_a_checkpoint_whose_server_was_killed_is_not_taken_and_none_is_left(on_processes):
     async with after(SCRIPT) as (lab, states):
         stream, dead = states[0].handle.stream, asyncio.Event()

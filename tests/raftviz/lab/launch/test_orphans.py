@@ -72,6 +72,7 @@ async def test_when_the_owner_is_killed_everything_ends(tmp_path, state):
     assert list(tmp_path.iterdir()) == [], "the run's directory is gone, too"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("state", only(STATES, "running", "all paused"))
 async def test_when_the_lab_is_killed_its_servers_end(tmp_path, state, monkeypatch):
     run = await Run.start(tmp_path, STATES[state])
@@ -85,6 +86,7 @@ async def test_when_the_lab_is_killed_its_servers_end(tmp_path, state, monkeypat
     assert list(tmp_path.iterdir()) == [], "listing the labs removes its leftovers"
 
 
+@pytest.mark.thorough
 async def test_when_the_lab_is_killed_spawned_servers_and_spares_end(tmp_path, monkeypatch):
     monkeypatch.setenv("RAFTVIZ_START_METHOD", "spawn")
     run = await Run.start(tmp_path, STATES["paused"])
@@ -93,6 +95,7 @@ async def test_when_the_lab_is_killed_spawned_servers_and_spares_end(tmp_path, m
     await run.ends()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
 async def test_a_signal_ends_the_lab_and_all_that_is_in_it(tmp_path, number):
     run = await Run.start(tmp_path, STATES["paused"])
@@ -102,6 +105,7 @@ async def test_a_signal_ends_the_lab_and_all_that_is_in_it(tmp_path, number):
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("processes", few([2, 3, 5, 1, 4], 3))
 async def test_the_owner_may_be_killed_at_any_moment_of_the_start(tmp_path, processes):
     """Once it is there itself (1), the lab (2), and one server after the other."""
@@ -114,6 +118,7 @@ async def test_the_owner_may_be_killed_at_any_moment_of_the_start(tmp_path, proc
     assert run.process.returncode == -signal.SIGKILL
 
 
+@pytest.mark.thorough
 async def test_the_next_run_removes_what_a_killed_lab_left(tmp_path):
     run = await Run.start(tmp_path)
     await run.ready()

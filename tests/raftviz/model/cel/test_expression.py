@@ -117,6 +117,7 @@ def outcome(compile_, text):
     return sorted(value.items()) if isinstance(value, dict) else repr(value)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("count", COUNTS)
 def test_values_and_errors_are_those_of_the_reference(reference, count):
     for text in map(expression, range(count)):

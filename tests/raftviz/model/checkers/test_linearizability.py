@@ -156,6 +156,7 @@ def live(happened):
     return histories, reports
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("count", [400, pytest.param(30_000, marks=pytest.mark.slow)])
 def test_live_and_final_verdicts_are_those_of_the_oracle(count):
     violations = 0

@@ -75,6 +75,7 @@ def remembering(prefixes: int) -> AbstractContextManager[object]:
     return mock.patch.object(safety, "KEPT_PREFIXES", prefixes)
 
 
+@pytest.mark.thorough
 @given(
     st.integers(0, 10_000), st.integers(3, 5), st.booleans(), st.sampled_from([0, KEPT_PREFIXES])
 )

@@ -36,6 +36,7 @@ async def type_in(pilot: Pilot[None], text: str, *keys: str) -> None:
     await show(pilot)
 
 
+@pytest.mark.thorough
 async def test_every_command_reaches_the_lab_as_typed() -> None:
     lab = lab_of(replication())
     async with explorer(lab) as pilot:

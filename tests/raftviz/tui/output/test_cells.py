@@ -37,6 +37,7 @@ def assert_whole(terminal: Grid, pilot: Pilot[None]) -> None:
         assert terminal.rows[y][:width] == anew.rows[y], f"row {y}"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("size", [WIDE, NARROW])
 async def test_every_cell_is_right_whatever_covers_the_panels(
     size: tuple[int, int], terminal: Grid

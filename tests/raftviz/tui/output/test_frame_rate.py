@@ -4,6 +4,8 @@ import gc
 import math
 import weakref
 
+import pytest
+
 from raftviz.tui.output.frame_rate import SLOWEST, FrameRate, ReachedRate, sweep
 
 
@@ -22,6 +24,7 @@ def test_the_pace_gives_way_to_a_busy_processor_and_comes_back() -> None:
     assert all(pace.tick() for _ in range(10))
 
 
+@pytest.mark.thorough
 def test_new_garbage_goes_at_once_and_old_garbage_in_the_end(monkeypatch) -> None:
     class Circle:
         def __init__(self) -> None:

@@ -57,6 +57,7 @@ def violations(tree, namespace):
                     yield f"{class_name}.{inherited}"
 
 
+@pytest.mark.thorough
 def test_only_the_output_package_uses_private_names_of_textual():
     found = [
         f"{name(path)}: {use}"

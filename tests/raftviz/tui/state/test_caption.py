@@ -98,6 +98,7 @@ def test_every_frame_of_a_tour_is_true():
         check_caption(text, view)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("seed", only(range(1, 25), 9))
 def test_under_chaos_and_load_the_caption_is_true_and_does_not_flicker(seed):
     script = f"{ELECTED}; load 10/s; chaos on every 300ms; wait 4s"

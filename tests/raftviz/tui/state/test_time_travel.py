@@ -155,6 +155,7 @@ async def test_conditions_are_evaluated_on_complete_views_in_any_chapter(long_ru
     assert state.history.everything[0].event < border - 50, "what led to it is told, too"
 
 
+@pytest.mark.thorough
 async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_run(long_run):
     app, state = long_run.app, long_run.app.state
     for _ in range(2):  # the second time, that moment is of the run before
@@ -171,6 +172,7 @@ async def test_what_if_finds_its_command_in_an_earlier_chapter_and_an_earlier_ru
         await caught_up(long_run)
 
 
+@pytest.mark.thorough
 async def test_a_fork_is_compared_with_the_run_that_it_came_from(long_run):
     app = long_run.app
     for command in ("begin seed 9", "fork event 300", "advance 10ms", "compare"):
@@ -220,6 +222,7 @@ async def way_there_and_back(path):
     return there, back
 
 
+@pytest.mark.thorough
 def test_the_way_back_leads_through_quiet_times_and_to_the_cluster_before(tmp_path):
     async def main(lab):
         await lab.command("wait settled\nput x 1\nwait 12s\nput y 2")

@@ -77,6 +77,7 @@ async def test_a_class_is_offered_a_reset_and_stays_on_its_slide():
         assert "goal reached" in student.box
 
 
+@pytest.mark.thorough
 async def test_a_concealed_fault_is_on_no_panel_until_the_goal():
     faults = "break vote-twice in 3", "disk 3 slow 5ms", "clock 3 x1.5", "isolate 4", "wait 100ms"
     step = replace(STEP, scene=(*faults, "freeze"), conceal=True, question=None)
@@ -95,6 +96,7 @@ async def test_a_concealed_fault_is_on_no_panel_until_the_goal():
         assert [mark for mark in marks if mark not in seen()] == []
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("in_class", [False, slow(True)])
 async def test_a_quiz_proves_each_answer_before_it_gives_the_reason(in_class, monkeypatch):
     monkeypatch.setattr(QuizPanel, "pause", 0.0)

@@ -109,6 +109,7 @@ async def test_a_hint_helps_with_the_state_that_is() -> None:
         assert "Hint:" not in text_of(pilot), "it would mislead now"
 
 
+@pytest.mark.thorough
 async def test_an_unreachable_goal_is_reported_with_its_reason() -> None:
     lost = (Advice("S5 is dead, and only it could win.", "!s5.alive"),)
     lesson = replace(LESSON, steps=(replace(LESSON.steps[0], lost=lost, task="Let S5 lead."),))
