@@ -281,7 +281,7 @@ def test_a_lesson_needs_no_keyboard_on_a_tablet(address: str, tmp_path: Path) ->
         page.ask("Emulation.setDeviceMetricsOverride", **tablet)
         page.ask("Emulation.setTouchEmulationEnabled", enabled=True)
         page.open(f"{address}?lesson=elections")
-        touch(page, "Every message")
+        touch(page, "Leader messages")
         page.until(said("B is right"))
         touch(page, "k kill")
         page.until(said("crashed"))
