@@ -2,11 +2,12 @@
 
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
 from raftviz import scenarios
-from tests.windows.wine import TIMEOUT
+from tests.windows.wine import TIMEOUT, windows_path
 
 pytestmark = pytest.mark.slow
 
@@ -40,3 +41,8 @@ def test_a_lesson_is_played_to_its_end(windows):
     steps = windows.run(*arguments).splitlines()
     assert steps == on_linux(arguments)
     assert all(step.startswith("✓") for step in steps)
+
+
+def test_the_pipes_of_servers_are_closed(windows):
+    driver = windows_path(Path(__file__).with_name("open_pipes.py"))
+    assert "0 of 12 are open" in windows.run(driver, "run", "split-vote", "--seed", "7")

@@ -143,6 +143,8 @@ class ServerProcess(LockstepServer, asyncio.Protocol):
     def connection_lost(self, exc: Exception | None) -> None:
         """Expect the process to exit, and kill it if it does not."""
         self._lost = True
+        if self._transport is not None:
+            self._transport.abort()  # on Windows, the other direction is a separate pipe
         self._end_turn()
         if self._exit is None:
             late = "it closed its connection to the lab, but kept running"

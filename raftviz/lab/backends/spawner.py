@@ -29,11 +29,30 @@ SPARES = 5
 REPLENISH_SECONDS = 0.25
 """The real seconds before each replacement of a spare. That is about the time that one takes to
 load, so that the replacements occupy only one processor."""
+DRAIN_SECONDS = 1.0
+"""The real seconds to wait for the end of an exited process's standard error, which a descendant
+may keep open."""
 INTERPRETER_VARIABLES = {
     *("HOME", "APPDATA", "PYTHONUSERBASE", "PYTHONNOUSERSITE"),  # for ``pip install --user``
     *("PYTHONPYCACHEPREFIX", "PYTHONDONTWRITEBYTECODE", "RAFT_PURE_PYTHON"),
 }
 """The environment variables that a spare needs to import the same modules as the lab."""
+
+
+class _ErrorPipe(asyncio.StreamReaderProtocol):
+    """Feeds a stream, and notes when its pipe has been closed."""
+
+    def __init__(self, stream: asyncio.StreamReader) -> None:
+        super().__init__(stream)
+        self.closed = asyncio.Event()
+
+    def eof_received(self) -> bool:
+        super().eof_received()
+        return False  # on Windows, the stream's answer would keep the pipe open for good
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        super().connection_lost(exc)
+        self.closed.set()
 
 
 class SpawnedProcess:
@@ -43,6 +62,7 @@ class SpawnedProcess:
         self.pid = child.pid
         self.stderr = asyncio.StreamReader()
         self.takes_sigterm = takes_sigterm
+        self._errors = _ErrorPipe(self.stderr)
         self._child = child
         self._greeting = greeting
         self._loop = asyncio.get_running_loop()
@@ -51,8 +71,7 @@ class SpawnedProcess:
     async def connect(self, protocol: asyncio.Protocol) -> asyncio.WriteTransport:
         transport = await self._child.connect(protocol)
         transport.write(self._greeting)
-        errors = asyncio.StreamReaderProtocol(self.stderr)
-        await self._loop.connect_read_pipe(lambda: errors, self._child.stderr)
+        await self._loop.connect_read_pipe(lambda: self._errors, self._child.stderr)
         # Not in the loop's executor, which has too few threads for a large cluster.
         threading.Thread(target=self._watch, name=f"wait {self.pid}", daemon=True).start()
         return transport
@@ -67,7 +86,12 @@ class SpawnedProcess:
         self._status.set_result(status)
 
     async def wait(self) -> int:
-        return await asyncio.shield(self._status)
+        status = await asyncio.shield(self._status)
+        # The event loop may end next. On Windows, a pipe that is still open then prints an error.
+        with suppress(TimeoutError):
+            async with asyncio.timeout(DRAIN_SECONDS):
+                await self._errors.closed.wait()
+        return status
 
     def send_signal(self, name: SignalName, sent: Callable[[], object]) -> None:
         self._child.send_signal(name)
