@@ -62,7 +62,7 @@ NOTES_ROWS = 16
 """The rows that the teacher's notes ask for."""
 READABLE_RATE = 1 / 5
 """The rate of time above which figures change too fast to read, so one text per frame is enough."""
-TEXTS_PER_FRAME = 3
+TEXTS_PER_FRAME = 2
 """The most text panels redrawn per animation frame.
 
 They take turns, so in slow motion each is redrawn about ten times a second.
