@@ -47,6 +47,7 @@ def test_every_path_exists():
     assert [path for path in paths if not (ROOT / path).exists()] == []
 
 
+@pytest.mark.thorough
 def test_every_identifier_is_defined():
     in_diagram = re.findall(r"\b[A-Z][a-z]\w+", section("Processes").split("```")[1])
     assert in_diagram

@@ -43,6 +43,7 @@ def open_link(data):
     return "opened"
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "count", [150, pytest.param(200_000, marks=pytest.mark.slow)], ids=["brief", "long"]
 )

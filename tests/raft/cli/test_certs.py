@@ -450,6 +450,7 @@ def test_the_examples_in_the_help_are_right():
     assert parsed[0].server == ["1", "2", "3"]
 
 
+@pytest.mark.thorough
 def test_only_making_certificates_loads_cryptography():
     """It takes longer to load than a whole ``raft get`` takes."""
     program = (

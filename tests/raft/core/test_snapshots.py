@@ -617,6 +617,7 @@ def test_a_snapshot_in_the_place_of_entries_that_were_to_replace_others_on_disk(
 # --- Whatever happens to the pieces --------------------------------------------------------------
 
 
+@pytest.mark.thorough
 @given(st.integers(1, 9), st.randoms(use_true_random=False), st.integers(0, 60))
 def test_a_snapshot_arrives_whole_or_not_at_all_and_at_last_it_arrives(
     chunk: int, random: Random, faults: int

@@ -342,6 +342,7 @@ async def test_a_snapshot_that_cannot_be_restored_ends_it_before_it_begins(tmp_p
         assert await raft.read(b"", TIMEOUT) == b"good"
 
 
+@pytest.mark.thorough
 async def test_a_snapshot_that_fails_after_the_server_has_stopped_is_ignored() -> None:
     begun, stopped = threading.Event(), threading.Event()
 

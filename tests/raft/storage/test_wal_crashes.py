@@ -395,6 +395,7 @@ def every_seed() -> Iterator[int]:
     return iter(range(100_000))
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("states", [500, slow(1_500)])
 def test_a_crash_at_any_step_leaves_the_state_before_or_after(states: int) -> None:
     assert check_crashes(every_seed(), states, samples=3) >= states
@@ -459,6 +460,7 @@ def test_an_error_of_any_call_loses_nothing(seeds: int) -> None:
     assert check_errors(iter(range(seeds))) > 100 * seeds
 
 
+@pytest.mark.thorough
 def test_a_disk_that_is_full_at_any_time_loses_nothing() -> None:
     assert check_full_disks(iter(range(6)), step=229) > 100
 
@@ -511,6 +513,7 @@ def test_files_that_end_at_every_byte() -> None:
 # --- Do these tests notice? ------------------------------------------------------------------
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("name", STORE_MUTANTS)
 def test_a_store_without_a_precaution_is_caught(name: str) -> None:
     with pytest.raises((AssertionError, StorageError)):

@@ -296,6 +296,7 @@ async def storm(served: Served, rng: random.Random, scale: int) -> int:
     return sent
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("scale", [20, slow(60)])
 async def test_hostile_frames_against_a_live_server(served, scale):
     """Mutated and random, before the handshake and after it, as each kind of caller."""

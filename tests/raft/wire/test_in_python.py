@@ -38,6 +38,7 @@ def test_every_sample_has_the_same_bytes() -> None:
     assert [frame for frame in (*SAMPLES, large) if differs(frame)] == []
 
 
+@pytest.mark.thorough
 @given(any_value(Frame), any_value(ViewerFrame))
 def test_so_has_every_frame(frame, to_viewer) -> None:
     assert not differs(frame)

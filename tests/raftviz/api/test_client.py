@@ -112,6 +112,7 @@ async def test_kept_data_serves_the_next_lab(start_lab, tmp_path):
     assert await second.do("get x") == "x is 1"
 
 
+@pytest.mark.thorough
 async def test_a_lab_that_cannot_start_says_why(tmp_path):
     (tmp_path / "data").write_text("in the way")
     before = set(psutil.Process().children())  # other tests keep some to start servers from
@@ -127,6 +128,7 @@ async def test_attaching_to_a_missing_lab_fails(tmp_path):
         await LabClient.attach(tmp_path / "nothing")
 
 
+@pytest.mark.thorough
 async def test_a_viewer_learns_that_its_lab_was_killed(start_lab):
     lab = await start_lab(servers=1)
     asking = asyncio.ensure_future(lab.client.command("wait"))
@@ -198,6 +200,7 @@ def test_malformed_options_are_refused(line):
         LabOptions.from_json(line)
 
 
+@pytest.mark.thorough
 async def test_unusable_options_are_no_traceback():
     process = await asyncio.create_subprocess_exec(
         *LabClient.COMMAND,
@@ -212,6 +215,7 @@ async def test_unusable_options_are_no_traceback():
     assert err.count(b"\n") == 1
 
 
+@pytest.mark.thorough
 async def test_a_lab_without_viewers_exits_when_its_stdin_closes():
     process = await asyncio.create_subprocess_exec(
         *LabClient.COMMAND, stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE
@@ -510,6 +514,7 @@ async def test_a_lab_in_one_process_whose_server_does_not_start_says_why(monkeyp
         await EmbeddedLab().start(LabOptions(servers=1))
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_events_emitted_between_two_turns_have_the_time_of_the_lab(start_lab):
     lab = await start_lab(seed=1, servers=1, rate=0)
@@ -523,6 +528,7 @@ async def test_events_emitted_between_two_turns_have_the_time_of_the_lab(start_l
     assert lab.view.time == 0
 
 
+@pytest.mark.thorough
 def test_a_forked_lab_starts_while_its_viewer_is_busy() -> None:
     """The explorer loads its screen meanwhile, and looks at nothing else."""
     viewer = """if True:

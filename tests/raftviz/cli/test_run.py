@@ -177,6 +177,7 @@ def test_a_locale_without_arrows_is_no_traceback() -> None:
     assert "line 1  kill 1  >  S1 killed" in out
 
 
+@pytest.mark.thorough
 def test_an_unusable_script_is_exit_status_2_and_starts_nothing() -> None:
     status, out, err = play("wait leader != 0\nkil leader")
     assert (status, out) == (2, "")
@@ -236,6 +237,7 @@ def test_an_interrupted_script_leaves_no_process(number: signal.Signals, tmp_pat
     process.stderr.close()
 
 
+@pytest.mark.thorough
 def test_what_a_program_has_started_ends_when_the_lab_is_killed(tmp_path: Path) -> None:
     program = f"""1=sh -c 'sleep 1000 & exec {sys.executable} -m raft serve "$@"' sh"""
     with start("--servers", "1", "--program", program, "-", TMPDIR=str(tmp_path)) as process:
@@ -256,6 +258,7 @@ Server.start = lambda self: signal.raise_signal(signal.SIGKILL)
 """
 
 
+@pytest.mark.thorough
 def test_a_server_killed_while_it_starts_leaves_no_files(
     tmp_path: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
@@ -271,6 +274,7 @@ def test_a_server_killed_while_it_starts_leaves_no_files(
     assert list(tmp_path.iterdir()) == []
 
 
+@pytest.mark.thorough
 def test_a_reader_that_went_away_is_no_traceback() -> None:
     process = start("--json", "--servers", "1", "-")
     assert process.stdin is not None

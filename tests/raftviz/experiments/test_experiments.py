@@ -95,6 +95,7 @@ def test_trials_of_another_experiment_are_not_taken_for_its_own(tmp_path):
     assert len(rows) == 1
 
 
+@pytest.mark.thorough
 def test_a_write_takes_a_round_trip_to_a_majority(tmp_path):
     result, rows = run(tmp_path, WRITES, "--trials", "1")
     measured = {(row["line"], row["x"]): round(float(row["value"])) for row in rows}
@@ -238,6 +239,7 @@ def test_a_reference_saved_by_a_spreadsheet_is_read(tmp_path, text):
     assert experiment.reference == {"slow": [(200, 50)]}
 
 
+@pytest.mark.thorough
 def test_how_often_something_holds_is_counted(tmp_path):
     text = WRITES.replace('"put x 1"', '"kill 3"').partition('\n[[lines]]\nname = "one far"')[0]
     text = 'counts = "alive == 2"\nmeasure = "%"\n' + text.replace("2 * x", "x / 100")

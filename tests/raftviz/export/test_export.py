@@ -107,6 +107,7 @@ def test_a_trace_has_slices_that_do_not_overlap_and_arrows_between_them(recordin
         assert any(name.startswith(begun) for name in names)
 
 
+@pytest.mark.thorough
 def test_a_screenshot_shows_a_moment_as_the_explorer_does(recording):
     def text(*options):
         picture = export(recording, "svg", *options)

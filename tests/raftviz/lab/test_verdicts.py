@@ -186,6 +186,7 @@ def test_every_rule_is_accounted_for():
     assert sorted([*SCENES, *ONLY_SLOWER, *UNSEEN]) == sorted(rule_names())
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("rule", SCENES)
 def test_a_broken_rule_is_caught_where_sound_servers_raise_nothing(rule):
     promise, settings, scene = SCENES[rule]

@@ -91,6 +91,7 @@ def test_every_event_is_recorded_once(recorded):
     assert again[told[0].sequence - 1 :][: len(told)] == told
 
 
+@pytest.mark.thorough
 async def test_a_viewer_can_save_all_that_was_done_if_its_beginning_is_remembered(recorded):
     chapters = open_recording(recorded[0])
     (events,) = await clusters_of(RecordedLab(chapters, ()))

@@ -65,6 +65,7 @@ async def until_led(pilot: Pilot[None], line, lab: WatchedLab, leader: int) -> C
     return view
 
 
+@pytest.mark.thorough
 async def test_a_guest_looks_around_alone_in_the_same_cluster(
     folder: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

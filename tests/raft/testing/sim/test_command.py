@@ -101,6 +101,7 @@ def test_the_table_of_mutants_names_all_of_them_as_they_describe_themselves() ->
     assert all(0 < int(seed) <= MUTANT_SEEDS for *_, seed in rows())
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("mutant", "_", "invariant", "seed"), rows())
 def test_a_broken_rule_is_caught_by_the_seed_of_the_table(
     mutant: str, _: str, invariant: str, seed: str

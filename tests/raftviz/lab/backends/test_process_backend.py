@@ -159,6 +159,7 @@ async def test_a_server_breaks_the_rules_that_it_is_given(place):
         await place.start("gravity")
 
 
+@pytest.mark.thorough
 async def test_a_server_that_is_killed_while_it_starts_is_gone(place):
     before = set(psutil.Process().children(recursive=True))
     starting = place.scheduler.spawn(place.servers.start(2, PEERS))

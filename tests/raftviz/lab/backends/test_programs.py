@@ -118,6 +118,7 @@ def test_what_wrong_programs_do_is_reported_and_the_cluster_continues(tmp_path):
         assert f"S{server} exited unexpectedly: {reason}" in played.output
 
 
+@pytest.mark.thorough
 def test_a_program_that_lets_no_time_pass_is_killed(tmp_path, monkeypatch):
     monkeypatch.setattr(process, "MAX_TURNS", 50)
     (tmp_path / "hasty.py").write_text(HASTY)
@@ -147,6 +148,7 @@ def test_a_program_that_sends_the_state_of_another_server_is_killed(tmp_path):
     assert "its serverState is that of S7, not of S3" in played.output
 
 
+@pytest.mark.thorough
 def test_a_silent_program_is_killed_with_all_that_it_started(monkeypatch):
     monkeypatch.setattr(process, "PROGRAM_SECONDS", 0.2)
     played = play("wait leader != 0", "--servers", "3", **{"3": "sh -c 'sleep 1000; true'"})
@@ -171,6 +173,7 @@ async def test_a_server_not_in_lockstep_takes_part_in_real_time(start_lab):
     assert lab.view.settings.real_time
 
 
+@pytest.mark.thorough
 def test_in_real_time_too_it_is_reported_what_a_wrong_program_does():
     wrong = {"3": "echo ready", "4": "true", "5": """sh -c 'echo {\\"address\\":1}'"""}
     played = play("wait leader != 0", "--servers", "7", "--real-time", **wrong)

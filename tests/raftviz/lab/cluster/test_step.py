@@ -70,6 +70,7 @@ async def test_each_step_is_the_next_due_thing_and_its_consequences_come_with_th
     assert first.role is Role.LEADER
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     "backend", ["in-process", pytest.param("processes", marks=pytest.mark.processes)]
 )

@@ -85,6 +85,7 @@ def test_a_change_interrupted_by_a_freeze_continues_later_and_is_reported():
     with_lab(play)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("rate", "seconds"), [("1", CHANGE_SECONDS), ("1/10", 10 * CHANGE_SECONDS)]
 )
@@ -115,6 +116,7 @@ def test_no_command_waits_for_a_disk_that_takes_an_hour():
     with_lab(play)
 
 
+@pytest.mark.thorough
 def test_clients_that_are_answered_at_once_leave_time_for_others():
     async def play(lab):
         await lab.do("delay 0ms")

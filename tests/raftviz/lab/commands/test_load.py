@@ -34,6 +34,7 @@ def test_percentiles_are_values_that_were_measured():
     assert [percentile(hundred, share) for share in (50, 90, 99)] == [50, 90, 99]
 
 
+@pytest.mark.thorough
 @shared
 async def test_a_load_at_a_rate_is_measured_and_every_operation_is_reported(lab):
     await lab.do("load 100/s put 70% get 30% keys 3")
@@ -55,6 +56,7 @@ async def test_a_load_at_a_rate_is_measured_and_every_operation_is_reported(lab)
     assert outcomes.count(Outcome.OK) >= measured.ok
 
 
+@pytest.mark.thorough
 @shared
 async def test_clients_in_turn_have_one_operation_each_in_flight(lab):
     await lab.do("load 4 clients sessions 2")

@@ -29,6 +29,7 @@ async def test_a_broken_rule_is_a_restart_in_place_with_the_data_kept(reset_lab)
     assert "break the same rule" in await lab.refused("break repeated-vote-refused in 2")
 
 
+@pytest.mark.thorough
 @pytest.mark.processes
 async def test_a_viewer_that_attaches_later_sees_the_load(start_lab):
     lab = await start_lab(seed=1, servers=3)

@@ -346,6 +346,7 @@ async def test_a_lab_can_end_while_a_script_runs_after_a_fork(long_lab):
     assert not (await forked).ok
 
 
+@pytest.mark.thorough
 async def test_a_fork_of_a_paced_lab_continues_like_the_original(long_lab):
     await long_lab.command("fork 1s")
     await long_lab.command("\nthaw\nwait 900ms")

@@ -72,6 +72,7 @@ async def test_in_process_checkpoints_reach_far_back():
         assert lab._current is states[-1]
 
 
+@pytest.mark.thorough
 async def test_a_fork_takes_the_nearest_checkpoint_and_records_the_whole_run():
     async with after(SCRIPT) as (lab, states):
         assert (await lab.command("fork now")).ok
@@ -144,6 +145,7 @@ async def test_a_fork_of_chaos_continues_like_the_original_for_ten_seconds(
         )
 
 
+@pytest.mark.thorough
 async def test_the_duration_of_a_freeze_does_not_change_the_events():
     async def trace(*scripts):
         async with after(servers=3) as (lab, _):

@@ -3,6 +3,8 @@
 import asyncio
 from itertools import pairwise
 
+import pytest
+
 from raftviz.api.options import LabOptions
 from raftviz.cli.attach import narrate
 from raftviz.lab.launch.batch import run_batch
@@ -11,6 +13,7 @@ from raftviz.model.explain.narrator import WORDS_PER_SECOND, Narrator
 from tests.fake_lab import Stream, cluster
 
 
+@pytest.mark.thorough
 def test_narration_keeps_the_pace_of_speech_under_load():
     said = []
 

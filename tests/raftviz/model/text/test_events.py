@@ -477,6 +477,7 @@ def test_a_restart_matters_more_than_a_start() -> None:
     assert weights == [Weight.DETAIL, Weight.DETAIL, Weight.TURN, Weight.NEWS]
 
 
+@pytest.mark.thorough
 @given(st.integers(0, 10_000))
 @settings(max_examples=30)
 def test_every_event_of_a_run_is_one_safe_line(seed: int) -> None:

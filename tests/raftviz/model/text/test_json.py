@@ -123,6 +123,7 @@ def test_a_line_has_no_control_characters() -> None:
     assert json.loads(line)["event"]["text"] == "\x1b]0;\x07\x9b\u202e"
 
 
+@pytest.mark.thorough
 @given(st.integers(0, 10_000))
 @settings(max_examples=20)
 def test_every_event_of_a_run_is_json_and_can_be_read_again(seed: int) -> None:

@@ -14,6 +14,7 @@ def no_colour(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("NO_COLOR", "1")
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("size", [NARROW, pytest.param(WIDE, marks=pytest.mark.slow), (20, 6)])
 async def test_busy_scenes_are_drawn(size: tuple[int, int]) -> None:
     for scene in (replication, split_vote, partition, frozen):

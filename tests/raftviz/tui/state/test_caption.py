@@ -79,6 +79,7 @@ def last_caption(script, **options):
     return moment.caption
 
 
+@pytest.mark.thorough
 def test_every_kind_of_claim_is_true_in_the_past_and_in_frozen_time():
     kinds = checked_steps(events_of(TOUR, snapshot_entries=4))
     assert kinds >= {"crashed", "follows", "paused", "election", "vote", "tally", "wins", "healed"}

@@ -136,6 +136,7 @@ async def caught_up(pilot):
         await asyncio.gather(*(worker.wait() for worker in busy))
 
 
+@pytest.mark.thorough
 async def test_conditions_are_evaluated_on_complete_views_in_any_chapter(long_run):
     app, state = long_run.app, long_run.app.state
 

@@ -31,6 +31,7 @@ STEP = Step(
 LESSON = Lesson("x", "Sample", 5, 0.1, (STEP,), "Log", format=2, summary=("One.",), reading="§5.3")
 
 
+@pytest.mark.thorough
 async def test_a_step_from_its_subject_through_a_mistake_to_the_summary():
     async with student_of(LESSON, NARROW) as student:
         state = student.app.state
@@ -120,6 +121,7 @@ async def test_a_quiz_proves_each_answer_before_it_gives_the_reason(in_class, mo
             assert expected in student.box
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("key", ["n", slow("space")])
 async def test_a_skipped_or_disturbed_proof_ends_before_the_reason_appears(key, monkeypatch):
     monkeypatch.setattr(QuizPanel, "pause", 60.0 if key == "n" else 0.0)

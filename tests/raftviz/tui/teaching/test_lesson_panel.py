@@ -334,6 +334,7 @@ async def test_after_the_last_step_the_lesson_is_finished() -> None:
         assert "L lists all lessons" in shown
 
 
+@pytest.mark.thorough
 async def test_the_end_of_a_lesson_leads_to_the_next() -> None:
     first, second = outlines()[:2]
     lab = whole_cluster()
@@ -348,6 +349,7 @@ async def test_the_end_of_a_lesson_leads_to_the_next() -> None:
         assert "begin seed 1 servers 5" in lab.commands
 
 
+@pytest.mark.thorough
 async def test_a_lesson_opens_in_the_explorer_and_can_be_left() -> None:
     lab = whole_cluster()
     async with explorer(lab) as pilot:
