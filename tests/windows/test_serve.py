@@ -5,6 +5,7 @@ The client runs on Linux, so these tests also cross the two systems and the two 
 
 import asyncio
 import json
+import socket
 from contextlib import closing, suppress
 from itertools import count
 
@@ -13,8 +14,9 @@ import pytest
 from raft import Raft, RaftError, read_secret
 from raft.machine.kv import Get, Put, decode_answer, encode_command, encode_query
 from raft.security.secret import write_secret
+from raft.transport import parse_address
 from tests.cluster import free_addresses
-from tests.windows.wine import TIMEOUT
+from tests.windows.wine import TIMEOUT, eventually
 
 pytestmark = pytest.mark.slow
 
@@ -42,10 +44,19 @@ class Cluster:
 
     def start(self):
         """Start all servers, and wait until they listen."""
+        # Windows may bind a port whose old connections linger. Under Wine, Linux forbids that.
+        eventually(lambda: all(map(is_free, self.addresses.values())), "the ports are free")
         programs = {server: self.serve(server) for server in self.addresses}
         for server, program in programs.items():
             assert json.loads(program.read_line())["address"] == self.addresses[server]
         return programs.values()
+
+
+def is_free(address):
+    with suppress(OSError), socket.socket() as probe:
+        probe.bind(parse_address(address))
+        return True
+    return False
 
 
 async def write(raft, keys, acknowledged):
