@@ -5,7 +5,6 @@ The client runs on Linux, so these tests also cross the two systems and the two 
 
 import asyncio
 import json
-import socket
 from contextlib import closing, suppress
 from itertools import count
 
@@ -14,9 +13,8 @@ import pytest
 from raft import Raft, RaftError, read_secret
 from raft.machine.kv import Get, Put, decode_answer, encode_command, encode_query
 from raft.security.secret import write_secret
-from raft.transport import parse_address
 from tests.cluster import free_addresses
-from tests.windows.wine import TIMEOUT, eventually
+from tests.windows.wine import TIMEOUT
 
 pytestmark = pytest.mark.slow
 
@@ -43,20 +41,15 @@ class Cluster:
         )
 
     def start(self):
-        """Start all servers, and wait until they listen."""
-        # Windows may bind a port whose old connections linger. Under Wine, Linux forbids that.
-        eventually(lambda: all(map(is_free, self.addresses.values())), "the ports are free")
+        """Start all servers at new addresses, and wait until they listen.
+
+        Under Wine, a port stays in use for up to a minute while its old connections linger.
+        """
+        self.addresses = dict(enumerate(free_addresses(len(self.addresses)), start=1))
         programs = {server: self.serve(server) for server in self.addresses}
         for server, program in programs.items():
             assert json.loads(program.read_line())["address"] == self.addresses[server]
         return programs.values()
-
-
-def is_free(address):
-    with suppress(OSError), socket.socket() as probe:
-        probe.bind(parse_address(address))
-        return True
-    return False
 
 
 async def write(raft, keys, acknowledged):
