@@ -292,6 +292,7 @@ _NARROW = {
     "bytes": st.integers(0, 2**32 - 1),
     "same_as": st.integers(0, 2**32 - 1),
     "revision": st.integers(0, 2**32 - 1),
+    "simulation": st.integers(0, 2**32 - 1),
     "seed": st.integers(-(2**63), 2**63 - 1),
 }
 
