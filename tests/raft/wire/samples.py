@@ -293,6 +293,7 @@ _NARROW = {
     "same_as": st.integers(0, 2**32 - 1),
     "revision": st.integers(0, 2**32 - 1),
     "simulation": st.integers(0, 2**32 - 1),
+    "status": st.integers(-(2**31), 2**31 - 1),
     "seed": st.integers(-(2**63), 2**63 - 1),
 }
 
