@@ -116,15 +116,11 @@ _RULES = {
 
 def rule_statement(rule: str) -> str:
     """Return a rule's one-sentence statement with its section, or "" for an unknown rule."""
-    return _RULES[rule].statement if rule in _RULES else ""
+    return _rule(rule).statement
 
 
-def _otherwise(rule: str) -> str:
-    return _RULES[rule].otherwise if rule in _RULES else f"applies rule {printable(rule, LONG)}"
-
-
-def _leads_to(rule: str) -> tuple[type, ...]:
-    return _RULES[rule].leads_to if rule in _RULES else ()
+def _rule(name: str) -> _Rule:
+    return _RULES.get(name) or _Rule("", (), f"applies rule {printable(name, LONG)}")
 
 
 @dataclass(slots=True)
@@ -140,7 +136,7 @@ class Decisions:
         what, pending = event.what, self._open.get(event.source)
         if isinstance(what, core.RuleApplied):
             if pending is None or not pending.explains(event.virtual_time, what):
-                text = _otherwise(what.rule)
+                text = _rule(what.rule).otherwise
                 self._open[event.source] = pending = Decision(
                     event.virtual_time, event.source, what, text and f"S{event.source} {text}"
                 )
@@ -148,7 +144,7 @@ class Decisions:
                     self.all.append(pending)
         elif pending is not None and event.virtual_time > pending.at:
             del self._open[event.source]
-        elif pending is not None and isinstance(what, _leads_to(pending.reason.rule)):
+        elif pending is not None and isinstance(what, _rule(pending.reason.rule).leads_to):
             if not pending.text:
                 self.all.append(pending)
             pending.text = describe(event, view)

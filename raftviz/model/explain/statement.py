@@ -9,6 +9,7 @@ from raft.core.value import value
 from raftviz.model.explain.ballots import electorates, is_connected
 from raftviz.model.presentation import Weight
 from raftviz.model.server_view import ServerView
+from raftviz.model.text.messages import listed
 from raftviz.model.view import ClusterView
 
 MAX_NAMED = 3
@@ -41,10 +42,8 @@ class Statement:
 
 def names_of(servers: Iterable[ServerId]) -> str:
     """Return ``S1``, ``S1, S2 and S3``, or for more servers ``4 servers``."""
-    *others, last = (f"S{server}" for server in sorted(servers))
-    if len(others) >= MAX_NAMED:
-        return f"{len(others) + 1} servers"
-    return f"{', '.join(others)} and {last}" if others else last
+    named = sorted(servers)
+    return listed(named) if len(named) <= MAX_NAMED else f"{len(named)} servers"
 
 
 def has_guesses(view: ClusterView) -> bool:

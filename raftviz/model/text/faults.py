@@ -2,41 +2,34 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raftviz.model import faults
-
-LONG = 200
+from raftviz.model.text.messages import LONG, listed
 
 
 def disk_text(disk: faults.DiskChanged) -> str:
     """Describe a disk's faults as a predicate, such as ``is full``."""
-    wrong = []
-    if disk.delay:
-        wrong.append(f"takes {disk.delay * 1000:g} ms longer for each fsync")
-    if disk.full:
-        wrong.append("is full")
-    if disk.fails_sync:
-        wrong.append("fails the next fsync")
-    if disk.tears:
-        wrong.append("loses power in the middle of its next write")
-    return " and ".join(wrong) or "is healthy"
+    return " and ".join(predicate for _, predicate in _faults_of(disk)) or "is healthy"
 
 
 def disk_mark(disk: faults.DiskChanged) -> str:
     """Return a short label for a disk's faults, such as ``disk +50ms full``."""
-    marks = []
-    if disk.delay:
-        marks.append(f"+{disk.delay * 1000:g}ms")
+    return "disk " + " ".join(mark for mark, _ in _faults_of(disk))
+
+
+def _faults_of(disk: faults.DiskChanged) -> Iterator[tuple[str, str]]:
+    """Yield each of a disk's faults as a short mark and as a predicate."""
+    if delay := disk.delay * 1000:
+        yield f"+{delay:g}ms", f"takes {delay:g} ms longer for each fsync"
     if disk.full:
-        marks.append("full")
+        yield "full", "is full"
     if disk.fails_sync:
-        marks.append("fsync×")
+        yield "fsync×", "fails the next fsync"
     if disk.tears:
-        marks.append("torn")
-    return "disk " + " ".join(marks)
+        yield "torn", "loses power in the middle of its next write"
 
 
 def load_text(load: faults.LoadMeasured) -> str:
@@ -53,13 +46,6 @@ def load_text(load: faults.LoadMeasured) -> str:
 
 def broken_text(broken: Mapping[ServerId, tuple[str, ...]]) -> str:
     """Return which rules are broken where: ``vote-twice in S2 and S3``."""
-    where: dict[str, list[str]] = {}
-    for server, rules in broken.items():
-        for rule in rules:
-            where.setdefault(rule, []).append(f"S{server}")
-    return ", ".join(f"{printable(rule, LONG)} in {_listed(who)}" for rule, who in where.items())
-
-
-def _listed(names: list[str]) -> str:
-    *others, last = names
-    return f"{', '.join(others)} and {last}" if others else last
+    rules = dict.fromkeys(rule for own in broken.values() for rule in own)
+    where = {rule: listed(server for server in broken if rule in broken[server]) for rule in rules}
+    return ", ".join(f"{printable(rule, LONG)} in {servers}" for rule, servers in where.items())

@@ -45,24 +45,11 @@ def delay_text(rules: LinkRules) -> str:
 
 def rules_text(rules: LinkRules) -> str:
     """Summarize the rules, as ``10 ms, loses 50 %``."""
-    parts = [
-        word
-        for word, holds in (
-            ("cut", rules.cut),
-            ("stalled", rules.stalled),
-            ("reset", rules.reset),
-            ("held", rules.held),
-        )
-        if holds
-    ]
+    states = {"cut": rules.cut, "stalled": rules.stalled, "reset": rules.reset, "held": rules.held}
+    shares = {"loses": rules.loss, "duplicates": rules.duplication, "reorders": rules.reordering}
+    parts = [state for state, holds in states.items() if holds]
     parts.append(delay_text(rules))
-    for words, share in (
-        ("loses", rules.loss),
-        ("duplicates", rules.duplication),
-        ("reorders", rules.reordering),
-    ):
-        if share:
-            parts.append(f"{words} {share_text(share)}")
+    parts += (f"{verb} {share_text(share)}" for verb, share in shares.items() if share)
     if rules.bandwidth:
         parts.append(f"{bandwidth_text(rules.bandwidth)} at most")
     return ", ".join(parts)

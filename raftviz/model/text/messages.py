@@ -4,25 +4,10 @@ from __future__ import annotations
 
 import enum
 import json
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 
-from raft.core.messages import (
-    Appended,
-    AppendEntries,
-    AppendEntriesReply,
-    Granted,
-    InstallSnapshot,
-    InstallSnapshotReply,
-    ReadIndex,
-    ReadIndexReply,
-    RequestPreVote,
-    RequestPreVoteReply,
-    RequestVote,
-    RequestVoteReply,
-    ServerId,
-    TimeoutNow,
-)
+from raft.core.messages import Appended, AppendEntries, Granted, ServerId
 from raft.core.words import entries_text, message_line
 from raft.printable import printable
 from raft.wire.frames import JsonMessage, PeerMessage
@@ -69,7 +54,7 @@ class MessageKind(enum.Enum):
     OTHER = "message"
 
 
-_JSON_KINDS: dict[tuple[str | None, bool | None], MessageKind] = {
+_KINDS: dict[tuple[str | None, bool | None], MessageKind] = {
     ("RequestVote", None): MessageKind.REQUEST_VOTE,
     ("RequestVoteReply", None): MessageKind.VOTE_REPLY,
     ("RequestVoteReply", True): MessageKind.VOTE_GRANTED,
@@ -84,45 +69,21 @@ _JSON_KINDS: dict[tuple[str | None, bool | None], MessageKind] = {
     ("AppendEntriesReply", False): MessageKind.APPEND_REFUSED,
     ("InstallSnapshot", None): MessageKind.SNAPSHOT,
     ("InstallSnapshotReply", None): MessageKind.SNAPSHOT_OK,
+    ("TimeoutNow", None): MessageKind.TIMEOUT_NOW,
+    ("ReadIndex", None): MessageKind.READ_INDEX,
+    ("ReadIndexReply", None): MessageKind.READ_INDEX_OK,
 }
-"""The kind of a program's message, by its name in the paper and its outcome, if it states one."""
+"""The kind of a message, by its name in the paper and its outcome, if it states one."""
 
 
 def kind_of(message: PeerMessage) -> MessageKind:
     """Classify a message for display."""
-    match message:
-        case JsonMessage():
-            return _json_kind(message)
-        case RequestVote():
-            return MessageKind.REQUEST_VOTE
-        case RequestVoteReply(outcome=Granted()):
-            return MessageKind.VOTE_GRANTED
-        case RequestVoteReply():
-            return MessageKind.VOTE_REFUSED
-        case AppendEntries(entries=()):
-            return MessageKind.HEARTBEAT
-        case AppendEntries():
-            return MessageKind.APPEND
-        case AppendEntriesReply(outcome=Appended()):
-            return MessageKind.APPEND_OK
-        case AppendEntriesReply():
-            return MessageKind.APPEND_REFUSED
-        case RequestPreVote():
-            return MessageKind.REQUEST_PRE_VOTE
-        case RequestPreVoteReply(outcome=Granted()):
-            return MessageKind.PRE_VOTE_GRANTED
-        case RequestPreVoteReply():
-            return MessageKind.PRE_VOTE_REFUSED
-        case TimeoutNow():
-            return MessageKind.TIMEOUT_NOW
-        case InstallSnapshot():
-            return MessageKind.SNAPSHOT
-        case InstallSnapshotReply():
-            return MessageKind.SNAPSHOT_OK
-        case ReadIndex():
-            return MessageKind.READ_INDEX
-        case ReadIndexReply():
-            return MessageKind.READ_INDEX_OK
+    if isinstance(message, JsonMessage):
+        return _json_kind(message)
+    if isinstance(message, AppendEntries) and not message.entries:
+        return MessageKind.HEARTBEAT
+    is_accepted = isinstance(getattr(message, "outcome", None), (Granted, Appended))
+    return _kind(type(message).__name__, is_accepted)
 
 
 @lru_cache(maxsize=maelstrom.CACHED)
@@ -130,8 +91,11 @@ def _json_kind(message: JsonMessage) -> MessageKind:
     name = maelstrom.paper_name_of(message)
     if name == "AppendEntries" and maelstrom.entry_count(message) == 0:
         return MessageKind.HEARTBEAT
-    neutral = _JSON_KINDS.get((name, None), MessageKind.OTHER)
-    return _JSON_KINDS.get((name, maelstrom.is_accepted(message)), neutral)
+    return _kind(name, maelstrom.is_accepted(message))
+
+
+def _kind(name: str | None, is_accepted: bool | None) -> MessageKind:
+    return _KINDS.get((name, is_accepted)) or _KINDS.get((name, None), MessageKind.OTHER)
 
 
 def entries_in(message: PeerMessage) -> int:
@@ -201,6 +165,12 @@ def loss_text(reason: ev.DropReason) -> str:
 def servers_text(servers: Sequence[ServerId]) -> str:
     """Name servers as ``S1 S3``."""
     return " ".join(f"S{server}" for server in servers)
+
+
+def listed(servers: Iterable[int]) -> str:
+    """Name one server or more as ``S1``, ``S1 and S2`` or ``S1, S2 and S3``."""
+    *others, last = (f"S{server}" for server in servers)
+    return f"{', '.join(others)} and {last}" if others else last
 
 
 def position_text(index: int, term: int) -> str:
