@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections import Counter, deque
 from collections.abc import Callable, Iterator
-from dataclasses import astuple, dataclass, field, replace
+from dataclasses import astuple, dataclass, field, fields, replace
 from functools import lru_cache
 from typing import Any
 
@@ -294,12 +294,7 @@ class ClusterView:
     def _timed_payloads(self) -> Iterator[tuple[ServerId, ev.Payload, float | None]]:
         """Yield (source, payload, simulated time); a time of None means ``self.time``."""
         yield LAB, replace(self.settings, servers=tuple(self.servers)), None
-        clock = self.clock
-        yield (
-            LAB,
-            ev.ClockChanged(clock.virtual, clock.monotonic, clock.rate, clock.auto_rate),
-            None,
-        )
+        yield LAB, ev.ClockChanged(*astuple(self.clock)), None
         for (src, dst), link in (*self.links.items(), *self.client_links.items()):
             for kind, rules in (("", link), *link.kinds):
                 yield LAB, ev.link_changed(src, dst, rules, kind), None
@@ -320,17 +315,14 @@ class ClusterView:
                 result = op.outcome, op.found, op.answer, op.detail, op.mismatch
                 yield LAB, ev.OperationReturned(op.id, *result), op.returned
         yield from ((LAB, verdict, at) for at, verdict in self.verdicts.values())
-        yield from ((LAB, what, None) for what in self._activity_payloads())
-
-    def _activity_payloads(self) -> Iterator[ev.Payload]:
         if self.load:
-            yield LoadChanged(self.load)
+            yield LAB, LoadChanged(self.load), None
         if self.measured is not None:
-            yield self.measured
+            yield LAB, self.measured, None
         if self.chaos:
-            yield ChaosChanged(self.chaos)
+            yield LAB, ChaosChanged(self.chaos), None
         if self.lesson_step is not None:
-            yield self.lesson_step
+            yield LAB, self.lesson_step, None
 
     # --- Folding -----------------------------------------------------------------------------
 
@@ -359,16 +351,11 @@ class ClusterView:
             server.apply(what, self._find_prefix)
 
     def _lab_started(self, event: ev.Event, what: ev.LabStarted) -> None:
-        self.settings = replace(what, servers=())
+        empty = ClusterView(replace(what, servers=()))
+        for one in fields(self):
+            setattr(self, one.name, getattr(empty, one.name))
         self.servers = {server: ServerView(server) for server in what.servers}
         self.links = {(a, b): LinkView() for a in what.servers for b in what.servers if a != b}
-        self.client_links, self.verdicts = {}, {}
-        self.flights, self.requests, self.operations = {}, {}, []
-        self.load, self.measured, self.chaos, self.lesson_step = "", None, "", None
-        self.clock = ClockView()
-        self.time = self.monotonic = 0.0
-        self.recent.clear()
-        self.chunks, self.prints, self.rewired_in = {}, {}, 0
 
     def _printed(self, event: ev.Event, what: ev.Printed) -> None:
         if event.source in self.servers:
@@ -458,13 +445,9 @@ class ClusterView:
         server = self.servers.get(event.source)
         if server is None or server.role is not Role.LEADER or what.kind != "RequestVoteReply":
             return
-        landed = (one.flight.message for one in reversed(self.recent))
-        for reply in landed:
-            if isinstance(reply, RequestVoteReply) and (reply.src, reply.dst, reply.term) == (
-                what.src,
-                server.id,
-                server.term,
-            ):
+        wanted = what.src, server.id, server.term
+        for reply in (one.flight.message for one in reversed(self.recent)):
+            if isinstance(reply, RequestVoteReply) and (reply.src, reply.dst, reply.term) == wanted:
                 server.apply(VoteReceived(reply.term, reply.src, reply.outcome))
                 return
 
@@ -473,25 +456,16 @@ class ClusterView:
             what.message_id, what.src, what.dst, what.kind, event.virtual_time, what.due
         )
 
-    def _message_delivered(self, event: ev.Event, what: ev.MessageDelivered) -> None:
-        self._land(what.message_id, event.virtual_time, None)
-
-    def _message_dropped(self, event: ev.Event, what: ev.MessageDropped) -> None:
-        self._land(what.message_id, event.virtual_time, what.reason)
-
-    def _land(self, message_id: int, at: float, lost: ev.DropReason | None) -> None:
-        if (flight := self.flights.pop(message_id, None)) is not None:
-            self.recent.append(Landed(flight, at, lost))
-            message = flight.message
-            if (
-                isinstance(message, InstallSnapshot)
-                and lost is None
-                and message.data
-                and message.size
-            ):
-                self.chunks[message.dst] = message
-        else:
-            self.requests.pop(message_id, None)
+    def _message_landed(
+        self, event: ev.Event, what: ev.MessageDelivered | ev.MessageDropped
+    ) -> None:
+        if (flight := self.flights.pop(what.message_id, None)) is None:
+            self.requests.pop(what.message_id, None)
+            return
+        message, lost = flight.message, what.reason if isinstance(what, ev.MessageDropped) else None
+        self.recent.append(Landed(flight, event.virtual_time, lost))
+        if isinstance(message, InstallSnapshot) and lost is None and message.data and message.size:
+            self.chunks[message.dst] = message
 
     def _operation_invoked(self, event: ev.Event, what: ev.OperationInvoked) -> None:
         self.operations.append(
@@ -585,8 +559,8 @@ _HANDLERS: dict[type, Callable[[ClusterView, ev.Event, Any], None]] = {
     ev.RequestSent: ClusterView._request_sent,
     ev.LinkChanged: ClusterView._link_changed,
     ev.MessageSent: ClusterView._message_sent,
-    ev.MessageDelivered: ClusterView._message_delivered,
-    ev.MessageDropped: ClusterView._message_dropped,
+    ev.MessageDelivered: ClusterView._message_landed,
+    ev.MessageDropped: ClusterView._message_landed,
     ev.OperationInvoked: ClusterView._operation_invoked,
     MessageIgnored: ClusterView._message_ignored,
     ev.OperationReturned: ClusterView._operation_returned,
