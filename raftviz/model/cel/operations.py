@@ -152,12 +152,9 @@ _subtract_numbers = _arithmetic(operator.sub)
 def _add(budget: Budget, one: Any, other: Any) -> Any:
     if type(one) is type(other) and isinstance(one, str | bytes | list):
         return budget.built(one + other)
-    match one, other:
-        case (Duration() | Timestamp() as time, Duration() as span) | (
-            Duration() as span,
-            Timestamp() as time,
-        ):
-            return replace(time, nanoseconds=time.nanoseconds + span.nanoseconds)
+    time, span = (other, one) if isinstance(other, Timestamp) else (one, other)
+    if isinstance(time, Duration | Timestamp) and isinstance(span, Duration):
+        return replace(time, nanoseconds=time.nanoseconds + span.nanoseconds)
     return _add_numbers(budget, one, other)
 
 

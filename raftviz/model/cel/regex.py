@@ -207,9 +207,8 @@ class _Parser:
 
 def _changed(flags: str, group: re.Match[str]) -> str:
     """Return the flags after a group such as ``(?i-s)``. The ungreedy flag U is ignored."""
-    return "".join(flag for flag in "ims" if flag in flags + (group[1] or "")).translate(
-        dict.fromkeys(map(ord, group[2] or ""))
-    )
+    enabled, disabled = flags + (group[1] or ""), group[2] or ""
+    return "".join(flag for flag in "ims" if flag in enabled and flag not in disabled)
 
 
 def _chained(parts: list[_Builder], after: _State) -> _State:

@@ -18,6 +18,8 @@ from raftviz.model.cel.operations import MISSING
 from raftviz.model.cel.parser import MAX_LENGTH, ParseError
 from raftviz.model.conditions.spelling import CALLABLES, respelled
 from raftviz.model.conditions.variables import (
+    ANY_FIELD,
+    ELEMENT_FIELDS,
     ENTRY_FIELDS,
     MESSAGE_FIELDS,
     NAMES,
@@ -70,7 +72,6 @@ class Condition:
             name for name in SERVER_FIELDS if name in asked or "start" in self.variables
         ]
         self._check_names()
-        self._check_functions()
         self._check_fields()
 
     def __str__(self) -> str:
@@ -142,8 +143,6 @@ class Condition:
         for name in self.variables:
             if name not in NAMES and not SERVER_NAME.fullmatch(name):
                 self._fail(name, _unknown(name, [*NAMES, "s1"]))
-
-    def _check_functions(self) -> None:
         for name in self._program.functions:
             if name not in CALLABLES:
                 self._fail(name, _unknown(name, CALLABLES))
@@ -164,10 +163,10 @@ class Condition:
         if is_whole and name in self._bound:
             return self._bound[name]
         if SERVER_NAME.fullmatch(name):
-            return _ELEMENTS["servers"]
+            return ELEMENT_FIELDS["servers"]
         if name == "last":
-            return _ELEMENTS["operations"]
-        return () if is_whole and name in self.variables else _ANY_FIELD
+            return ELEMENT_FIELDS["operations"]
+        return () if is_whole and name in self.variables else ANY_FIELD
 
     def _fail(self, name: str, reason: str) -> NoReturn:
         match = re.search(rf"\b{re.escape(name)}\b", self._code)
@@ -185,21 +184,14 @@ _PATH = re.compile(
     r"""(?<![\w.])([A-Za-z_]\w*)(?!\w*\s*\()"""
     r"""(?:\.[A-Za-z_]\w*(?!\w*\s*\()|\["[^"]*"\]|\['[^']*'\]|\[\d+\])*"""
 )
-_ELEMENTS = {
-    "servers": tuple(SERVER_FIELDS),
-    "operations": tuple(OPERATION_FIELDS),
-    "messages": tuple(MESSAGE_FIELDS),
-    "log": tuple(ENTRY_FIELDS),
-}
-_ANY_FIELD = tuple(field for fields in _ELEMENTS.values() for field in fields)
 
 
 def _bound_names(code: str) -> dict[str, tuple[str, ...]]:
     """Return the names that macros bind, each with the fields that its values have."""
     bound: dict[str, tuple[str, ...]] = {}
     for owner, name in _BOUND.findall(code):
-        fields = _ELEMENTS.get(owner, _ANY_FIELD)
-        bound[name] = fields if bound.get(name, fields) == fields else _ANY_FIELD
+        fields = ELEMENT_FIELDS.get(owner, ANY_FIELD)
+        bound[name] = fields if bound.get(name, fields) == fields else ANY_FIELD
     return bound
 
 

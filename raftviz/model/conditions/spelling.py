@@ -8,20 +8,12 @@ from collections.abc import Collection
 from raftviz.model.cel.evaluation import MACROS
 from raftviz.model.cel.operations import FUNCTIONS, METHODS
 from raftviz.model.cel.parser import CONSTANTS
-from raftviz.model.conditions.variables import (
-    ENTRY_FIELDS,
-    MESSAGE_FIELDS,
-    NAMES,
-    OPERATION_FIELDS,
-    SERVER_FIELDS,
-    SERVER_NAME,
-)
+from raftviz.model.conditions.variables import ANY_FIELD, NAMES, SERVER_NAME
 from raftviz.model.text.quoting import blanked
 
 CALLABLES = (*FUNCTIONS, *METHODS, *MACROS, "has")
 
-_FIELDS = (*SERVER_FIELDS, *OPERATION_FIELDS, *MESSAGE_FIELDS, *ENTRY_FIELDS)
-_SPELLINGS = {name.lower(): name for name in (*NAMES, *_FIELDS, *CALLABLES, *CONSTANTS, "in")}
+_SPELLINGS = {name.lower(): name for name in (*NAMES, *ANY_FIELD, *CALLABLES, *CONSTANTS, "in")}
 _NAME = re.compile(r"\b(?P<name>[A-Za-z_]\w*)(?P<call>(?=\s*\())?", re.ASCII)
 _KV = re.compile(r"""\bkv[\s"')\]]*\.\s*$""", re.IGNORECASE)
 _BINDING = re.compile(rf"\.\s*(?:{'|'.join(MACROS)})\s*\(\s*([A-Za-z_]\w*)\s*,", re.IGNORECASE)

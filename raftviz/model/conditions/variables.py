@@ -77,6 +77,14 @@ ENTRY_FIELDS = {
     "term": "its term",
     "command": "its command, such as x=1; no-op for the entry that a new leader appends",
 }
+ELEMENT_FIELDS = {
+    "servers": tuple(SERVER_FIELDS),
+    "operations": tuple(OPERATION_FIELDS),
+    "messages": tuple(MESSAGE_FIELDS),
+    "log": tuple(ENTRY_FIELDS),
+}
+"""The fields of the elements of each list."""
+ANY_FIELD = tuple(field for fields in ELEMENT_FIELDS.values() for field in fields)
 
 
 def variables(view: ClusterView) -> dict[str, Any]:
