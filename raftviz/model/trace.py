@@ -8,7 +8,7 @@ version and no other kinds of event, so a release may change all of those. The g
 from __future__ import annotations
 
 import zlib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from raft.core import events as core
@@ -35,22 +35,11 @@ class TraceEntry(NamedTuple):
     def __str__(self) -> str:
         return f"{self.time:.6f} S{self.server} {self.what}"
 
-    @classmethod
-    def parse(cls, line: str) -> TraceEntry:
-        """Read what ``str`` wrote. Raises ValueError."""
-        time, server, what = line.split(" ", 2)
-        return cls(float(time), int(server.removeprefix("S")), what)
-
 
 def change_of(event: Event) -> TraceEntry | None:
     """Return what an event adds to the trace, if anything."""
     what = _format(event.what) if type(event.what) in _TRACED else ""
     return TraceEntry(event.virtual_time, event.source, what) if what else None
-
-
-def trace_of(events: Iterable[Event]) -> Iterator[TraceEntry]:
-    """Yield the trace of a cluster's events."""
-    return filter(None, map(change_of, events))
 
 
 _TRACED = frozenset(

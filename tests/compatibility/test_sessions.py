@@ -26,7 +26,6 @@ from raftviz.lesson.options import with_lesson
 from raftviz.lesson.run import LessonRun
 from raftviz.model import simulation
 from raftviz.model.events import LabStarted
-from raftviz.model.trace import trace_of
 from raftviz.model.view import ClusterView
 from raftviz.recording.chapters import open_recording, recorded_events
 from raftviz.script.loader import load_script
@@ -36,6 +35,7 @@ from raftviz.web.lab import PageLab
 from tests.fake_lab import FakeLab
 from tests.raftviz.cli.test_main import raftviz
 from tests.raftviz.tui.harness import promise
+from tests.traces import trace_of
 
 GOLDEN = Path(__file__).parent / "golden" / "sessions" / "9a1ba67"
 FOLDERS = pytest.mark.parametrize(

@@ -20,9 +20,10 @@ import pytest
 
 from raft.core.rules import Rules
 from raftviz.model.simulation import SIMULATION_VERSION
-from raftviz.model.trace import TraceCheck, TraceEntry, trace_of
+from raftviz.model.trace import TraceCheck
 from raftviz.recording.chapters import open_recording, recorded_events
 from tests.raftviz.cli.test_main import raftviz
+from tests.traces import parse_change, trace_of
 
 GOLDEN = Path(__file__).parent / "golden" / "traces"
 
@@ -98,7 +99,7 @@ def check(name):
         f"simulation version {SIMULATION_VERSION} has no trace of `{name}`. Write it with:\n"
         "    python -m tests.compatibility.test_traces NEW_RELEASE"
     )
-    golden = [TraceEntry.parse(line) for line in file.read_text().splitlines()[1:]]
+    golden = [parse_change(line) for line in file.read_text().splitlines()[1:]]
     comparison = TraceCheck(golden, end=math.inf)
     for change in trace(name):
         comparison.add(change)

@@ -5,7 +5,8 @@ import pytest
 from raft.core.events import EntriesAppended, Role, RoleChanged, RoleReason
 from raft.core.messages import Entry, EntryKind
 from raftviz.model.events import Event, Warned
-from raftviz.model.trace import TraceCheck, TraceEntry, trace_of
+from raftviz.model.trace import TraceCheck, TraceEntry
+from tests.traces import parse_change, trace_of
 
 CANDIDATE, LEADER = TraceEntry(0.1, 1, "candidate term 1"), TraceEntry(0.2, 1, "leader term 1")
 
@@ -16,7 +17,7 @@ def test_a_trace_omits_wording_reasons_and_sequence_numbers():
         Event(9, 0.1, 5.0, 1, RoleChanged(Role.CANDIDATE, 1, RoleReason.ASKED)),
     ]
     assert list(trace_of(events)) == [CANDIDATE]
-    assert TraceEntry.parse(str(CANDIDATE)) == CANDIDATE
+    assert parse_change(str(CANDIDATE)) == CANDIDATE
 
 
 def test_entries_differ_by_term_kind_and_data():
