@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator
 from functools import partial
+from operator import itemgetter
 
 from raft.core.events import TimerKind
 from raft.core.messages import ServerId
@@ -41,54 +42,38 @@ class Stepper:
         ``due`` selects the kind, and ``at`` the servers (None for all). Raises CommandRefused if
         there is nothing to trigger.
         """
-        _, trigger = self._next(due, at)
+        if (first := min(self._pending(due, at), key=itemgetter(0), default=None)) is None:
+            raise CommandRefused(_nothing_due(due, at))
+        moment, trigger = first
+        self._time.advance(moment)
         what = trigger()
         await until_idle()
         return what
 
     def next_moment(self) -> float | None:
         """Return the cluster time of the next delivery, timer or end of a sync; None if none."""
-        try:
-            return self._next(Due.ANY, None)[0]
-        except CommandRefused:
-            return None
+        return min((moment for moment, _ in self._pending(Due.ANY, None)), default=None)
 
-    def _next(self, due: Due, at: Collection[ServerId] | None) -> tuple[float, Callable[[], str]]:
-        """Return the time of the next delivery, timer or end of a sync, and a trigger for it."""
-        found: list[tuple[float, Callable[[], str]]] = []
-        if due is not Due.TIMER and (message := self._next_message(at)) is not None:
-            found.append((message.due, partial(self._deliver, message)))
-        if due is Due.ANY and (slow := self._next_disk(at)) is not None:
-            found.append((slow.disk_busy_until, partial(self._end_sync, slow)))
-        if due is not Due.MESSAGE and (timer := self._next_timer(at)) is not None:
-            found.append((timer.timer_deadline, partial(self._fire, timer)))
-        if found:
-            return min(found, key=lambda one: one[0])
-        if due is Due.MESSAGE:
-            raise CommandRefused("no message is in flight" + ("" if at is None else " there"))
-        if due is Due.TIMER:
-            raise CommandRefused("no server there has a timer" if at else "no server has a timer")
-        raise CommandRefused("nothing is due: no message is in flight, and no server has a timer")
+    def _pending(
+        self, due: Due, at: Collection[ServerId] | None
+    ) -> Iterator[tuple[float, Callable[[], str]]]:
+        """Yield the time and a trigger of the next delivery, each end of a sync and each timer.
 
-    def _next_message(self, at: Collection[ServerId] | None) -> Delivery | None:
-        traffic = self._fabric.traffic
-        return traffic.next_due() if at is None else traffic.next_due(lambda f: f.dst in at)
-
-    def _next_timer(self, at: Collection[ServerId] | None) -> ServerView | None:
-        armed = (server for server in self._awake(at) if server.is_armed)
-        return min(armed, key=lambda server: (server.timer_deadline, server.id), default=None)
-
-    def _next_disk(self, at: Collection[ServerId] | None) -> ServerView | None:
-        busy = (server for server in self._awake(at) if server.disk_busy_until)
-        return min(busy, key=lambda server: (server.disk_busy_until, server.id), default=None)
-
-    def _awake(self, at: Collection[ServerId] | None) -> Iterator[ServerView]:
-        for server in self._stream.view.servers.values():
-            if server.alive and not server.paused and (at is None or server.id in at):
-                yield server
+        Of several that are due at the same time, a step takes the one that is yielded first.
+        """
+        flight = self._fabric.traffic.next_due(None if at is None else lambda f: f.dst in at)
+        if due is not Due.TIMER and flight is not None:
+            yield flight.due, partial(self._deliver, flight)
+        servers = sorted(self._stream.view.servers.values(), key=lambda server: server.id)
+        awake = [one for one in servers if one.is_running and (at is None or one.id in at)]
+        for server in awake:
+            if due is Due.ANY and server.disk_busy_until:
+                yield server.disk_busy_until, partial(self._end_sync, server)
+        for server in awake:
+            if due is not Due.MESSAGE and server.is_armed:
+                yield server.timer_deadline, partial(self.fire, server)
 
     def _deliver(self, flight: Delivery) -> str:
-        self._time.advance(flight.due)
         arrived = self._fabric.traffic.deliver(flight)
         name = name_flight(flight)
         if flight.dst == CLIENT:
@@ -102,19 +87,22 @@ class Stepper:
         return f"{name} reached S{flight.dst}"
 
     def _end_sync(self, server: ServerView) -> str:
-        self._time.advance(server.disk_busy_until)
         self._cluster.control(server.id, EndSync())
         return f"S{server.id}'s slow disk finished its sync"
-
-    def _fire(self, server: ServerView) -> str:
-        self._time.advance(server.timer_deadline)
-        return self.fire(server)
 
     def fire(self, server: ServerView) -> str:
         """Fire a server's timer, due or not, and return a description."""
         self._cluster.control(server.id, FireTimer())
         kind = "heartbeat" if server.timer_kind is TimerKind.HEARTBEAT else "election"
         return f"S{server.id}'s {kind} timer fired"
+
+
+def _nothing_due(due: Due, at: Collection[ServerId] | None) -> str:
+    if due is Due.MESSAGE:
+        return "no message is in flight" + ("" if at is None else " there")
+    if due is Due.TIMER:
+        return "no server there has a timer" if at else "no server has a timer"
+    return "nothing is due: no message is in flight, and no server has a timer"
 
 
 def name_flight(flight: Delivery) -> str:
