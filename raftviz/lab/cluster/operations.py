@@ -22,7 +22,7 @@ from raft.wire.frames import Consistency
 from raftviz.commands.targets import CommandRefused
 from raftviz.lab.clock.alarm import Alarm
 from raftviz.lab.clock.clock import ClusterTime
-from raftviz.lab.cluster.stream import LAB, Stream
+from raftviz.lab.cluster.stream import Stream
 from raftviz.model.events import (
     Mismatch,
     OperationInvoked,
@@ -30,6 +30,7 @@ from raftviz.model.events import (
     OperationReturned,
     Outcome,
 )
+from raftviz.model.server_view import LAB
 from raftviz.model.text.events import value_text
 
 PENDING = "pending: time is frozen"
@@ -55,18 +56,6 @@ class Operation:
     def is_write(self) -> bool:
         """Whether the operation becomes a log entry."""
         return self.kind is not OperationKind.GET
-
-
-@value
-class _Invocation:
-    """An operation in flight. ``led_term`` is the term that its server led when it began, or 0."""
-
-    number: int
-    operation: Operation
-    request: bytes
-    raft: Raft
-    led_term: int
-    then: Callable[[OperationReturned], None]
 
 
 class _Deadline:
@@ -132,63 +121,58 @@ class Operations:
         self._stream.emit(
             OperationInvoked(number, kind, key, value, server, how, operation.expected)
         )
-        raft = raft or (self._session if operation.once else self._raft)
-        invocation = _Invocation(number, operation, request, raft, led_term, then)
-        return self._tasks.create_task(self._perform(invocation))
+        client = raft or (self._session if operation.once else self._raft)
+
+        async def perform() -> str:
+            try:
+                reply = await self._request(client, operation, request)
+            except RaftError as error:
+                unknown = isinstance(error, OutcomeUnknownError)
+                outcome = Outcome.UNKNOWN if unknown else Outcome.FAILED
+                detail = self._explain(error, operation, led_term)
+                returned = OperationReturned(number, outcome, False, b"", detail)
+            else:
+                returned = _returned(number, operation, kv.decode_answer(reply))
+            self._stream.emit(returned)
+            then(returned)
+            return _describe(operation, returned)
+
+        return self._tasks.create_task(perform())
 
     def _led_term(self, server: ServerId | None) -> int:
         known = self._stream.view.servers[server] if server else None
         return known.term if known and known.role is Role.LEADER else 0
 
-    def _is_dead(self, server: ServerId | None) -> bool:
-        return server is not None and not self._stream.view.servers[server].alive
-
     async def outcome(self, task: asyncio.Task[str]) -> str:
         """Return the result of a task from ``begin``, or ``PENDING`` if time is frozen first."""
         return task.result() if await self._time.wait_while_running(task) else PENDING
 
-    async def _perform(self, invocation: _Invocation) -> str:
-        number, operation = invocation.number, invocation.operation
-        try:
-            reply = await self._request(invocation)
-        except RaftError as error:
-            unknown = isinstance(error, OutcomeUnknownError)
-            outcome = Outcome.UNKNOWN if unknown else Outcome.FAILED
-            detail = printable(str(error))
-            if isinstance(error, NotLeaderError):
-                detail = self._refusal(invocation) or detail
-            elif isinstance(error, UnreachableError) and self._is_dead(operation.server):
-                detail = f"S{operation.server} is dead"
-            returned = OperationReturned(number, outcome, False, b"", detail)
-        else:
-            returned = _returned(number, operation, kv.decode_answer(reply))
-        self._stream.emit(returned)
-        invocation.then(returned)
-        return _describe(operation, returned)
+    def _explain(self, error: RaftError, operation: Operation, led_term: int) -> str:
+        """Return what the lab knows about an error, if that is more than the error says.
 
-    def _refusal(self, invocation: _Invocation) -> str | None:
-        """Return what the lab knows about a NotLeader reply, if that is more than it says."""
-        view, operation = self._stream.view, invocation.operation
-        if not view.settings.supports.raft_messages:
-            return f"S{operation.server} answered with error 11, temporarily unavailable"
-        if operation.server and operation.is_write and invocation.led_term:
-            deleted = view.servers[operation.server].truncated
-            if deleted and deleted.term > invocation.led_term:
-                return "another leader's entry was committed in its place"
-        return None
+        ``led_term`` is the term that the operation's server led when the operation began, or 0.
+        """
+        view, server = self._stream.view, operation.server
+        if isinstance(error, NotLeaderError):
+            if not view.settings.supports.raft_messages:
+                return f"S{server} answered with error 11, temporarily unavailable"
+            if server and operation.is_write and led_term:
+                deleted = view.servers[server].truncated
+                if deleted and deleted.term > led_term:
+                    return "another leader's entry was committed in its place"
+        elif isinstance(error, UnreachableError) and server and not view.servers[server].alive:
+            return f"S{server} is dead"
+        return printable(str(error))
 
-    async def _request(self, invocation: _Invocation) -> bytes:
-        raft, operation = invocation.raft, invocation.operation
+    async def _request(self, raft: Raft, operation: Operation, request: bytes) -> bytes:
         if operation.server is None and (leader := self._stream.view.leader) is not None:
             # The lab sees all servers; the client on its own might still ask a deposed leader.
             raft.prefer(leader)
         deadline = _Deadline(self._time)
         try:
             if operation.is_write:
-                return await raft.propose(invocation.request, deadline.limit, operation.server)
-            return await raft.read(
-                invocation.request, deadline.limit, operation.server, operation.consistency
-            )
+                return await raft.propose(request, deadline.limit, operation.server)
+            return await raft.read(request, deadline.limit, operation.server, operation.consistency)
         finally:
             deadline.cancel()
 

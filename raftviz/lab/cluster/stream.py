@@ -12,13 +12,11 @@ from raftviz.lab.clock.scheduler import Speed
 from raftviz.model.checkers.checker import Checker
 from raftviz.model.events import Event, LabStarted, Payload
 from raftviz.model.pace import Pacer
+from raftviz.model.server_view import LAB
 from raftviz.model.view import ClusterView
 
 if TYPE_CHECKING:
     from raftviz.recording.chapters import Recorder
-
-LAB = ServerId(0)
-"""The pseudo server id that marks an event as coming from the lab itself, not from a server."""
 
 
 class Stream:
