@@ -246,51 +246,47 @@ class Fabric:
         asyncio.get_running_loop().call_soon(self._send, connection, message, raw)
 
     def _send(self, connection: ProxyConnection, message: PeerMessage, raw: bytes) -> None:
-        kind = type_name(message)
-        link = self.links.get((message.src, message.dst))
-        if link is None:  # one of the two has just left
+        if (link := (message.src, message.dst)) in self.links:
+            self._launch(connection, link, type_name(message), message, raw)
+        else:  # one of the two has just left
             connection.remove_in_flight(raw)
-            return
-        number, now = next(self._ids), self._clock.now()
-        fate = link.arrivals(kind, len(raw), now)
-        due = fate[0] if isinstance(fate, list) else now
-        self._emit(ev.MessageSent(number, message, due))
-        flight = Delivery(due, message.src, message.dst, number, kind, message, raw, connection)
-        self._launch(flight, fate)
 
     def relay(self, connection: ProxyConnection, raw: bytes, *, back: bool) -> None:
         """Accept a client's request or, with ``back``, a reply.
 
         On a normal link the frame is delivered at once, even while time is frozen.
         """
-        src, dst = (connection.dst, CLIENT) if back else (CLIENT, connection.dst)
-        link = self.links.get((src, dst))
-        if link is None:  # the server has just left
+        link = (connection.dst, CLIENT) if back else (CLIENT, connection.dst)
+        if link not in self.links:  # the server has just left
             connection.remove_in_flight(raw, back=back)
-            return
-        if link.is_normal and not self.on((src, dst)):
+        elif self.links[link].is_normal and not self.on(link):
             connection.deliver(raw, back=back)
             connection.remove_in_flight(raw, back=back)
-            return
-        frame = decode(raw)
-        what = frame.body if isinstance(frame, ClientRequest | ClientReply) else frame
-        kind = type(what).__name__
-        number, now = next(self._ids), self._clock.now()
-        fate = link.arrivals(kind, len(raw), now)
-        due = fate[0] if isinstance(fate, list) else now
-        self._emit(ev.RequestSent(number, src, dst, kind, due))
-        self._launch(Delivery(due, src, dst, number, kind, None, raw, connection), fate)
+        else:
+            frame = decode(raw)
+            what = frame.body if isinstance(frame, ClientRequest | ClientReply) else frame
+            self._launch(connection, link, type(what).__name__, None, raw)
 
-    def _launch(self, flight: Delivery, fate: list[float] | ev.DropReason) -> None:
+    def _launch(
+        self, via: ProxyConnection, link: LinkId, kind: str, message: PeerMessage | None, raw: bytes
+    ) -> None:
+        """Emit that a frame was sent, and apply its link's rules. See ``Delivery`` for the rest."""
+        number, now = next(self._ids), self._clock.now()
+        fate = self.links[link].arrivals(kind, len(raw), now)
+        due = fate[0] if isinstance(fate, list) else now
+        if message is None:
+            self._emit(ev.RequestSent(number, *link, kind, due))
+        else:
+            self._emit(ev.MessageSent(number, message, due))
+        rules = self.links[link].of(kind)
+        flight = Delivery(due, *link, number, kind, message, raw, via, rules.stalled or rules.held)
         if isinstance(fate, ev.DropReason):
-            flight.connection.remove_in_flight(flight.raw, back=flight.is_back)
-            self._emit(ev.MessageDropped(flight.message_id, fate))
+            via.remove_in_flight(raw, back=flight.is_back)
+            self._emit(ev.MessageDropped(number, fate))
             return
-        rules = self.links[flight.src, flight.dst].of(flight.kind)
-        waits = rules.stalled or rules.held
-        self.traffic.launch(replace(flight, held=waits) if waits else flight)
-        if waits:
-            self._emit(ev.MessageHeld(flight.message_id))
+        self.traffic.launch(flight)
+        if flight.held:
+            self._emit(ev.MessageHeld(number))
         for due in fate[1:]:
             self._copy(flight, due)
 

@@ -43,23 +43,21 @@ class Link:
 
         A change for all messages also applies to the kinds that have their own rules.
         """
-        before = self.rules, dict(self.by_kind)
         if kind:
-            self.by_kind[kind] = replace(self.of(kind), **changes)
-        else:
-            self.rules = replace(self.rules, **changes)
-            self.by_kind = {own: replace(r, **changes) for own, r in self.by_kind.items()}
-        self.by_kind = {own: rules for own, rules in self.by_kind.items() if rules != self.rules}
-        return (self.rules, self.by_kind) != before
+            return self._set(self.rules, {**self.by_kind, kind: replace(self.of(kind), **changes)})
+        by_kind = {name: replace(own, **changes) for name, own in self.by_kind.items()}
+        return self._set(replace(self.rules, **changes), by_kind)
 
     def heal(self, kind: str = "") -> bool:
         """Restore the normal rules, for all messages or for a kind. Return whether they changed."""
-        before = self.rules, dict(self.by_kind)
         if kind:
-            self.by_kind = {**self.by_kind, kind: self.normal}
-            self.by_kind = {own: r for own, r in self.by_kind.items() if r != self.rules}
-        else:
-            self.rules, self.by_kind = self.normal, {}
+            return self._set(self.rules, {**self.by_kind, kind: self.normal})
+        return self._set(self.normal, {})
+
+    def _set(self, rules: LinkRules, by_kind: dict[str, LinkRules]) -> bool:
+        before = self.rules, self.by_kind
+        self.rules = rules
+        self.by_kind = {kind: own for kind, own in by_kind.items() if own != rules}
         return (self.rules, self.by_kind) != before
 
     def arrivals(self, kind: str, size: int, now: float) -> list[float] | DropReason:
