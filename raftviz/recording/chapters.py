@@ -156,8 +156,8 @@ class Recorder:
         self._size = sum(chapter.size for chapter in self.chapters)
         self._packer = zlib.compressobj(1)
         self._log_packer = LogPacker()
-        self._unpacked: list[bytes] = []
-        self._unpacked_bytes = self._state_bytes = self._event_bytes = self._events = 0
+        self._unpacked = bytearray()
+        self._state_bytes = self._event_bytes = self._events = 0
         self._piece_started = 0.0
         self._file_size, self._file_records = len(MAGIC), 0
         if file is not None:
@@ -182,7 +182,7 @@ class Recorder:
                 event.sequence, event.virtual_time, view.as_events(with_prints=True)
             )
         elif (
-            self._unpacked_bytes > PIECE_BYTES
+            len(self._unpacked) > PIECE_BYTES
             or time.monotonic() - self._piece_started > PIECE_SECONDS
         ):
             self._write_piece()
@@ -216,8 +216,7 @@ class Recorder:
 
     def _buffer(self, event: Event) -> int:
         raw = encode_event(event)
-        self._unpacked.append(raw)
-        self._unpacked_bytes += len(raw)
+        self._unpacked += raw
         return len(raw)
 
     def _write_piece(self) -> None:
@@ -226,9 +225,8 @@ class Recorder:
         if not self._unpacked:
             return
         chapter = self.chapters[-1]
-        raw = self._packer.compress(b"".join(self._unpacked))
-        raw += self._packer.flush(zlib.Z_SYNC_FLUSH)
-        self._unpacked, self._unpacked_bytes = [], 0
+        raw = self._packer.compress(self._unpacked) + self._packer.flush(zlib.Z_SYNC_FLUSH)
+        self._unpacked.clear()
         kind = CONTINUES if chapter.pieces else BEGINS
         chapter.pieces.append(raw)
         self._size += len(raw)
@@ -408,7 +406,7 @@ def read(file: BinaryIO) -> list[Chapter]:
         elif not is_whole:  # only a later piece is usable when it is truncated
             break
         elif kind == MARKS:
-            chapters[-1].marks = _marks(raw)
+            chapters[-1].marks = list(_recalled(raw).marks)
         elif kind == LOGS:
             logs = _recalled(raw).logs
         else:
@@ -489,21 +487,13 @@ def _too_large() -> RecordingError:
     )
 
 
-def _marks(raw: bytes) -> list[Mark]:
-    marks = list(_recalled(raw).marks)
-    try:
-        for mark in marks:
-            check_number("the time of a mark", mark.time)
-    except InvalidEventError as error:
-        raise RecordingError(f"it is damaged: {error}") from None
-    return marks
-
-
 def _recalled(raw: bytes) -> Recalled:
+    """Decode a record of marks or logs. Raises RecordingError."""
     try:
-        frame = decode_frame(raw)
-    except DecodeError as error:
+        if not isinstance(frame := decode_frame(raw), Recalled):
+            raise DecodeError(f"{type(frame).__name__} is no part of a recording")
+        for mark in frame.marks:
+            check_number("the time of a mark", mark.time)
+    except (DecodeError, InvalidEventError) as error:
         raise RecordingError(f"it is damaged: {error}") from None
-    if not isinstance(frame, Recalled):
-        raise RecordingError(f"it is damaged: {type(frame).__name__} is no part of a recording")
     return frame

@@ -171,10 +171,8 @@ class ReplayPlan:
         return replace(earlier, time=time, trace=self.trace and self.trace.before(time))
 
     def _truncated(self, is_early: Callable[[LoggedCommand], bool]) -> ReplayPlan:
-        submissions, lines = (
-            [*filter(is_early, self.submissions)],
-            tuple(filter(is_early, self.lines)),
-        )
+        submissions = list(filter(is_early, self.submissions))
+        lines = tuple(filter(is_early, self.lines))
         last, late = lines[-1:], self.lines[len(lines) :]
         # The lines of a script can share one instant, and a replay cannot freeze between them.
         if submissions and last and late and _share_an_instant(last[0], late[0]):
