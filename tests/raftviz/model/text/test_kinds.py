@@ -8,6 +8,7 @@ from dataclasses import fields, is_dataclass
 import pytest
 
 from raft.core import events as core
+from raft.core.messages import Message
 from raftviz.api.frames import VIEWER_FRAMES
 from raftviz.model import events as ev
 from raftviz.model import faults
@@ -16,6 +17,7 @@ from raftviz.model.presentation import Tone, Weight
 from raftviz.model.text.events import KINDS, describe, tone_of, weight_of
 from raftviz.model.text.json import event_json
 from raftviz.model.text.json_reader import event_of
+from raftviz.model.text.messages import MessageKind, kind_of
 from raftviz.model.view import ClusterView
 from raftviz.tui.state.concealment import concealed
 from tests.fake_lab import Stream, cluster
@@ -56,6 +58,11 @@ def test_every_event_class_is_a_payload():
         if is_dataclass(one) and one.__module__ == module.__name__
     }
     assert defined - {ev.Event, ev.Program, ev.Variable, core.RuleValue} - set(PAYLOADS) == set()
+
+
+@pytest.mark.parametrize("kind", typing.get_args(Message))
+def test_every_raft_message_is_classified(kind):
+    assert kind_of(example(kind)) is not MessageKind.OTHER
 
 
 def test_the_table_has_a_row_for_each_kind_and_no_other():
