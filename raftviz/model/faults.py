@@ -1,4 +1,4 @@
-"""The events for faults, broken rules, load and chaos (re-exported by ``raftviz.model.events``).
+"""The events for faults, broken rules, load and chaos. They are part of ``events.Payload``.
 
 A server's disk faults, clock speed and broken rules belong to its host, so they survive a restart.
 """

@@ -420,13 +420,8 @@ class ClusterView:
         self.flights[what.message_id] = flight
 
     def _message_duplicated(self, event: ev.Event, what: ev.MessageDuplicated) -> None:
-        sent, due = event.virtual_time, what.due
-        if (flight := self.flights.get(what.message_id)) is not None:
-            copy = Flight(what.copy_id, flight.message, sent, due)
-            self.flights[what.copy_id] = copy
-        elif (request := self.requests.get(what.message_id)) is not None:
-            again = replace(request, message_id=what.copy_id, sent=sent, due=due, held=False)
-            self.requests[what.copy_id] = again
+        copy, sent = what.copy_id, event.virtual_time
+        self._change_flight(what.message_id, message_id=copy, sent=sent, due=what.due, held=False)
 
     def _message_held(self, event: ev.Event, what: ev.MessageHeld) -> None:
         self._change_flight(what.message_id, held=True)
@@ -434,11 +429,12 @@ class ClusterView:
     def _message_rescheduled(self, event: ev.Event, what: ev.MessageRescheduled) -> None:
         self._change_flight(what.message_id, held=False, due=what.due)
 
-    def _change_flight(self, message_id: int, **changes: Any) -> None:
-        if message_id in self.flights:
-            self.flights[message_id] = replace(self.flights[message_id], **changes)
-        elif message_id in self.requests:
-            self.requests[message_id] = replace(self.requests[message_id], **changes)
+    def _change_flight(self, number: int, **changes: Any) -> None:
+        """Change a message, request or reply in flight. A new ``message_id`` makes a copy."""
+        in_flight: dict[int, Any] = self.flights if number in self.flights else self.requests
+        if number in in_flight:
+            changed = replace(in_flight[number], **changes)
+            in_flight[changed.message_id] = changed
 
     def _message_ignored(self, event: ev.Event, what: MessageIgnored) -> None:
         """Record a vote that arrived after the election was won, which the core ignores."""

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Sequence
 
 from raft.core.events import Role, RoleChanged
+from raft.core.words import role_name
 from raft.printable import printable
 from raftviz.api.subprocess import TRACE_HEADLINE
 from raftviz.model.events import Event, Printed, Warned
@@ -86,7 +87,7 @@ class Evidence:
         if has_guesses(self._view):
             facts.append("reports no state")
         else:
-            facts.append(f"{server.role.name.lower().replace('_', '-')} in term {server.term}")
+            facts.append(f"{role_name(server.role)} in term {server.term}")
             facts.append(f"log length {server.last_index}, commit index {server.commit_index}")
         if server.is_armed:
             facts.append(f"a timer is due in {duration_text(max(server.timer_deadline - now, 0))}")

@@ -5,7 +5,6 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 
 from raft.core.events import TimerArmed
-from raft.core.messages import ServerId
 from raft.wire.frames import DiskBusy, ObservedEvent, ServerState, SetClock, SetDisk
 from raftviz.model.faults import DiskChanged
 
@@ -63,15 +62,10 @@ class ServerClock:
 class Host:
     """The state of the computer that a server runs on, which survives the server's restarts."""
 
-    server: ServerId
+    disk: DiskChanged
     clock: ServerClock = field(default_factory=ServerClock)
-    disk: DiskChanged = field(init=False)
     broken: tuple[str, ...] = ()
     """The names of the Raft rules that this server violates on purpose."""
-
-    def __post_init__(self) -> None:
-        """Start with a healthy disk."""
-        self.disk = DiskChanged(self.server)
 
     @property
     def disk_setting(self) -> SetDisk:

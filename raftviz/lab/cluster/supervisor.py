@@ -63,7 +63,7 @@ class Cluster:
         self._hosts: dict[ServerId, Host] = {}
 
     def host(self, server: ServerId) -> Host:
-        return self._hosts.setdefault(server, Host(server))
+        return self._hosts.setdefault(server, Host(DiskChanged(server)))
 
     def data_of(self, server: ServerId) -> tuple[Disk, Path]:
         """Return a server's disk and data directory."""
@@ -156,10 +156,8 @@ class Cluster:
         """Return the unpaused live servers of the configuration, or all if none is known yet."""
         known = self._stream.view.configuration
         members = {*known.voters, *known.outgoing, *known.learners}
-        return [server for server in self._awake() if not members or server in members]
-
-    def _awake(self) -> list[ServerId]:
-        return [server for server in self._running if not self.is_paused(server)]
+        awake = (server for server in self._running if not self.is_paused(server))
+        return [server for server in awake if not members or server in members]
 
     async def kill_all(self, servers: Iterable[ServerId]) -> None:
         """Kill servers. Return when all are reaped and their exits are in the stream."""
@@ -240,22 +238,19 @@ class Cluster:
 
     async def _watch(self, running: _Running) -> None:
         """Emit ``ServerExited`` when the process exits, after all of its own events."""
-        process = running.process
+        process, server = running.process, running.process.server
         ended = await process.ended()
         if not await _within(DRAIN_SECONDS, running.observer.closed.wait()):
-            self._stream.emit(Warned(f"the last events of S{process.server} did not arrive"))
-        self._fabric.server_down(process.server)
-        del self._running[process.server]
-        host = self.host(process.server)
+            self._stream.emit(Warned(f"the last events of S{server} did not arrive"))
+        self._fabric.server_down(server)
+        del self._running[server]
+        host = self.host(server)
         torn = host.disk.tears and not process.killed and ended.was_killed
         if torn:
-            self._stream.emit(PowerCut(process.server))
+            self._stream.emit(PowerCut(server))
         expected = process.killed or torn
-        self._stream.emit(
-            ServerExited(
-                process.server, process.pid, ended.text, expected, ended.status, ended.hung
-            )
-        )
+        exited = ServerExited(server, process.pid, ended.text, expected, ended.status, ended.hung)
+        self._stream.emit(exited)
         if host.restarted():
             self._stream.emit(host.disk)
         running.gone.set()
@@ -264,13 +259,8 @@ class Cluster:
         """Warn if the observer connection closes while the process keeps running."""
         await running.observer.closed.wait()
         if not await _within(DRAIN_SECONDS, running.gone.wait()):
-            server = running.process.server
-            self._stream.emit(
-                Warned(
-                    f"S{server} no longer reports its events "
-                    f"({running.observer.reason}); kill and restart it"
-                )
-            )
+            silent = f"S{running.process.server} no longer reports its events"
+            self._stream.emit(Warned(f"{silent} ({running.observer.reason}); kill and restart it"))
 
 
 async def _within(seconds: float, what: Awaitable[object]) -> bool:

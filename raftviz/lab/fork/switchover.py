@@ -264,10 +264,9 @@ async def _replay_or_close(
     """Replay ``plan``. If that fails, close the lab and raise LabError."""
     try:
         answer = await lab.replay(plan, on_progress)
+        if not answer.ok:
+            raise LabError(answer.text)
     except BaseException:
         await lab.close()
         raise
-    if not answer.ok:
-        await lab.close()
-        raise LabError(answer.text)
     return answer

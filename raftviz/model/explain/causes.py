@@ -433,12 +433,10 @@ def _type_of(message: PeerMessage) -> type:
 
 def _is_routine_request(what: ev.Payload) -> bool:
     """Return whether the event that an acknowledgement answers is a request without effect."""
-    if not isinstance(what, ev.MessageSent):
-        return False
-    # A program may not report that it appended the entries.
-    return (
-        not isinstance(what.message, JsonMessage) or kind_of(what.message) is not MessageKind.APPEND
-    )
+    match what:
+        case ev.MessageSent(message=JsonMessage() as request):
+            return kind_of(request) is not MessageKind.APPEND  # a program may not report an append
+    return isinstance(what, ev.MessageSent)
 
 
 def _reason_of(what: core.RoleChanged | ev.RoleGuessed, instant: _Instant) -> core.RoleReason:
