@@ -16,7 +16,7 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Protocol
 
 from raft.testing.safety import SafetyViolation
@@ -98,106 +98,41 @@ def check_register(history: Sequence[RegisterOperation], steps: int = STEPS) -> 
     # a valid linearization.
     read = {operation.result for operation in history if not operation.is_write}
     history = [o for o in history if o.returned < math.inf or o.value in read]
-    calls = _Calls(history)
-    done = 0
-    value = b""
-    seen = {(0, b"")}
-    chosen: list[tuple[int, bytes]] = []
-    op = calls.first
-    while calls.answers_left:
+    operations = sorted(history, key=lambda o: o.invoked)[::-1]
+    answered = sum(1 << position for position, o in enumerate(operations) if o.returned < math.inf)
+    # A state of the search is the bit set of the operations left to place, and the register's
+    # value. The stack pairs each state on the current path with the candidates not yet tried.
+    state = (1 << len(operations)) - 1, b""
+    stack, seen = [(state, _candidates(operations, state[0]))], {state}
+    while stack:
+        (left, value), candidates = stack[-1]
+        if not left & answered:
+            return
         steps -= 1
         if not steps:
             raise Undecided(f"no verdict on {len(history)} operations of {history[0].key!r}")
-        if op >= 0 and calls.may_be_next(op):
-            after = calls.effect(op, value)
-            if after is not None and (state := (done | 1 << op, after)) not in seen:
-                seen.add(state)
-                chosen.append((op, value))
-                done, value = state
-                calls.take(op)
-                op = calls.first
-                continue
-            op = calls.following(op)
+        if (position := next(candidates, None)) is None:
+            stack.pop()  # No operation can come next, so backtrack.
             continue
-        # No pending operation can come next, so backtrack.
-        if not chosen:
-            raise NotLinearizable(
-                f"no order explains {history[0].key!r}: "
-                + "; ".join(str(operation) for operation in history)
-            )
-        op, value = chosen.pop()
-        done &= ~(1 << op)
-        calls.put_back(op)
-        op = calls.following(op)
+        operation = operations[position]
+        state = left ^ 1 << position, operation.value if operation.is_write else value
+        if (operation.is_write or operation.result == value) and state not in seen:
+            seen.add(state)
+            stack.append((state, _candidates(operations, state[0])))
+    raise NotLinearizable(f"no order explains {history[0].key!r}: " + "; ".join(map(str, history)))
 
 
-class _Calls:
-    """The state of the linearization search: the operations not yet placed, by invocation time."""
+def _candidates(operations: Sequence[RegisterOperation], left: int) -> Iterator[int]:
+    """Yield the positions of those operations in the bit set ``left`` that may be linearized next.
 
-    def __init__(self, history: Sequence[RegisterOperation]) -> None:
-        self._operations = sorted(history, key=lambda o: o.invoked)
-        count = len(self._operations)
-        # A doubly linked list of the remaining operations, so that ``put_back`` exactly undoes
-        # ``take``. Its head is ``count`` and -1 marks its end.
-        self._next: list[int] = [*range(1, count), -1, 0 if count else -1]
-        self._previous: list[int] = [count, *range(count - 1), 0]
-        self._begin = count
-        self._by_answer = sorted(range(count), key=lambda n: self._operations[n].returned)
-        self._rank = sorted(range(count), key=self._by_answer.__getitem__)
-        self._answered = 0
-        """The position in ``_by_answer`` before which all operations are already linearized.
-
-        ``_by_answer`` lists the operations in the order of their responses.
-        """
-        self._taken = [False] * count
-        self.answers_left = sum(o.returned < math.inf for o in self._operations)
-
-    @property
-    def first(self) -> int:
-        """The position of the earliest invoked operation that is not yet linearized, or -1."""
-        return self._next[self._begin]
-
-    def following(self, op: int) -> int:
-        """Return the operation invoked next after ``op`` that is not yet linearized, or -1."""
-        return self._next[op]
-
-    def may_be_next(self, op: int) -> bool:
-        """Return whether real-time order allows ``op`` to be linearized next.
-
-        It does unless another remaining operation returned before ``op`` was invoked.
-        """
-        return self._operations[op].invoked <= self._earliest_answer()
-
-    def _earliest_answer(self) -> float:
-        while self._answered < len(self._by_answer):
-            op = self._by_answer[self._answered]
-            if not self._taken[op]:
-                return self._operations[op].returned
-            self._answered += 1
-        return math.inf
-
-    def effect(self, op: int, value: bytes) -> bytes | None:
-        """Return the register's value after ``op``; None if ``op`` read anything but ``value``."""
-        operation = self._operations[op]
-        if operation.is_write:
-            return operation.value
-        return value if operation.result == value else None
-
-    def take(self, op: int) -> None:
-        """Append an operation to the linearization."""
-        before, after = self._previous[op], self._next[op]
-        self._next[before] = after
-        if after >= 0:
-            self._previous[after] = before
-        self._taken[op] = True
-        self.answers_left -= self._operations[op].returned < math.inf
-
-    def put_back(self, op: int) -> None:
-        """Undo the last ``take``, removing ``op`` from the end of the linearization."""
-        before, after = self._previous[op], self._next[op]
-        self._next[before] = op
-        if after >= 0:
-            self._previous[after] = op
-        self._taken[op] = False
-        self._answered = min(self._answered, self._rank[op])
-        self.answers_left += self._operations[op].returned < math.inf
+    ``operations`` are sorted by invocation, latest first. Real-time order rules out an operation if
+    another one in ``left`` returned before it was invoked.
+    """
+    first_response = math.inf
+    while left:
+        position = left.bit_length() - 1
+        first_response = min(first_response, operations[position].returned)
+        if operations[position].invoked > first_response:
+            return
+        yield position
+        left ^= 1 << position
