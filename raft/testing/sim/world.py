@@ -7,6 +7,7 @@ ends. All invariants are checked after each event.
 
 from __future__ import annotations
 
+import itertools
 import math
 from collections.abc import Callable, Iterable
 from heapq import heappop, heappush
@@ -18,7 +19,6 @@ from raft.core.messages import AppendEntries, Index, Message, ServerId
 from raft.core.quorum import majority
 from raft.core.rules import Rules
 from raft.machine.sessions import decode_answer
-from raft.storage.base import StorageError
 from raft.storage.wal import Wal
 from raft.testing.invariants.facts import Violation
 from raft.testing.mutants.operators import OPERATOR_MUTANTS
@@ -68,7 +68,7 @@ class World:
         self.watch = watch
         self._queue: list[tuple[float, int, Callable[[Any], None], Any]] = []
         self._sequence = 0
-        self._contexts = 0
+        self.read_ids = itertools.count(1)
         first = tuple(ServerId(number) for number in range(1, scenario.size + 1))
         all_servers = tuple(ServerId(number) for number in range(1, scenario.size + SPARES + 1))
         self.invariants = Invariants(Configuration(first))
@@ -196,7 +196,7 @@ class World:
                 f"S{node.server} reads by its lease, but {free} are free to elect another",
             )
 
-    def failed(self, node: Node, error: StorageError) -> None:
+    def failed(self, node: Node) -> None:
         """Stop a server whose disk failed, as a real server would, and schedule its restart."""
         self.invariants.coverage["stopped by its disk"] += 1
         node.kill(0)
@@ -238,11 +238,6 @@ class World:
             line = f"S{server} → client {operation.client}  {operation.description}: {response}"
             self.watch(self.now, server, line)
         self.clients.answered(answer)
-
-    def next_context(self) -> int:
-        """Return a unique ID for a read request."""
-        self._contexts += 1
-        return self._contexts
 
     # --- The cluster ---------------------------------------------------------------------------
 

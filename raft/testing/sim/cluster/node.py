@@ -11,7 +11,7 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import lru_cache, partial
-from typing import Final, Protocol
+from typing import TYPE_CHECKING, Final
 
 from raft.core.core import Core
 from raft.core.events import Role
@@ -32,20 +32,19 @@ from raft.core.messages import (
     Term,
 )
 from raft.core.ready import Declined, Ready
-from raft.core.rules import Rules
 from raft.machine.base import StateMachine
 from raft.machine.sessions import Perform, Sessions, decode_request, is_session_request
 from raft.storage.base import LogStore, StorageDamaged, StorageError
 from raft.testing.invariants.facts import Violation
 from raft.testing.mutants.sessions import SESSION_MUTANTS
 from raft.testing.sim.checks.facts import Harm, Save
-from raft.testing.sim.checks.invariants import Invariants
 from raft.testing.sim.cluster.clock import LocalClock
 from raft.testing.sim.cluster.disks import ServerDisk
 from raft.testing.sim.cluster.machine import Registers
 from raft.testing.sim.cluster.operations import Operation
-from raft.testing.sim.randomness import RandomStreams
-from raft.testing.sim.scenario import Scenario
+
+if TYPE_CHECKING:
+    from raft.testing.sim.world import World
 
 COMPLETE_TOGETHER = 0.2
 """The probability that a server's two oldest pending disk writes complete at the same time.
@@ -63,46 +62,6 @@ none), and the event.
 """
 
 
-class NodeWorld(Protocol):
-    """The interface through which a simulated server uses the simulation (``World``)."""
-
-    now: float
-    scenario: Scenario
-    streams: RandomStreams
-    invariants: Invariants
-    rules: Rules
-    watch: Watch | None
-
-    def after(self, delay: float, action: Callable[[], object]) -> None:
-        """Call ``action`` after ``delay`` simulated seconds."""
-
-    def send(self, node: Node, message: Message) -> None:
-        """Send a message from ``node``."""
-
-    def wake_at(self, node: Node, when: float) -> None:
-        """Call ``node.wake`` at time ``when``."""
-
-    def saved_at(self, node: Node, when: float) -> None:
-        """Call ``node.save_done`` at time ``when``."""
-
-    def reply(
-        self, node: Node, operation: Operation, accepted: bool, result: bytes, index: Index
-    ) -> None:
-        """Answer a client."""
-
-    def next_context(self) -> int:
-        """Return a unique ID for a read request."""
-
-    def lease_used(self, node: Node, index: Index) -> None:
-        """Check that ``node`` may safely serve a lease read at ``index``."""
-
-    def connect(self, node: Node) -> None:
-        """Open the connections between a starting server and the running ones."""
-
-    def failed(self, node: Node, error: StorageError) -> None:
-        """Stop a server whose disk failed."""
-
-
 @dataclass(slots=True)
 class _Pending:
     """A batch of core output (``Ready``) whose messages must wait until a disk write completes."""
@@ -115,7 +74,7 @@ class Node:
     """A simulated server, across all its restarts. ``core`` is None while it is down."""
 
     def __init__(
-        self, world: NodeWorld, server: ServerId, members: tuple[ServerId, ...], disk: ServerDisk
+        self, world: World, server: ServerId, members: tuple[ServerId, ...], disk: ServerDisk
     ) -> None:
         self.server = server
         self.disk = disk
@@ -428,7 +387,7 @@ class Node:
             world.lease_used(self, lease)
             self._confirmed.append((lease, operation))
         else:
-            context = world.next_context()
+            context = next(world.read_ids)
             world.invariants.read_asked(context)
             if core.read_index(context):
                 self._reads[context] = operation
@@ -615,8 +574,8 @@ class Node:
             for pending in done:
                 if pending.save is not None:
                     self._store_now(pending.save)
-        except StorageError as error:
-            self._world.failed(self, error)
+        except StorageError:
+            self._world.failed(self)
             return False
         # Saves are written in order but may be reported in any order. No message is sent until
         # every save that it depends on has been reported.
