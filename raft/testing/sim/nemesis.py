@@ -358,7 +358,7 @@ class Nemesis:
     def _bad_sync(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         self._count(fault)
         for node in nodes:
-            node.disk.fail_sync()
+            node.disk.fail("sync")
             self._later(fault.lasts, partial(self.start, node))
 
     def _power_again(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
@@ -382,7 +382,7 @@ class Nemesis:
     def _bad_write(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         self._count(fault)
         for node in nodes:
-            node.disk.fail_write()
+            node.disk.fail("write_at")
             self._later(fault.lasts, partial(self.start, node))
 
     def _short_write(self, fault: Fault, nodes: tuple[Node, ...]) -> None:

@@ -6,27 +6,11 @@ import enum
 from collections import Counter
 from dataclasses import dataclass, field
 
-from raft.core.log import HardState, Snapshot
+from raft.core.log import HardState
 from raft.core.membership import Configuration
-from raft.core.messages import Entry, Index, ServerId, Term
-from raft.core.value import value
-from raft.storage.base import LogStore
+from raft.core.messages import Index, ServerId, Term
 from raft.testing.invariants.chains import EMPTY, Prefix
 from raft.testing.invariants.facts import Facts, Violation
-
-
-@value
-class Save:
-    """One write to a server's log store, held as the arguments of ``LogStore.save``."""
-
-    hard_state: HardState | None
-    first_index: Index
-    entries: tuple[Entry, ...]
-    snapshot: Snapshot | None
-
-    def to(self, store: LogStore) -> None:
-        """Write to ``store``. Raises StorageError."""
-        store.save(self.hard_state, self.first_index, self.entries, self.snapshot)
 
 
 class Harm(enum.Enum):

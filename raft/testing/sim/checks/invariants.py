@@ -27,11 +27,12 @@ from raft.core.messages import (
     Term,
     TimeoutNow,
 )
+from raft.core.ready import Ready
 from raft.storage.base import Recovered
 from raft.testing.invariants.chains import EMPTY, Prefix
 from raft.testing.invariants.checker import Checker
 from raft.testing.invariants.facts import Configurations, Violation
-from raft.testing.sim.checks.facts import Harm, NodeFacts, Save
+from raft.testing.sim.checks.facts import Harm, NodeFacts
 
 
 class Invariants(Checker[NodeFacts]):
@@ -252,7 +253,7 @@ class Invariants(Checker[NodeFacts]):
             )
         self.coverage["older state found on a harmed disk"] += 1
 
-    def stored(self, server: ServerId, save: Save) -> bool:
+    def stored(self, server: ServerId, save: Ready) -> bool:
         """Record a completed save. Return whether it ends a recovery from disk damage."""
         facts = self.facts[server]
         before = facts.hard_state
@@ -262,7 +263,7 @@ class Invariants(Checker[NodeFacts]):
             self._has_recovered(facts)
         return over
 
-    def interrupted(self, server: ServerId, save: Save) -> None:
+    def interrupted(self, server: ServerId, save: Ready) -> None:
         """Record an interrupted save, which the next start may or may not find on disk."""
         facts = self.facts[server]
         durable = list(facts.durable)
@@ -321,7 +322,7 @@ class Invariants(Checker[NodeFacts]):
         self.coverage["counts again after its disk was lost"] += facts.forgotten
         facts.lost, facts.forgotten = [], False
 
-    def _after_save(self, durable: list[Prefix], save: Save) -> HardState | None:
+    def _after_save(self, durable: list[Prefix], save: Ready) -> HardState | None:
         if save.snapshot is not None:
             durable[: save.snapshot.index + 1] = self.committed[: save.snapshot.index + 1]
         if save.first_index:

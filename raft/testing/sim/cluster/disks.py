@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import errno
-from collections.abc import Sequence
+from contextlib import suppress
 from copy import deepcopy
 from itertools import count
 from pathlib import Path
@@ -11,15 +11,15 @@ from random import Random
 from typing import Protocol
 
 from raft.core import log_damage
-from raft.core.log import HardState, Snapshot
-from raft.core.messages import Entry, Index, ServerId
-from raft.storage.base import LogStore, Recovered, StorageError
+from raft.core.messages import ServerId
+from raft.core.ready import Ready
+from raft.storage.base import Recovered, StorageError
 from raft.storage.formats.known_disks import KnownDisks
 from raft.storage.memory import MemoryStore
 from raft.storage.wal import Wal
 from raft.testing.disk import SECTOR, PowerCut, SimulatedDisk
 from raft.testing.invariants.facts import Violation
-from raft.testing.sim.checks.facts import Harm, Save
+from raft.testing.sim.checks.facts import Harm
 
 _DIRECTORY = Path("/simulation")
 
@@ -35,17 +35,20 @@ class ServerDisk(Protocol):
     known: KnownDisks
     """The IDs of this disk and the peers' disks, as loaded by the last ``open``."""
 
-    def open(self) -> tuple[LogStore, Recovered]:
+    def open(self) -> Recovered:
         """Open and load the store for a starting server.
 
         Raises StorageError, or Violation if the store fails although the disk had no fault.
         """
 
+    def save(self, ready: Ready) -> None:
+        """Write a Ready's state to the open store. Raises StorageError."""
+
     def kill(self) -> None:
         """End the process that uses the disk."""
 
-    def power_loss(self, in_progress: Save | None, store: LogStore | None) -> bool:
-        """Cut the power during a save, losing unsynced data. Return whether the save completed."""
+    def power_loss(self, in_progress: Ready | None) -> None:
+        """Cut the power, possibly during a save, losing unsynced data."""
 
     def flip_bit(self, place: float) -> None:
         """Corrupt the stored data at ``place``, from 0 (the start) to 1 (the end).
@@ -56,11 +59,8 @@ class ServerDisk(Protocol):
     def set_full(self, full: bool) -> None:
         """Make every write fail with a full disk, or stop doing so."""
 
-    def fail_sync(self) -> None:
-        """Make the next fsync fail."""
-
-    def fail_write(self) -> None:
-        """Make the next write fail."""
+    def fail(self, call: str) -> None:
+        """Make the next ``sync`` or ``write_at`` fail, as ``call`` says."""
 
     def fail_opening(self) -> None:
         """Make one file system call of the next ``open`` fail."""
@@ -87,6 +87,8 @@ class ServerDisk(Protocol):
 class WalDisk:
     """A ``ServerDisk`` that runs the real ``Wal`` on a ``SimulatedDisk``."""
 
+    _store: Wal
+
     def __init__(
         self,
         server: ServerId,
@@ -108,13 +110,13 @@ class WalDisk:
         To simulate a lost write, a sector is reverted to this content.
         """
 
-    def open(self) -> tuple[LogStore, Recovered]:
+    def open(self) -> Recovered:
         disk = self._disk
         refusals = disk.refusals
         disk.calls_left, self._calls_left = self._calls_left, None
         self._before = self._files()
         try:
-            store = self._wal(
+            self._store = self._wal(
                 _DIRECTORY,
                 "simulation",
                 self._server,
@@ -122,7 +124,7 @@ class WalDisk:
                 members=self._members,
                 segment_bytes=_SEGMENT_BYTES,
             )
-            found = store.load()
+            found = self._store.load()
         except PowerCut:
             disk.crash()
             raise StorageError("the power failed before the log was open") from None
@@ -134,25 +136,21 @@ class WalDisk:
                 ) from error
             raise
         disk.calls_left = None
-        self.known = store.disks
-        return store, found
+        self.known = self._store.disks
+        return found
+
+    def save(self, ready: Ready) -> None:
+        self._store.save(ready.hard_state, ready.first_index, ready.entries, ready.snapshot)
 
     def _files(self) -> dict[Path, bytes]:
         return {path: self._disk.content(path) for path in self._disk.paths()}
 
-    def power_loss(self, in_progress: Save | None, store: LogStore | None) -> bool:
-        done = False
-        if in_progress is not None and store is not None:
+    def power_loss(self, in_progress: Ready | None) -> None:
+        if in_progress is not None:
             self._disk.calls_left = self._random.randrange(4)
-            try:
-                in_progress.to(store)
-                done = True
-            except PowerCut:
-                pass
-            except StorageError:
-                pass
+            with suppress(PowerCut, StorageError):
+                self.save(in_progress)
         self._disk.crash()
-        return done
 
     def kill(self) -> None:
         """End the process. Its writes survive."""
@@ -184,20 +182,19 @@ class WalDisk:
         content = files[path]
         at = int(place * len(content))
         start = at - at % SECTOR
+        length = len(content[start : start + SECTOR])
         match how:
             case "truncate":
                 corrupted = content[:at]
             case "bad-sector":
-                length = len(content[start : start + SECTOR])
                 new = self._random.choice((bytes(length), self._random.randbytes(length)))
-                corrupted = content[:start] + new + content[start + length :]
+                corrupted = _over(content, start, new)
             case "misdirected":
                 other = files[self._random.choice(sorted(files))]
                 src = self._random.randrange(0, len(other), SECTOR)
                 corrupted = _over(content, start, other[src : src + SECTOR])
             case _:
                 old = self._before.get(path, b"")[start : start + SECTOR]
-                length = len(content[start : start + SECTOR])
                 corrupted = _over(content, start, old.ljust(length, b"\0"))
         if corrupted == content:
             return False
@@ -220,11 +217,8 @@ class WalDisk:
     def set_full(self, full: bool) -> None:
         self._disk.capacity = 0 if full else None
 
-    def fail_sync(self) -> None:
-        self._disk.fail("sync")
-
-    def fail_write(self) -> None:
-        self._disk.fail("write_at")
+    def fail(self, call: str) -> None:
+        self._disk.fail(call)
 
     def fail_opening(self) -> None:
         """Make a read, an open or a directory listing fail."""
@@ -253,18 +247,25 @@ class MemoryDisk:
         self._store, self.known = self._new()
         self._full = self._fails = self._fails_to_open = False
 
-    def open(self) -> tuple[LogStore, Recovered]:
+    def open(self) -> Recovered:
         if self._fails_to_open:
             self._fails_to_open = False
             raise StorageError("input/output error")
-        return _FaultyStore(self, self._store), self._store.load()
+        return self._store.load()
+
+    def save(self, ready: Ready) -> None:
+        if self._full:
+            raise StorageError("no space left on the disk")
+        if self._fails:
+            self._fails = False
+            raise StorageError("input/output error")
+        self._store.save(ready.hard_state, ready.first_index, ready.entries, ready.snapshot)
 
     def kill(self) -> None:
         """Do nothing: the stored state survives a process crash."""
 
-    def power_loss(self, in_progress: Save | None, store: LogStore | None) -> bool:
-        """Return False: the save in progress is dropped, and every completed one survives."""
-        return False
+    def power_loss(self, in_progress: Ready | None) -> None:
+        """Do nothing: the save in progress is dropped, and every completed one survives."""
 
     def flip_bit(self, place: float) -> None:
         """Simulate corruption: drop the entries from the fraction ``place`` of the log onward.
@@ -302,10 +303,7 @@ class MemoryDisk:
     def set_full(self, full: bool) -> None:
         self._full = full
 
-    def fail_sync(self) -> None:
-        self._fails = True
-
-    def fail_write(self) -> None:
+    def fail(self, call: str) -> None:
         self._fails = True
 
     def fail_opening(self) -> None:
@@ -316,35 +314,3 @@ class MemoryDisk:
 
     def limit_writes(self, longest: int | None) -> None:
         """Do nothing: saves are atomic."""
-
-    def before_save(self) -> None:
-        """Raise StorageError if the disk is full or set to fail the next save."""
-        if self._full:
-            raise StorageError("no space left on the disk")
-        if self._fails:
-            self._fails = False
-            raise StorageError("input/output error")
-
-
-class _FaultyStore:
-    """A ``MemoryStore`` whose saves are subject to the faults of a ``MemoryDisk``."""
-
-    def __init__(self, disk: MemoryDisk, store: MemoryStore) -> None:
-        self._disk = disk
-        self._store = store
-
-    def load(self) -> Recovered:
-        return self._store.load()
-
-    def save(
-        self,
-        hard_state: HardState | None,
-        first_index: Index,
-        entries: Sequence[Entry],
-        snapshot: Snapshot | None = None,
-    ) -> None:
-        self._disk.before_save()
-        self._store.save(hard_state, first_index, entries, snapshot)
-
-    def close(self) -> None:
-        """Do nothing: there are no files or locks."""

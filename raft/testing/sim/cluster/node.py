@@ -9,7 +9,6 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
 from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Final
 
@@ -34,10 +33,10 @@ from raft.core.messages import (
 from raft.core.ready import Declined, Ready
 from raft.machine.base import StateMachine
 from raft.machine.sessions import Perform, Sessions, decode_request, is_session_request
-from raft.storage.base import LogStore, StorageDamaged, StorageError
+from raft.storage.base import StorageDamaged, StorageError
 from raft.testing.invariants.facts import Violation
 from raft.testing.mutants.sessions import SESSION_MUTANTS
-from raft.testing.sim.checks.facts import Harm, Save
+from raft.testing.sim.checks.facts import Harm
 from raft.testing.sim.cluster.clock import LocalClock
 from raft.testing.sim.cluster.disks import ServerDisk
 from raft.testing.sim.cluster.machine import Registers
@@ -60,14 +59,6 @@ Watch = Callable[[float, ServerId, object], None]
 Its arguments are the simulated time in seconds, the ID of the server concerned (0 if there is
 none), and the event.
 """
-
-
-@dataclass(slots=True)
-class _Pending:
-    """A batch of core output (``Ready``) whose messages must wait until a disk write completes."""
-
-    ready: Ready
-    save: Save | None
 
 
 class Node:
@@ -104,7 +95,8 @@ class Node:
         self.registers = Registers()
         self.machine: StateMachine = self.registers
         self.inbox: list[Message | Operation] = []
-        self.pending: deque[_Pending] = deque()
+        self.pending: deque[Ready] = deque()
+        """The Readys whose messages wait for a write to disk, oldest first."""
         self.wake_due = math.inf
         self.heard: ServerId | None = None
         """The leader from which this server last heard, or None if it has not since it started."""
@@ -120,7 +112,6 @@ class Node:
         self.disk_slowness = 0.0
         self.power_fails = False
         """Whether a simulated power cut will interrupt this server's next write to disk."""
-        self._store: LogStore | None = None
         self._save_waits = self._catching_up = False
         self._proposals: dict[Index, tuple[Term, Operation]] = {}
         self._reads: dict[int, Operation] = {}
@@ -154,7 +145,7 @@ class Node:
     def start(self) -> None:
         """Start from the disk. On StorageError, the server stays down."""
         world, scenario = self._world, self._scenario
-        self._store, found = self.disk.open()
+        found = self.disk.open()
         if not world.invariants.started(self.server, found, self._first, self.disk.harm):
             self.disk.kill()
             raise StorageDamaged("the disk holds an older state, which no store can detect")
@@ -185,10 +176,10 @@ class Node:
     def lose_power(self, kept: int) -> None:
         """Cut the power after ``kept`` pending saves, in the middle of the next one."""
         self._keep(kept)
-        in_progress = next((p.save for p in self.pending if p.save is not None), None)
+        in_progress = next((ready for ready in self.pending if ready.to_store), None)
         if in_progress is not None:
             self._world.invariants.interrupted(self.server, in_progress)
-        self.disk.power_loss(in_progress, self._store)
+        self.disk.power_loss(in_progress)
         self._end()
 
     def _keep(self, kept: int) -> None:
@@ -196,14 +187,13 @@ class Node:
         try:
             while kept and self.pending:
                 kept -= 1
-                if (save := self.pending[0].save) is not None:
-                    self._store_now(save)
+                self._store_now(self.pending[0])
                 self.pending.popleft()
         except StorageError:
             self._world.invariants.coverage["stopped by its disk"] += 1
 
     def _end(self) -> None:
-        self.core = self._store = None
+        self.core = None
         self.incarnation += 1
         self.paused = self.stopped = self._save_waits = False
         self.wake_due = math.inf
@@ -451,19 +441,16 @@ class Node:
         world = self._world
         for message in ready.messages:
             world.send(self, message)
-        save = None
-        if ready.hard_state is not None or ready.first_index or ready.snapshot is not None:
-            save = Save(ready.hard_state, ready.first_index, ready.entries, ready.snapshot)
         more = False
-        if save is None and not self.pending:
+        if not ready.to_store and not self.pending:
             # The common case: there is nothing to wait for.
             for message in ready.messages_after_persist:
                 world.send(self, message)
         elif self.pending or self._scenario.disk_delay or self.disk_slowness:
-            self.pending.append(_Pending(ready, save))
+            self.pending.append(ready)
             if len(self.pending) == 1:
                 self._begin_save()
-        elif self._finish(core, (_Pending(ready, save),)):
+        elif self._finish(core, (ready,)):
             more = True
         else:
             return False
@@ -502,9 +489,7 @@ class Node:
         before = registers.effects
         answer = self.machine.apply(index, command)
         if registers.effects != before:
-            inner = command
-            if is_session_request(command):
-                inner = _performed(command)
+            inner = _performed(command) if is_session_request(command) else command
             invariants.took_effect(self.server, index, inner)
         invariants.digest(self.server, index, registers.digest)
         return answer
@@ -547,7 +532,7 @@ class Node:
 
     def _begin_save(self) -> None:
         delay = 0.0
-        if self.pending[0].save is not None:
+        if self.pending[0].to_store:
             slowest = self._scenario.disk_delay + self.disk_slowness
             delay = slowest * self._disk_delays.random()
         self._world.saved_at(self, self._world.now + delay)
@@ -568,34 +553,34 @@ class Node:
             self._begin_save()
         self.turn()
 
-    def _finish(self, core: Core, done: Sequence[_Pending]) -> bool:
+    def _finish(self, core: Core, done: Sequence[Ready]) -> bool:
         """Write the saves, then send the messages that waited for them. False on a disk error."""
         try:
-            for pending in done:
-                if pending.save is not None:
-                    self._store_now(pending.save)
+            for ready in done:
+                self._store_now(ready)
         except StorageError:
             self._world.failed(self)
             return False
         # Saves are written in order but may be reported in any order. No message is sent until
         # every save that it depends on has been reported.
         now = self.clock.at(self._world.now)
-        for pending in reversed(done):
-            core.persisted(pending.ready.number, now)
-        for pending in done:
-            for message in pending.ready.messages_after_persist:
+        for ready in reversed(done):
+            core.persisted(ready.number, now)
+        for ready in done:
+            for message in ready.messages_after_persist:
                 self._world.send(self, message)
         return True
 
-    def _store_now(self, save: Save) -> None:
-        assert self._store is not None
+    def _store_now(self, save: Ready) -> None:
+        if not save.to_store:
+            return
         try:
             if self.power_fails:
                 self.power_fails = False
                 self._world.invariants.coverage["power lost in the middle of a save"] += 1
-                self.disk.power_loss(save, self._store)
+                self.disk.power_loss(save)
                 raise StorageError("the power failed")
-            save.to(self._store)
+            self.disk.save(save)
         except StorageError:
             # The failed save may still have reached the disk.
             self._world.invariants.interrupted(self.server, save)

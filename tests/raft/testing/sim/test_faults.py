@@ -12,6 +12,7 @@ import pytest
 from raft.core import leader
 from raft.core.log import HardState
 from raft.core.messages import AppendEntries, Entry, EntryKind, Index, Message, ServerId, Term
+from raft.core.ready import Ready
 from raft.storage.base import StorageError
 from raft.testing.disk import SimulatedDisk
 from raft.testing.sim import LONG, SHORT
@@ -117,7 +118,7 @@ def test_a_server_whose_disk_fails_is_started_again_whenever_that_is() -> None:
     world.start()
     world.run_until(1.0)
     node = world.nodes[S1]
-    node.disk.fail_sync()
+    node.disk.fail("sync")
     node.kill(0)
     world.nemesis.start(node)
     world.run_until(3.0)
@@ -276,8 +277,9 @@ def test_no_message_arrives_that_was_not_sent() -> None:
 
 def saved_disk() -> WalDisk:
     disk = WalDisk(S1, Random(3))
-    store, _ = disk.open()
-    store.save(HardState(Term(1), S1), Index(1), [Entry(Term(1), EntryKind.COMMAND, b"x" * 3000)])
+    disk.open()
+    state, entry = HardState(Term(1), S1), Entry(Term(1), EntryKind.COMMAND, b"x" * 3000)
+    disk.save(Ready(1, state, None, False, Index(1), (entry,), (), (), Index(0), (), ()))
     disk.kill()
     return disk
 
@@ -287,7 +289,7 @@ def test_power_may_fail_at_any_step_of_a_start_and_nothing_is_lost() -> None:
     for calls in range(50):
         disk.cut_opening(calls)
         try:
-            _, found = disk.open()
+            found = disk.open()
         except StorageError:
             continue
         assert calls > 3
@@ -302,7 +304,7 @@ def test_short_writes_are_written_to_their_end() -> None:
     disk.limit_writes(100)
     disk.open()
     disk.kill()
-    _, found = disk.open()
+    found = disk.open()
     assert len(found.entries[0].data) == 3000
 
 
