@@ -16,14 +16,12 @@ from raft.testing.sim.nemesis import Nemesis
 class OldCopyRestored(Nemesis):
     """Restores a server from an old backup, so it forgets votes and acknowledged entries."""
 
-    def _replace(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            self._count(fault)
-            self._later(fault.lasts, partial(self._start_from, node, node.disk.copy()))
+    def _replace(self, fault: Fault, node: Node) -> None:
+        self._count(fault)
+        self._later(fault.lasts, partial(self._start_from, node, node.disk.copy()))
 
     def _start_from(self, node: Node, copy: object) -> None:
-        if node.core is not None:
-            node.kill(0)
+        node.kill(0)
         node.disk.replace(copy)
         self.start(node)
 

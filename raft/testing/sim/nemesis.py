@@ -33,8 +33,6 @@ from raft.testing.sim.faults import LEADER, SPARES, Fault
 if TYPE_CHECKING:
     from raft.testing.sim.world import World
 
-Action = Callable[[Fault, tuple[Node, ...]], None]
-
 
 class Nemesis:
     """The simulator's fault injector. ``counts`` records how often each kind of fault occurred."""
@@ -44,55 +42,57 @@ class Nemesis:
         self.enabled = True
         """Whether the fault injector is active. If not, scheduled faults neither start nor end."""
         self._world = world
-        self._actions: Mapping[str, Action] = {
+        self._on_one: Mapping[str, Callable[[Fault, Node], None]] = {
             "crash": self._crash,
-            "power": self._power,
-            "blackout": self._power,
             "pause": self._pause,
             "freeze": self._freeze,
             "clock": self._clock,
+            "deaf": lambda fault, node: self._cut(fault, self._into(node)),
+            "mute": lambda fault, node: self._cut(fault, self._out_of(node)),
+            "stall": self._stall,
+            "full-disk": self._full_disk,
+            "bad-sync": partial(self._fail_disk, "sync"),
+            "damage": self._damage,
+            "snapshot": self._snapshot,
+            "lag": self._lag,
+            "transfer": self._transfer,
+            "campaign": self._campaign,
+            "forget-leader": self._forget_leader,
+            "reset": self._reset,
+            "bandwidth": self._bandwidth,
+            "clock-jump": self._clock_jump,
+            "clock-back": self._clock_back,
+            "power-again": self._power_again,
+            "bad-start": self._bad_start,
+            "bad-write": partial(self._fail_disk, "write_at"),
+            "short-write": self._short_write,
+            "bad-sector": self._damage,
+            "stale-sector": self._damage,
+            "misdirected": self._damage,
+            "truncate": self._damage,
+            "replace": self._replace,
+            "backlog": self._backlog,
+            "lost-disk": self._lose_disk,
+            "move": self._move,
+        }
+        self._on_any: Mapping[str, Callable[[Fault, tuple[Node, ...]], None]] = {
+            "power": self._power,
+            "blackout": self._power,
             "isolate": lambda fault, nodes: self._cut(fault, self._around(nodes)),
-            "deaf": lambda fault, nodes: self._cut(fault, self._into(nodes)),
-            "mute": lambda fault, nodes: self._cut(fault, self._out_of(nodes)),
             "one-way": self._one_way,
             "halves": lambda fault, nodes: self._cut(fault, self._around(nodes)),
             "bridge": self._bridge,
             "ring": self._ring,
             "flapping": self._flapping,
             "swizzle": self._swizzle,
-            "stall": self._stall,
             "loss": lambda fault, nodes: self._on_all_links(fault, "loss"),
             "duplicate": lambda fault, nodes: self._on_all_links(fault, "duplicate"),
             "reorder": lambda fault, nodes: self._on_all_links(fault, "slow"),
             "slow-disk": lambda fault, nodes: self._set_during(fault, nodes, "disk_slowness"),
-            "full-disk": self._full_disk,
-            "bad-sync": self._bad_sync,
-            "damage": self._damage,
             "members": self._members,
-            "snapshot": self._snapshot,
-            "lag": self._lag,
-            "transfer": self._transfer,
-            "campaign": self._campaign,
-            "forget-leader": self._forget_leader,
             "corrupt": lambda fault, nodes: self._on_all_links(fault, "corrupt"),
-            "reset": self._reset,
-            "bandwidth": self._bandwidth,
-            "clock-jump": self._clock_jump,
-            "clock-back": self._clock_back,
             "slow-node": lambda fault, nodes: self._set_during(fault, nodes, "turn_time"),
-            "power-again": self._power_again,
-            "bad-start": self._bad_start,
-            "bad-write": self._bad_write,
-            "short-write": self._short_write,
-            "bad-sector": self._corrupt_data,
-            "stale-sector": self._corrupt_data,
-            "misdirected": self._corrupt_data,
-            "truncate": self._corrupt_data,
-            "replace": self._replace,
             "members-down": self._members_down,
-            "backlog": self._backlog,
-            "lost-disk": self._lose_disk,
-            "move": self._move,
         }
 
     def begin(self, fault: Fault) -> None:
@@ -105,7 +105,10 @@ class Nemesis:
             if node is None:
                 return
             nodes.append(node)
-        self._actions[fault.kind](fault, tuple(nodes))
+        if fault.kind in self._on_one:
+            self._on_one[fault.kind](fault, *nodes)
+        else:
+            self._on_any[fault.kind](fault, tuple(nodes))
 
     def _later(self, delay: float, action: Callable[[], object]) -> None:
         self._world.after(delay, lambda: action() if self.enabled else None)
@@ -133,13 +136,12 @@ class Nemesis:
 
     # --- Servers -------------------------------------------------------------------------------
 
-    def _crash(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _crash(self, fault: Fault, node: Node) -> None:
         draw = self._world.streams.stream("crash", fault.number)
-        for node in nodes:
-            if node.core is not None:
-                self._count(fault)
-                node.kill(draw.randint(0, len(node.pending)))
-                self._start_after(fault.lasts, node)
+        if node.core is not None:
+            self._count(fault)
+            node.kill(draw.randint(0, len(node.pending)))
+            self._start_after(fault.lasts, node)
 
     def _power(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
         draw = self._world.streams.stream("power", fault.number)
@@ -176,47 +178,43 @@ class Nemesis:
         """
         self._start_after(self._world.scenario.election_timeout, node)
 
-    def _pause(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            if node.running:
-                self._count(fault)
-                node.pause()
-                self._later_unless_restarted(node, fault.lasts, node.resume)
+    def _pause(self, fault: Fault, node: Node) -> None:
+        if node.running:
+            self._count(fault)
+            node.pause()
+            self._later_unless_restarted(node, fault.lasts, node.resume)
 
-    def _freeze(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _freeze(self, fault: Fault, node: Node) -> None:
         # Leases assume that clocks run, so with leases only the process is paused.
         if not self._world.scenario.leases:
-            self._clock_for(nodes, 0.0, fault.lasts)
-        self._pause(fault, nodes)
+            self._clock_for(node, 0.0, fault.lasts)
+        self._pause(fault, node)
 
-    def _clock(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _clock(self, fault: Fault, node: Node) -> None:
         self._count(fault)
-        self._clock_for(nodes, fault.amount, fault.lasts)
+        self._clock_for(node, fault.amount, fault.lasts)
 
-    def _clock_for(self, nodes: tuple[Node, ...], rate: float, lasts: float) -> None:
-        for node in nodes:
-            node.set_clock_rate(rate)
-            self._later(lasts, partial(node.set_clock_rate, 1.0))
+    def _clock_for(self, node: Node, rate: float, lasts: float) -> None:
+        node.set_clock_rate(rate)
+        self._later(lasts, partial(node.set_clock_rate, 1.0))
 
-    def _clock_jump(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _clock_jump(self, fault: Fault, node: Node) -> None:
         # Leases assume that clocks do not jump.
         if not self._world.scenario.leases:
             self._count(fault)
-            for node in nodes:
-                node.jump_clock(fault.amount)
+            node.jump_clock(fault.amount)
 
-    def _clock_back(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _clock_back(self, fault: Fault, node: Node) -> None:
         if not self._world.scenario.leases:
             self._count(fault)
-            self._clock_for(nodes, 0.0, fault.lasts)
+            self._clock_for(node, 0.0, fault.lasts)
 
-    def _move(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            if node.core is not None and self._knows_all_addresses(node, node.core):
-                self._count(fault)
-                node.kill(len(node.pending))
-                node.address = f"place {fault.number}"
-                self._start_after(fault.lasts, node)
+    def _move(self, fault: Fault, node: Node) -> None:
+        if node.core is not None and self._knows_all_addresses(node, node.core):
+            self._count(fault)
+            node.kill()
+            node.address = f"place {fault.number}"
+            self._start_after(fault.lasts, node)
 
     def _knows_all_addresses(self, node: Node, core: Core) -> bool:
         """Return whether a server's log has every member's current address.
@@ -241,15 +239,11 @@ class Nemesis:
         links = self._world.network.links
         return [link for (a, b), link in links.items() if (a in inside) != (b in inside)]
 
-    def _into(self, nodes: Iterable[Node]) -> list[Link]:
-        inside = {node.server for node in nodes}
-        links = self._world.network.links
-        return [link for (a, b), link in links.items() if b in inside and a not in inside]
+    def _into(self, node: Node) -> list[Link]:
+        return [link for (_, dst), link in self._world.network.links.items() if dst == node.server]
 
-    def _out_of(self, nodes: Iterable[Node]) -> list[Link]:
-        inside = {node.server for node in nodes}
-        links = self._world.network.links
-        return [link for (a, b), link in links.items() if a in inside and b not in inside]
+    def _out_of(self, node: Node) -> list[Link]:
+        return [link for (src, _), link in self._world.network.links.items() if src == node.server]
 
     def _cut(self, fault: Fault, links: list[Link]) -> None:
         self._count(fault)
@@ -307,10 +301,10 @@ class Nemesis:
             ends = half + half * order.index(node) / len(nodes)
             self._later(begins, partial(self._cut_for, self._around([node]), ends - begins))
 
-    def _stall(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _stall(self, fault: Fault, node: Node) -> None:
         self._count(fault)
         network = self._world.network
-        links = self._out_of(nodes)
+        links = self._out_of(node)
         for link in links:
             link.stalls += 1
 
@@ -320,15 +314,15 @@ class Nemesis:
 
         self._later(fault.lasts, release)
 
-    def _reset(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _reset(self, fault: Fault, node: Node) -> None:
         self._count(fault)
-        for link in self._around(nodes):
+        for link in self._around([node]):
             self._world.network.reset(link)
 
-    def _bandwidth(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _bandwidth(self, fault: Fault, node: Node) -> None:
         self._count(fault)
         network = self._world.network
-        links = self._out_of(nodes)
+        links = self._out_of(node)
         for link in links:
             link.rate = int(fault.amount)
 
@@ -343,75 +337,52 @@ class Nemesis:
 
     # --- Disks ---------------------------------------------------------------------------------
 
-    def _full_disk(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _full_disk(self, fault: Fault, node: Node) -> None:
         self._count(fault)
-        for node in nodes:
-            node.disk.set_full(True)
+        node.disk.set_full(True)
 
         def heal() -> None:
-            for node in nodes:
-                node.disk.set_full(False)
-                self.start(node)
+            node.disk.set_full(False)
+            self.start(node)
 
         self._later(fault.lasts, heal)
 
-    def _bad_sync(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _fail_disk(self, call: str, fault: Fault, node: Node) -> None:
         self._count(fault)
-        for node in nodes:
-            node.disk.fail("sync")
-            self._later(fault.lasts, partial(self.start, node))
+        node.disk.fail(call)
+        self._later(fault.lasts, partial(self.start, node))
 
-    def _power_again(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            if node.core is not None:
-                self._count(fault)
-                node.lose_power(0)
-                node.disk.cut_opening(int(fault.amount * 10))
-                self._later(fault.lasts, partial(self.start, node))
-                self._later(2 * fault.lasts, partial(self.start, node))
-
-    def _bad_start(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            if node.core is not None:
-                self._count(fault)
-                node.kill(len(node.pending))
-                node.disk.fail_opening()
-                self.start(node)
-                self._later(fault.lasts, partial(self.start, node))
-
-    def _bad_write(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._count(fault)
-        for node in nodes:
-            node.disk.fail("write_at")
-            self._later(fault.lasts, partial(self.start, node))
-
-    def _short_write(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._count(fault)
-        for node in nodes:
-            node.disk.limit_writes(int(fault.amount))
-            self._later(fault.lasts, partial(node.disk.limit_writes, None))
-
-    def _corrupt_data(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            if not self._can_damage(node):
-                continue
-            if node.core is not None:
-                node.kill(len(node.pending))
-            if node.disk.corrupt_data(fault.kind, fault.amount):
-                self._count(fault)
-                self._world.invariants.facts[node.server].damaged = True
-            self.start(node)
-
-    def _damage(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            if not self._can_damage(node):
-                continue
+    def _power_again(self, fault: Fault, node: Node) -> None:
+        if node.core is not None:
             self._count(fault)
-            if node.core is not None:
-                node.kill(len(node.pending))
-            node.disk.flip_bit(fault.amount)
-            self._world.invariants.facts[node.server].damaged = True
+            node.lose_power(0)
+            node.disk.cut_opening(int(fault.amount * 10))
+            self._later(fault.lasts, partial(self.start, node))
+            self._later(2 * fault.lasts, partial(self.start, node))
+
+    def _bad_start(self, fault: Fault, node: Node) -> None:
+        if node.core is not None:
+            self._count(fault)
+            node.kill()
+            node.disk.fail_opening()
             self.start(node)
+            self._later(fault.lasts, partial(self.start, node))
+
+    def _short_write(self, fault: Fault, node: Node) -> None:
+        self._count(fault)
+        node.disk.limit_writes(int(fault.amount))
+        self._later(fault.lasts, partial(node.disk.limit_writes, None))
+
+    def _damage(self, fault: Fault, node: Node) -> None:
+        if not self._can_damage(node):
+            return
+        node.kill()
+        if fault.kind == "damage":
+            node.disk.flip_bit(fault.amount)
+        if fault.kind == "damage" or node.disk.corrupt_data(fault.kind, fault.amount):
+            self._count(fault)
+            self._world.invariants.facts[node.server].damaged = True
+        self.start(node)
 
     def _can_damage(self, node: Node) -> bool:
         """Return whether the nemesis may corrupt this server's disk.
@@ -458,7 +429,7 @@ class Nemesis:
         self._count(fault)
         for node in nodes:
             if node.core is not None:
-                node.kill(len(node.pending))
+                node.kill()
                 self._start_after(fault.lasts, node)
         self._later(fault.lasts * 0.9, partial(self._change_members, fault, force=False))
 
@@ -475,8 +446,7 @@ class Nemesis:
         _, committed = self._world.invariants.configurations[-1]
         for server in committed.removed[:-SPARES]:
             node = self._world.nodes[server]
-            if node.core is not None:
-                node.kill(0)
+            node.kill(0)
             node.gone = True
 
     def change(self, leader: Node, changes: list[Change], *, force: bool = True) -> bool:
@@ -534,19 +504,17 @@ class Nemesis:
         are_distinct = len({change.server for change in changes}) == len(changes)
         return changes if are_distinct else changes[:1]
 
-    def _replace(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _replace(self, fault: Fault, node: Node) -> None:
         """Replace a server whose disk is lost, or survives only as an old backup.
 
         Such a server has forgotten votes and acknowledged entries, so it must not return under its
         ID. The operator removes it and adds an empty server with a new ID.
         """
-        for node in nodes:
-            if not node.gone and self._can_lose(node.server):
-                self._count(fault)
-                if node.core is not None:
-                    node.kill(0)
-                node.gone = True
-                self._later(fault.lasts, partial(self._propose_replacement, node, fault.lasts))
+        if not node.gone and self._can_lose(node.server):
+            self._count(fault)
+            node.kill(0)
+            node.gone = True
+            self._later(fault.lasts, partial(self._propose_replacement, node, fault.lasts))
 
     def _propose_replacement(self, node: Node, wait: float) -> None:
         """Ask the leader to replace a server, retrying every ``wait`` seconds."""
@@ -561,55 +529,51 @@ class Nemesis:
         if changes and self.change(leader, changes):
             self._world.invariants.coverage["server replaced"] += 1
 
-    def _lose_disk(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _lose_disk(self, fault: Fault, node: Node) -> None:
         """Restart a server with an empty disk under its old ID, if all peers know its disk ID."""
-        for node in nodes:
-            others = [n for n in self._world.nodes.values() if n is not node and not n.gone]
-            known = all(node.server in other.disk.known.others for other in others)
-            if node.gone or not known or not self._can_lose(node.server):
-                continue
-            self._count(fault)
-            if node.core is not None:
-                node.kill(0)
-            node.disk.lose()
-            self._world.invariants.facts[node.server].damaged = True
-            for link in self._into([node]):
-                self._world.network.reset(link)
-            self._later(fault.lasts, partial(self.start, node))
+        others = [n for n in self._world.nodes.values() if n is not node and not n.gone]
+        known = all(node.server in other.disk.known.others for other in others)
+        if node.gone or not known or not self._can_lose(node.server):
+            return
+        self._count(fault)
+        node.kill(0)
+        node.disk.lose()
+        self._world.invariants.facts[node.server].damaged = True
+        for link in self._into(node):
+            self._world.network.reset(link)
+        self._later(fault.lasts, partial(self.start, node))
 
     def _spare_ids(self, free: Callable[[ServerId], bool]) -> list[ServerId]:
         """Return the IDs of the next spare servers that satisfy ``free``."""
         later = map(ServerId, itertools.count(self._world.scenario.size + 1))
         return list(itertools.islice(filter(free, later), SPARES))
 
-    def _snapshot(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            if node.running:
-                self._count(fault)
-                node.compact(int(fault.amount * 4))
+    def _snapshot(self, fault: Fault, node: Node) -> None:
+        if node.running:
+            self._count(fault)
+            node.compact(int(fault.amount * 4))
 
-    def _lag(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        self._cut(fault, self._around(nodes))
-        others = [n for n in self._world.nodes.values() if n not in nodes]
-        for node in others:
-            self._later(fault.lasts * 0.9, partial(node.compact, 0))
+    def _lag(self, fault: Fault, node: Node) -> None:
+        self._cut(fault, self._around([node]))
+        others = [n for n in self._world.nodes.values() if n is not node]
+        for other in others:
+            self._later(fault.lasts * 0.9, partial(other.compact, 0))
 
-    def _backlog(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _backlog(self, fault: Fault, node: Node) -> None:
         """Isolate and pause a server, so that it gets a new leader's entries and snapshot at once.
 
         The server may be a former leader whose own entries they replace. It is killed right after
         it resumes, so that its restart checks what it stored.
         """
-        (node,) = nodes
         if not node.running:
             return
-        self._cut(fault, self._around(nodes))
+        self._cut(fault, self._around([node]))
 
         def resume_and_kill() -> None:
             self._world.invariants.coverage["worked off at once"] += bool(node.inbox)
             node.resume()
             if node.core is not None:
-                node.kill(len(node.pending))
+                node.kill()
                 self._start_after(fault.lasts, node)
 
         self._later_unless_restarted(node, fault.lasts, node.pause)
@@ -618,31 +582,28 @@ class Nemesis:
                 self._later(fault.lasts * 1.5, partial(other.compact, 0))
         self._later_unless_restarted(node, fault.lasts * 2, resume_and_kill)
 
-    def _transfer(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
+    def _transfer(self, fault: Fault, node: Node) -> None:
         leader = self._world.leader()
         if leader is None or leader.core is None:
             return
-        (target,) = nodes
-        to = None if target is leader else target.server
+        to = None if node is leader else node.server
         if leader.core.transfer_leadership(to, leader.now) is None:
             self._count(fault)
         leader.turn()
 
-    def _campaign(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            # Campaigning despite a live leader would invalidate that leader's lease.
-            if node.core is None or (self._world.scenario.leases and node.heard_leader_recently):
-                continue
-            if node.running and node.core.campaign(node.now):
-                self._count(fault)
-                node.turn()
+    def _campaign(self, fault: Fault, node: Node) -> None:
+        # Campaigning despite a live leader would invalidate that leader's lease.
+        if node.core is None or (self._world.scenario.leases and node.heard_leader_recently):
+            return
+        if node.running and node.core.campaign(node.now):
+            self._count(fault)
+            node.turn()
 
-    def _forget_leader(self, fault: Fault, nodes: tuple[Node, ...]) -> None:
-        for node in nodes:
-            # A server that forgets its leader breaks the leader's lease.
-            if node.running and node.core is not None and not self._world.scenario.leases:
-                self._count(fault)
-                node.core.forget_leader()
-                node.heard = None
-                node.heard_at = -math.inf
-                node.turn()
+    def _forget_leader(self, fault: Fault, node: Node) -> None:
+        # A server that forgets its leader breaks the leader's lease.
+        if node.running and node.core is not None and not self._world.scenario.leases:
+            self._count(fault)
+            node.core.forget_leader()
+            node.heard = None
+            node.heard_at = -math.inf
+            node.turn()

@@ -167,11 +167,12 @@ class Node:
         world.connect(self)
         self.turn()
 
-    def kill(self, kept: int) -> None:
-        """Kill the process. The first ``kept`` pending saves complete; the rest never start."""
-        self._keep(kept)
-        self.disk.kill()
-        self._end()
+    def kill(self, kept: int | None = None) -> None:
+        """Kill the process if it runs. The first ``kept`` pending saves (default: all) complete."""
+        if self.core is not None:
+            self._keep(len(self.pending) if kept is None else kept)
+            self.disk.kill()
+            self._end()
 
     def lose_power(self, kept: int) -> None:
         """Cut the power after ``kept`` pending saves, in the middle of the next one."""
