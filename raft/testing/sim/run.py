@@ -8,7 +8,6 @@ from collections.abc import Collection
 from dataclasses import dataclass, field
 
 from raft.core.log import InvariantViolation
-from raft.core.rules import Rules
 from raft.testing.invariants.facts import Violation
 from raft.testing.linearizability import check_history
 from raft.testing.safety import SafetyViolation
@@ -70,10 +69,10 @@ class Outcome:
         return self.plan.scenario.seed
 
 
-def run(plan: Plan, rules: Rules | None = None, watch: Watch | None = None) -> Outcome:
+def run(plan: Plan, watch: Watch | None = None) -> Outcome:
     """Execute a plan and return its outcome. ``watch`` is called for everything that happens."""
     faults = [fault for fault in plan.faults if fault.at < plan.end]
-    world = World(plan.scenario, faults, rules, plan.operations, watch)
+    world = World(plan.scenario, faults, plan.operations, watch)
     failure = None
     try:
         world.start()
@@ -89,10 +88,6 @@ def run(plan: Plan, rules: Rules | None = None, watch: Watch | None = None) -> O
     except Exception as error:
         # A mutant can cause any exception, so report the innermost frames.
         failure = Failure(type(error).__name__, traceback.format_exc(limit=-4), world.now)
-    return _outcome(plan, world, failure)
-
-
-def _outcome(plan: Plan, world: World, failure: Failure | None) -> Outcome:
     history = world.clients.history
     return Outcome(
         plan=plan,

@@ -72,12 +72,8 @@ class Scenario:
     A client with a session retries an unanswered command. With 0, clients use no sessions and never
     retry such a command.
     """
-    session_mutant: str | None = None
-    """The name of a deliberate bug in client sessions (see ``mutants.sessions``), or None."""
-    operator_mutant: str | None = None
-    """The name of a deliberate operator mistake (see ``mutants.operators``), or None."""
-    store: str | None = None
-    """The name of a deliberate bug in the write-ahead log (see ``mutants.store``), or None."""
+    mutant: str = ""
+    """The name of a deliberate bug from any module of ``raft.testing.mutants``, or empty."""
     textbook: bool = False
     """Whether the servers run with ``Config.textbook``. No seed draws this."""
 

@@ -22,6 +22,7 @@ from raft.machine.sessions import decode_answer
 from raft.storage.wal import Wal
 from raft.testing.invariants.facts import Violation
 from raft.testing.mutants.operators import OPERATOR_MUTANTS
+from raft.testing.mutants.rules import MUTANTS
 from raft.testing.mutants.store import STORE_MUTANTS
 from raft.testing.sim.checks.invariants import Invariants
 from raft.testing.sim.cluster.clients import Answer, Clients
@@ -53,14 +54,13 @@ class World:
         self,
         scenario: Scenario,
         faults: Iterable[Fault],
-        rules: Rules | None = None,
         operations: int | None = None,
         watch: Watch | None = None,
     ) -> None:
         """Prepare a run of at most ``operations`` client operations, observed by ``watch``."""
         self.scenario = scenario
         self.streams = RandomStreams(scenario.seed)
-        self.rules = rules or Rules()
+        self.rules = MUTANTS.get(scenario.mutant, Rules)()
         self.now = 0.0
         self.events = 0
         self.trace = 0
@@ -74,8 +74,7 @@ class World:
         self.invariants = Invariants(Configuration(first))
         self.network = Network(scenario, self.streams, all_servers, self._after, self._arrive)
         self.nodes: dict[ServerId, Node] = {}
-        mutant = scenario.operator_mutant
-        self.nemesis: Nemesis = OPERATOR_MUTANTS[mutant](self) if mutant else Nemesis(self)
+        self.nemesis: Nemesis = OPERATOR_MUTANTS.get(scenario.mutant, Nemesis)(self)
         self.clients = Clients(self, operations)
         for server in first:
             self._add(server, first)
@@ -253,7 +252,7 @@ class World:
     def _add(self, server: ServerId, members: tuple[ServerId, ...]) -> Node:
         disk: ServerDisk = MemoryDisk()
         if self.scenario.durable:
-            store = STORE_MUTANTS[self.scenario.store] if self.scenario.store else Wal
+            store = STORE_MUTANTS.get(self.scenario.mutant, Wal)
             disk = WalDisk(server, self.streams.stream("storage", server), members, store)
         node = self.nodes[server] = Node(self, server, members, disk)
         self.network.connect(self.nodes)

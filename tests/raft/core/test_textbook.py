@@ -212,11 +212,11 @@ def test_a_read_is_answered_after_a_failed_leadership_transfer():
 @pytest.mark.parametrize("seed", range(1, 21))
 def test_the_simulator_finds_no_violation(seed):
     outcome = Order(textbook=True).run(seed)
-    assert outcome.failure is None, command(outcome, None)
+    assert outcome.failure is None, command(outcome)
 
 
 def test_the_simulators_flag_changes_the_run_and_is_part_of_its_command():
     plain, textbook = (Order(seconds=0.5, textbook=flag).run(3) for flag in (False, True))
     assert plain.trace != textbook.trace
-    assert "--textbook" in command(textbook, None)
-    assert "--textbook" not in command(plain, None)
+    assert "--textbook" in command(textbook)
+    assert "--textbook" not in command(plain)

@@ -503,8 +503,7 @@ class Node:
     def _new_machine(self) -> None:
         self.registers = self.machine = Registers()
         if most := self._scenario.sessions:
-            mutant = self._scenario.session_mutant
-            sessions = SESSION_MUTANTS[mutant] if mutant else Sessions
+            sessions = SESSION_MUTANTS.get(self._scenario.mutant, Sessions)
             self.machine = sessions(self.registers, max_sessions=most)
 
     def _restore(self, snapshot: Snapshot) -> None:

@@ -98,13 +98,13 @@ def _report_failure(outcome: Outcome, order: Order) -> None:
     if order.keep is None:
         print("shrinking ...", file=sys.stderr)
         faults = len(outcome.plan.faults)
-        outcome = shrink(outcome, order.rules())
+        outcome = shrink(outcome)
         print(
             f"shrunk from {faults} faults to {len(outcome.plan.faults)}, "
             f"{outcome.operations} operations, {outcome.plan.end:g} s; to reproduce it:"
         )
-    print(f"\n    {command(outcome, order.mutant)}\n")
-    for line in format_replay(outcome, order.rules()):
+    print(f"\n    {command(outcome)}\n")
+    for line in format_replay(outcome):
         print(line)
 
 

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from raft.core.rules import Rules
-from raft.testing.mutants.operators import OPERATOR_MUTANTS
-from raft.testing.mutants.rules import MUTANTS
 from raft.testing.mutants.sessions import SESSION_MUTANTS
 from raft.testing.mutants.store import STORE_MUTANTS
 from raft.testing.sim import SHORT
@@ -28,20 +25,14 @@ class Order:
     operations: int | None = None
     textbook: bool = False
 
-    def rules(self) -> Rules:
-        """Return the rules that all servers follow."""
-        return MUTANTS[self.mutant]() if self.mutant in MUTANTS else Rules()
-
     def summary(self) -> Summary:
         return Summary()
 
     def run(self, seed: int) -> Outcome:
-        made = replace(scenario(seed, self.servers, self.seconds), textbook=self.textbook)
+        made = scenario(seed, self.servers, self.seconds)
+        made = replace(made, mutant=self.mutant or "", textbook=self.textbook)
         if self.mutant in STORE_MUTANTS:
-            made = replace(made, durable=True, store=self.mutant)
-        if self.mutant in OPERATOR_MUTANTS:
-            made = replace(made, operator_mutant=self.mutant)
+            made = replace(made, durable=True)
         if self.mutant in SESSION_MUTANTS:
-            made = replace(made, sessions=made.sessions or 2, session_mutant=self.mutant)
-        plan = planned(made, self.kinds, self.keep, self.until, self.operations)
-        return run(plan, self.rules())
+            made = replace(made, sessions=made.sessions or 2)
+        return run(planned(made, self.kinds, self.keep, self.until, self.operations))

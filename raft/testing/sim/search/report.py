@@ -8,14 +8,13 @@ from dataclasses import dataclass, field
 
 from raft.core.events import CoreEvent
 from raft.core.messages import Message, ServerId
-from raft.core.rules import Rules
 from raft.testing.network import Happening
 from raft.testing.sim import SHORT
 from raft.testing.sim.checks.states import STATES
 from raft.testing.sim.faults import KINDS, Fault
 from raft.testing.sim.run import Outcome, run
 from raft.testing.sim.scenario import scenario
-from raft.testing.transcripts.words import full_message_line, happening_line
+from raft.testing.transcripts.words import happening_line
 
 REPLAY_LINES = 200
 """The number of lines that are printed from the end of a failed run's event trace.
@@ -47,19 +46,16 @@ class Summary:
 
     def add(self, outcome: Outcome) -> None:
         self.seeds += 1
-        self.events += outcome.events
-        self.checked += outcome.checked
-        self.committed += outcome.committed
-        self.operations += outcome.operations
-        self.answered += outcome.answered
-        self.trace = (self.trace + outcome.trace) & _MASK
-        self.faults += outcome.faults
-        self.states += outcome.states
+        self._add_totals(outcome)
         if outcome.failure is not None:
             self.failures.append(outcome)
 
     def merge(self, other: Summary) -> None:
         self.seeds += other.seeds
+        self._add_totals(other)
+        self.failures += other.failures
+
+    def _add_totals(self, other: Outcome | Summary) -> None:
         self.events += other.events
         self.checked += other.checked
         self.committed += other.committed
@@ -68,7 +64,6 @@ class Summary:
         self.trace = (self.trace + other.trace) & _MASK
         self.faults += other.faults
         self.states += other.states
-        self.failures += other.failures
 
     def lines(self, seconds: float) -> Iterator[str]:
         """Yield the coverage report. ``seconds`` is the elapsed wall-clock time."""
@@ -98,7 +93,7 @@ def _counted(counts: Counter[str]) -> str:
     return ", ".join(f"{name} {count:,}" for name, count in counts.most_common()) or "none"
 
 
-def command(outcome: Outcome, mutant: str | None) -> str:
+def command(outcome: Outcome) -> str:
     """Return the command line that reproduces a run exactly."""
     plan = outcome.plan
     seed = plan.scenario.seed
@@ -109,8 +104,8 @@ def command(outcome: Outcome, mutant: str | None) -> str:
         words.append(f"--seconds {plan.scenario.seconds:g}")
     if plan.scenario.textbook:
         words.append("--textbook")
-    if mutant is not None:
-        words.append(f"--mutant {mutant}")
+    if plan.scenario.mutant:
+        words.append(f"--mutant {plan.scenario.mutant}")
     if plan.kinds is not None:
         words.append("--faults " + ",".join(plan.kinds))
     kept = [str(f.number) for f in plan.faults if f.at < plan.end]
@@ -122,7 +117,7 @@ def command(outcome: Outcome, mutant: str | None) -> str:
     return " ".join(words)
 
 
-def format_replay(outcome: Outcome, rules: Rules | None = None) -> list[str]:
+def format_replay(outcome: Outcome) -> list[str]:
     """Replay an outcome's plan. Return its settings, its faults and its last events as lines."""
     tail: deque[str] = deque(maxlen=REPLAY_LINES)
     total = 0
@@ -134,7 +129,7 @@ def format_replay(outcome: Outcome, rules: Rules | None = None) -> list[str]:
             total += 1
             tail.append(f"{now:9.4f}  {line}")
 
-    again = run(outcome.plan, rules, watch)
+    again = run(outcome.plan, watch)
     lines = list(_setting(again))
     if total > len(tail):
         lines.append(f"  ({total - len(tail):,} earlier lines omitted)")
@@ -165,8 +160,6 @@ def _on(flag: bool) -> str:
 def _line(server: ServerId, what: object) -> str | None:
     if isinstance(what, Fault):
         return f"*** {what}"
-    if isinstance(what, Message):
-        return full_message_line(what)
-    if isinstance(what, CoreEvent):
+    if isinstance(what, Message | CoreEvent):
         return happening_line(Happening(server, what))
     return str(what)

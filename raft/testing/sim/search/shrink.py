@@ -11,7 +11,6 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from raft.core.rules import Rules
 from raft.testing.sim.run import Outcome, Plan, run
 
 MAX_RUNS = 400
@@ -40,18 +39,16 @@ def drop_needless(parts: Sequence[_Part], still_fails: Callable[[Sequence[_Part]
             pieces = min(len(kept), pieces * 2)
 
 
-def shrink(outcome: Outcome, rules: Rules | None = None) -> Outcome:
+def shrink(outcome: Outcome) -> Outcome:
     """Return the outcome of a smaller plan that violates the same invariant."""
-    assert outcome.failure is not None
-    return _Shrinker(outcome, rules).shrink()
+    return _Shrinker(outcome).shrink()
 
 
 class _Shrinker:
-    def __init__(self, outcome: Outcome, rules: Rules | None) -> None:
+    def __init__(self, outcome: Outcome) -> None:
         assert outcome.failure is not None
         self._best = outcome
         self._invariant = outcome.failure.invariant
-        self._rules = rules
         self._runs_left = MAX_RUNS
 
     def shrink(self) -> Outcome:
@@ -66,7 +63,7 @@ class _Shrinker:
         if self._runs_left <= 0:
             return False
         self._runs_left -= 1
-        outcome = run(plan, self._rules)
+        outcome = run(plan)
         if outcome.failure is None or outcome.failure.invariant != self._invariant:
             return False
         self._best = outcome

@@ -154,7 +154,7 @@ def test_a_replay_shows_requests_and_responses_without_changing_the_run(
     made = replace(scenario(4, 3, seconds=1.0), sessions=sessions)
     tail: list[str] = []
     plain = run(planned(made))
-    watched = run(planned(made), None, lambda now, server, what: tail.append(str(what)))
+    watched = run(planned(made), lambda now, server, what: tail.append(str(what)))
     assert (watched.trace, watched.events) == (plain.trace, plain.events)
     lines = "\n".join(tail)
     assert re.search(r"client \d → S\d  read k\d+.*, invoked at ", lines)
@@ -166,6 +166,6 @@ def test_a_replay_shows_requests_and_responses_without_changing_the_run(
 
 def test_a_replay_shows_a_client_giving_up() -> None:
     tail: list[str] = []
-    run(planned(scenario(22)), None, lambda now, server, what: tail.append(str(what)))
+    run(planned(scenario(22)), lambda now, server, what: tail.append(str(what)))
     gives_up = re.compile(r"client \d gets no response and gives up: (read|write) k\d+.*")
     assert any(map(gives_up.fullmatch, tail))

@@ -18,7 +18,7 @@ def check(order: Order, first: int, count: int) -> None:
     summary = run_seeds(order, range(first, first + count))
     for outcome in summary.failures:
         assert outcome.failure is not None
-        raise AssertionError(f"{outcome.failure.text}\n{command(outcome, None)}")
+        raise AssertionError(f"{outcome.failure.text}\n{command(outcome)}")
 
 
 @pytest.mark.slow

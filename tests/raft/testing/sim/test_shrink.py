@@ -22,7 +22,7 @@ def shrunk(monkeypatch):
     """Return a function that shrinks ``PLAN``, given which invariant each plan violates."""
 
     def shrunk(invariant_of):
-        def run(plan, rules=None):
+        def run(plan):
             invariant = invariant_of(plan)
             failure = invariant and Failure(invariant, "", plan.end)
             return Outcome(plan, failure, 0, 0, 0, plan.operations, 0, 0)

@@ -8,14 +8,19 @@ from dataclasses import replace
 import pytest
 
 from raft.cli import command_line
+from raft.testing.mutants.operators import OPERATOR_MUTANTS
 from raft.testing.mutants.rules import MUTANTS
+from raft.testing.mutants.sessions import SESSION_MUTANTS
+from raft.testing.mutants.store import STORE_MUTANTS
 from raft.testing.sim.checks.states import STATES
 from raft.testing.sim.faults import KINDS, plan
 from raft.testing.sim.run import planned, run
 from raft.testing.sim.scenario import scenario
+from raft.testing.sim.search.command import ALL_MUTANTS
 from raft.testing.sim.search.order import Order
 from raft.testing.sim.search.report import command, format_replay
 from raft.testing.sim.search.shrink import shrink
+from raft.testing.sim.world import World
 from tests.cases import slow
 
 TRACES = """
@@ -91,14 +96,14 @@ def test_a_failure_becomes_small_and_one_command_repeats_it(
 ) -> None:
     order = Order(mutant="older-terms-committed")
     found = next(o for o in map(order.run, range(1, 200)) if o.failure is not None)
-    small = shrink(found, order.rules())
+    small = shrink(found)
     assert small.failure is not None
     assert found.failure is not None
     assert small.failure.invariant == found.failure.invariant
     assert len(small.plan.faults) <= 8
-    tail = format_replay(small, order.rules())
+    tail = format_replay(small)
     assert tail[-1].endswith(small.failure.text.splitlines()[-1])
-    line = command(small, order.mutant)
+    line = command(small)
     assert command_line.main(line.split()[1:]) == 1
     shown = capsys.readouterr().out
     assert small.failure.text in shown
@@ -173,4 +178,7 @@ def test_a_server_that_learns_of_no_members_takes_no_snapshot() -> None:
 
 
 def test_mutants_have_distinct_names() -> None:
-    assert isinstance(Order(mutant="vote-twice").rules(), MUTANTS["vote-twice"])
+    world = World(replace(scenario(1), mutant="vote-twice"), [])
+    assert isinstance(world.rules, MUTANTS["vote-twice"])
+    tables = (MUTANTS, STORE_MUTANTS, SESSION_MUTANTS, OPERATOR_MUTANTS)
+    assert len(ALL_MUTANTS) == sum(map(len, tables))
