@@ -377,9 +377,7 @@ class Nemesis:
         if not self._can_damage(node):
             return
         node.kill()
-        if fault.kind == "damage":
-            node.disk.flip_bit(fault.amount)
-        if fault.kind == "damage" or node.disk.corrupt_data(fault.kind, fault.amount):
+        if node.disk.corrupt_data(fault.kind, fault.amount):
             self._count(fault)
             self._world.invariants.facts[node.server].damaged = True
         self.start(node)

@@ -50,12 +50,6 @@ class ServerDisk(Protocol):
     def power_loss(self, in_progress: Ready | None) -> None:
         """Cut the power, possibly during a save, losing unsynced data."""
 
-    def flip_bit(self, place: float) -> None:
-        """Corrupt the stored data at ``place``, from 0 (the start) to 1 (the end).
-
-        If that makes data unreadable, the server starts recovery after the next ``open``.
-        """
-
     def set_full(self, full: bool) -> None:
         """Make every write fail with a full disk, or stop doing so."""
 
@@ -72,7 +66,12 @@ class ServerDisk(Protocol):
         """Limit each write call to ``longest`` bytes. None removes the limit."""
 
     def corrupt_data(self, how: str, place: float) -> bool:
-        """Corrupt a sector or file at ``place``, from 0 to 1. Return False if nothing changed."""
+        """Corrupt the stored data at ``place``, from 0 (the start) to 1 (the end).
+
+        ``how`` is the name of the fault, such as ``damage`` (a flipped bit) or ``truncate``. If it
+        makes data unreadable, the server starts recovery after the next ``open``. Return False if
+        the fault does not apply.
+        """
 
     def copy(self) -> object:
         """Return a backup of the disk's content."""
@@ -156,7 +155,7 @@ class WalDisk:
         """End the process. Its writes survive."""
         self._disk.kill()
 
-    def flip_bit(self, place: float) -> None:
+    def _flip_bit(self, place: float) -> None:
         """Flip a bit of a random file."""
         files = self._files()
         if not files:
@@ -170,11 +169,10 @@ class WalDisk:
             self.harm = Harm.NOTICED
 
     def corrupt_data(self, how: str, place: float) -> bool:
-        """Corrupt a random non-empty file at the fraction ``place`` of its length.
-
-        ``how`` is the name of the fault, such as ``truncate``, ``bad-sector`` or ``misdirected``.
-        Return False if nothing changed.
-        """
+        """Corrupt a random non-empty file at the fraction ``place`` of its length."""
+        if how == "damage":
+            self._flip_bit(place)
+            return True
         files = {path: content for path, content in self._files().items() if content}
         if not files:
             return False
@@ -267,11 +265,13 @@ class MemoryDisk:
     def power_loss(self, in_progress: Ready | None) -> None:
         """Do nothing: the save in progress is dropped, and every completed one survives."""
 
-    def flip_bit(self, place: float) -> None:
-        """Simulate corruption: drop the entries from the fraction ``place`` of the log onward.
+    def corrupt_data(self, how: str, place: float) -> bool:
+        """Simulate a flipped bit: drop the entries from the fraction ``place`` of the log onward.
 
         If there is a snapshot and ``place`` is below 0.3, drop the snapshot and all entries.
         """
+        if how != "damage":
+            return False  # There are no sectors or files.
         found = self._store.load()
         hard_state = log_damage.begin_recovery(found.hard_state)
         if found.snapshot is not None and place < 0.3:
@@ -280,10 +280,7 @@ class MemoryDisk:
             kept = found.entries[: int(place * len(found.entries))]
             self._store = MemoryStore(hard_state, kept, found.snapshot)
         self.harm = Harm.NOTICED
-
-    def corrupt_data(self, how: str, place: float) -> bool:
-        """Do nothing: there are no sectors."""
-        return False
+        return True
 
     def copy(self) -> object:
         return deepcopy(self._store)
