@@ -11,7 +11,7 @@ import unicodedata
 from textual.events import Key
 
 from raftviz.commands.language import TABLE
-from raftviz.tui.state.keys import KEY_NAMES, KEYS, LESSON_KEYS
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, key_name
 
 _LAYOUTS = (
     # Russian, and the letters in which Ukrainian and Belarusian differ from it
@@ -64,7 +64,7 @@ def from_keypad(event: Key) -> Key:
     if (usual := _KEYPAD.get(event.key.removeprefix("shift+"))) is None:
         return event
     character = event.character or usual  # the decimal key types a comma in many layouts
-    return Key(KEY_NAMES.get(character, character), character)
+    return Key(key_name(character), character)
 
 
 def shortcut_of(event: Key) -> Key:
@@ -83,7 +83,7 @@ def shortcut_of(event: Key) -> Key:
         latin = latin.lower()
     if latin == event.character or not latin.isascii():
         return event
-    return Key(KEY_NAMES.get(latin, latin), latin)
+    return Key(key_name(latin), latin)
 
 
 def is_foreign(event: Key) -> bool:

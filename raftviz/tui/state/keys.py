@@ -6,8 +6,11 @@ shows that command, so pressing keys teaches the command language.
 
 from __future__ import annotations
 
+import unicodedata
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
+
+from textual.keys import KEY_NAME_REPLACEMENTS
 
 from raft.core.value import value
 from raftviz.commands.availability import refused_verbs
@@ -18,25 +21,14 @@ from raftviz.tui.state.screen import ScreenState
 
 RATES = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0)
 
-KEY_NAMES = {
-    " ": "space",
-    ",": "comma",
-    ".": "full_stop",
-    "/": "slash",
-    ":": "colon",
-    ";": "semicolon",
-    "<": "less_than_sign",
-    ">": "greater_than_sign",
-    "?": "question_mark",
-    "@": "at",
-    "[": "left_square_bracket",
-    "]": "right_square_bracket",
-    "*": "asterisk",
-    "+": "plus",
-    "-": "minus",
-    "=": "equals_sign",
-}
-"""Textual's names for the keys that do not go by their character."""
+
+def key_name(key: str) -> str:
+    """Return Textual's name for a key, given its character or a name such as "Ctrl-P"."""
+    if len(key) > 1:
+        return key.lower().replace("-", "+")
+    name = key if key.isalnum() else unicodedata.name(key, key).lower()
+    name = name.replace(" ", "_").replace("-", "_")
+    return KEY_NAME_REPLACEMENTS.get(name, name)
 
 
 @value
@@ -53,12 +45,12 @@ class Key:
     help: str
     command: Callable[[ScreenState], str | None] | None = None
     bound: tuple[str, ...] | None = None
-    """Textual's names for its keys, unless it has just the one that types ``shown``."""
+    """Textual's names for its keys, unless it has just the one that ``shown`` names."""
 
     @property
     def keys(self) -> tuple[str, ...]:
         """Textual's names for its keys."""
-        return (KEY_NAMES.get(self.shown, self.shown),) if self.bound is None else self.bound
+        return (key_name(self.shown),) if self.bound is None else self.bound
 
 
 PROMPTING = ("lessons", "cut", "cut_one_way", "messages", "put", "get", "command")
@@ -173,7 +165,7 @@ KEYS: tuple[Key, ...] = (
         "make the selected server start an election",
         _selected("timeout"),
     ),
-    Key("freeze", "Space", "freeze", "freeze time, or resume it", _freeze, bound=("space",)),
+    Key("freeze", "Space", "freeze", "freeze time, or resume it", _freeze),
     Key(
         "step", ".", "step", "while frozen: advance to the next message or timer", lambda _: "step"
     ),
@@ -191,13 +183,7 @@ KEYS: tuple[Key, ...] = (
         "while frozen: deliver, drop, copy or hold messages",
         bound=("m", "M"),
     ),
-    Key(
-        "replay",
-        "Backspace",
-        "replay",
-        "show the last election or commit again, slowly",
-        bound=("backspace",),
-    ),
+    Key("replay", "Backspace", "replay", "show the last election or commit again, slowly"),
     Key("before", ",", "past", "go back to the previous notable event"),
     Key(
         "mark_before",
@@ -218,16 +204,16 @@ KEYS: tuple[Key, ...] = (
     Key("put", "w", "write", "write a key: type its name and its value"),
     Key("get", "g", "read", "read a key: type its name"),
     Key("command", ":", "command", "type any command"),
-    Key("palette", "Ctrl-P", "palette", "search all keys and commands", bound=("ctrl+p",)),
+    Key("palette", "Ctrl-P", "palette", "search all keys and commands"),
     Key("find", "/", "find", "filter the events by the words you type"),
     Key("lessons", "L", "lessons", "open or close a lesson"),
-    Key("tab", "Tab", "panel", "switch panels when they do not all fit", bound=("tab",)),
+    Key("tab", "Tab", "panel", "switch panels when they do not all fit"),
     Key("layout", "u", "layout", "switch to the next layout"),
     Key("enlarge", "z", "enlarge", "enlarge a panel, or restore the layout"),
-    Key("older", "Left", "older", "scroll to older log entries", bound=("left",)),
-    Key("newer", "Right", "newer", "scroll to newer log entries", bound=("right",)),
-    Key("up", "Up", "up", "scroll up in the lesson or the events", bound=("up",)),
-    Key("down", "Down", "down", "scroll down", bound=("down",)),
+    Key("older", "Left", "older", "scroll to older log entries"),
+    Key("newer", "Right", "newer", "scroll to newer log entries"),
+    Key("up", "Up", "up", "scroll up in the lesson or the events"),
+    Key("down", "Down", "down", "scroll down"),
     Key("earlier", "[", "earlier", "scroll to earlier events"),
     Key("later", "]", "later", "scroll to later events"),
     Key("why", "y", "why", "explain a server's decision: the rule and its inputs"),
@@ -253,7 +239,7 @@ KEYS: tuple[Key, ...] = (
         "close the command line, a panel or the invitation; cancel a cut or a fork; leave the past",
         bound=("escape",),
     ),
-    Key("read", "Enter", "read", "show the full text of the status line", bound=("enter",)),
+    Key("read", "Enter", "read", "show the full text of the status line"),
     Key(
         "copy",
         "Ctrl-C",
@@ -261,26 +247,19 @@ KEYS: tuple[Key, ...] = (
         "copy the text selected with the mouse; without a selection, quit",
         bound=("ctrl+c", "super+c"),
     ),
-    Key("suspend", "Ctrl-Z", "suspend", "suspend to the shell; fg resumes", bound=("ctrl+z",)),
+    Key("suspend", "Ctrl-Z", "suspend", "suspend to the shell; fg resumes"),
     Key("glossary", ";", "glossary", "look up a term of the Raft paper"),
     Key("help", "?", "help", "this help"),
     Key("quit", "q", "quit", "quit; stops the servers if this explorer started them"),
 )
 
 PROGRAM_KEYS: tuple[Key, ...] = (
-    Key(
-        "stderr",
-        "!",
-        "stderr",
-        "fill the screen with what the selected server printed",
-        bound=("exclamation_mark",),
-    ),
+    Key("stderr", "!", "stderr", "fill the screen with what the selected server printed"),
     Key(
         "listing",
         "|",
         "filter",
         "list the events of the selected server only, or no printed lines, or everything",
-        bound=("vertical_line",),
     ),
 )
 """The keys that apply only in a lab of Maelstrom programs."""
