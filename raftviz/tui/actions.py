@@ -14,7 +14,7 @@ from raft.core.messages import ServerId
 from raft.system import terminal
 from raft.system.limits import CAN_LISTEN
 from raft.wire.frames import JsonMessage
-from raftviz.api.lab import NOT_FORKING, Answer, Lab
+from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.api.trust import Trusted
 from raftviz.commands import viewer as cmd
 from raftviz.commands.availability import refusal
@@ -63,8 +63,8 @@ def _nothing() -> None:
 class Actions:
     """Executes the user's input. ``lab`` is None until the lab has started.
 
-    A key without a command is handled by the method ``_press_<name of the key>``. The callbacks
-    end the program, open the command line with a text, and open a lesson (None closes it).
+    The callbacks end the program, open the command line with a text, and open a lesson (None
+    closes it).
     """
 
     def __init__(
@@ -197,11 +197,15 @@ class Actions:
             self._report(line.value.text, await self._files.save(self.lab, line))
 
     async def _compare(self, text: str) -> None:
+        """Compare the current run with the previous one."""
+        from raftviz.export.from_lab import comparison
+
         if self.lab is not None:
-            answer = await self._files.compare(self.lab, self._fork)
-            self._report(text, answer)
-            if answer.ok:
+            try:
+                self._report(text, Answer(True, await comparison(self.lab, self._fork)))
                 self._show_answer()
+            except LabError as error:
+                self._report(text, Answer(False, str(error)))
 
     def _report(
         self, text: str, answer: Answer | None, operation: ClientCommand | None = None
@@ -243,15 +247,9 @@ class Actions:
                 self._appearance.set_ascii(on=on)
 
     def _press_layout(self) -> None:
-        self._panels.next_layout(self._app.size)
+        self._panels.next_layout()
         if self._panels.lesson is None:  # in a lesson, the key may be a letter of a command
             self._appearance.set_layout(self._state.layout)
-
-    def _press_enlarge(self) -> None:
-        self._panels.enlarge(self._app.size)
-
-    def _press_theme(self) -> None:
-        self._switch_theme(self._appearance.next_theme)
 
     def _press_light(self) -> None:
         self._switch_theme("dark" if self._appearance.theme == "light" else "light")
@@ -259,9 +257,6 @@ class Actions:
     def _switch_theme(self, name: str) -> None:
         self._report(str(SetTheme(name)), Answer(True, ""))
         self._appearance.set_theme(name, save=self._panels.lesson is None)
-
-    def _press_picture(self) -> None:
-        self._screenshot(None)
 
     def _screenshot(self, part: str | None) -> None:
         self._panels.repaint()  # while time runs, some panels are a few frames old
@@ -341,7 +336,7 @@ class Actions:
         except ShareError as error:
             self._report(text, Answer(False, str(error)))
             return
-        self._panels.arrange(self._app.size)  # the teacher's notes are hidden while sharing
+        self._panels.arrange()  # the teacher's notes are hidden while sharing
         if sharing.server is not None:
             self._app.push_screen(ShareScreen(sharing.server))
 
@@ -380,16 +375,73 @@ class Actions:
         pending_cut, self._state.pending_cut = self._state.pending_cut, None
         if name == "leave" and pending_cut is not None:
             return
-        if name in ("step", "event") and self._state.past is not None:
-            self._step_in_past(name)
+        if name in ("step", "event") and self._state.past is not None:  # the lab does not advance
+            self._start_seek(self._travel.later() if name == "step" else self._travel.to_mark(1))
         elif name == "kill" and self._state.inviting and self._state.live.view.leader is None:
             self._state.notice = "there is no leader yet; to kill another server, select it first"
         elif name == "kill" and self._state.inviting:
             self.run("kill leader", then=self._appearance.dismiss_invitation)
+        elif key in LESSON_KEYS:
+            self._press_in_lesson(name)
         elif key.command is None:
-            getattr(self, f"_press_{name}")()
+            self._screen_keys()[name]()
         elif (text := key.command(self._state)) is not None:
             self.run(text)
+
+    def _screen_keys(self) -> dict[str, Callable[[], object]]:
+        """Return what each key without a command does, by the key's name."""
+        state, panels, travel = self._state, self._panels, self._travel
+        has_text_keys = state.view.settings.supports.text_keys
+        sideways = panels.diagram.follow if panels.diagram.display else panels.logs.scroll
+        return {
+            "help": self.help,
+            "glossary": self._press_glossary,
+            "lessons": self._press_lessons,
+            "command": lambda: self._open_line(""),
+            "palette": self._press_palette,
+            "leave": self._press_leave,
+            "read": self._press_read,
+            "copy": self._press_copy,
+            "suspend": self._press_suspend,
+            "quit": self._end,
+            "select": self._press_select,
+            "leader": self._press_leader,
+            "cut": lambda: self._begin_cut(both_ways=True),
+            "cut_one_way": lambda: self._begin_cut(both_ways=False),
+            "put": self._press_put,
+            "get": lambda: self._open_line("get " if has_text_keys else "get 1"),
+            "messages": self._press_messages,
+            "replay": self._press_replay,
+            "before": lambda: self._start_seek(travel.earlier()),
+            "mark_before": lambda: self._start_seek(travel.to_mark(-1)),
+            "fork": self._press_fork,
+            "without": lambda: self._start_seek(self._fork_without_command()),
+            "stderr": self._press_stderr,
+            "listing": self._press_listing,
+            "why": self._press_why,
+            "diagram": panels.toggle_diagram,
+            "find": self._press_find,
+            "noise": self._press_noise,
+            "tab": panels.next_tab,
+            "older": lambda: sideways(1),
+            "newer": lambda: sideways(-1),
+            "up": lambda: panels.scroll_target.scroll(1),
+            "down": lambda: panels.scroll_target.scroll(-1),
+            "earlier": lambda: panels.feed.scroll(1),
+            "later": lambda: panels.feed.scroll(-1),
+            "layout": self._press_layout,
+            "enlarge": panels.enlarge,
+            "theme": lambda: self._switch_theme(self._appearance.next_theme),
+            "light": self._press_light,
+            "picture": lambda: self._screenshot(None),
+        }
+
+    def _press_in_lesson(self, name: str) -> None:
+        """Pass a key on to the guide. The footer's ``a-e`` names no answer, and does nothing."""
+        if (guide := self._panels.lesson) is not None and name != "answer":
+            keys = {"back": guide.back, "next": guide.next, "steps": guide.jump}
+            keys |= {"hint": guide.hint, "again": guide.again}
+            keys[name]()
 
     def help(self, topic: str = "") -> None:
         """Open the help screen, for one topic or for everything."""
@@ -424,12 +476,6 @@ class Actions:
         else:
             self._run(line)
 
-    def _press_help(self) -> None:
-        self.help()
-
-    def _press_quit(self) -> None:
-        self._end()
-
     def _press_suspend(self) -> None:
         if terminal.IS_WINDOWS_CONSOLE:
             self._state.notice = "Windows cannot suspend a program; Space freezes time, q quits"
@@ -446,12 +492,6 @@ class Actions:
     def _press_leader(self) -> None:
         self._state.chosen = None
 
-    def _press_cut(self) -> None:
-        self._begin_cut(both_ways=True)
-
-    def _press_cut_one_way(self) -> None:
-        self._begin_cut(both_ways=False)
-
     def _begin_cut(self, *, both_ways: bool) -> None:
         if self._state.selected is not None:
             self._state.pending_cut = PendingCut(self._state.selected, both_ways)
@@ -467,7 +507,7 @@ class Actions:
         elif self._panels.why.display:
             self._press_why()
         elif self._panels.diagram.display:
-            self._press_diagram()
+            self._panels.toggle_diagram()
         elif self._state.search:
             self._state.search = ""
         elif self._state.listing is Listing.PRINTS:
@@ -482,7 +522,7 @@ class Actions:
             self._appearance.dismiss_invitation()
         else:
             self._state.enlarged = None
-            self._panels.arrange(self._app.size)
+            self._panels.arrange()
 
     # --- The past ----------------------------------------------------------------------------
 
@@ -495,13 +535,6 @@ class Actions:
         if self._app.workers.cancel_group(self._app, "travel"):
             self._state.notice = ""
         self._travel.leave()
-
-    def _press_before(self) -> None:
-        self._start_seek(self._travel.earlier())
-
-    def _step_in_past(self, name: str) -> None:
-        """Move forward through the recorded events, where a step key would advance the lab."""
-        self._start_seek(self._travel.later() if name == "step" else self._travel.to_mark(1))
 
     def _press_replay(self) -> None:
         if not self._state.shown.is_replayed:
@@ -525,9 +558,6 @@ class Actions:
         title = f"Cause {place + 1} of {len(origins)}, at {clock_text(origin.at)}"
         self._app.push_screen(CauseScreen(title, "\n".join(lines), show_next))
 
-    def _press_mark_before(self) -> None:
-        self._start_seek(self._travel.to_mark(-1))
-
     def _press_fork(self) -> None:
         """Fork from the moment on screen."""
         if "fork" in self._state.refused_verbs:
@@ -541,11 +571,8 @@ class Actions:
         self._show_present()
         self.run(f"fork event {event}")
 
-    def _press_without(self) -> None:
-        """Replay the run without the last command before the moment on screen."""
-        self._start_seek(self._fork_without_command())
-
     async def _fork_without_command(self) -> None:
+        """Replay the run without the last command before the moment on screen."""
         travel = self._travel
         if number := await travel.command():
             moment = f"event {travel.end}" if travel.end else "now"
@@ -553,9 +580,6 @@ class Actions:
             self.run(f"fork {moment} without {number}")
         else:
             self._state.notice = "go to a moment after a command first: click on its mark"
-
-    def _press_command(self) -> None:
-        self._open_line("")
 
     def _press_messages(self) -> None:
         state = self._state
@@ -598,9 +622,6 @@ class Actions:
         fresh = max((operation.id for operation in view.operations), default=0) + 1
         self._open_line("put " if view.settings.supports.text_keys else f"put 1 {fresh}")
 
-    def _press_get(self) -> None:
-        self._open_line("get " if self._state.view.settings.supports.text_keys else "get 1")
-
     def _press_stderr(self) -> None:
         """Show the output of the selected server or, if the user chose none, of one that failed."""
         state = self._state
@@ -609,81 +630,31 @@ class Actions:
                 down = (one for one in state.view.servers.values() if not one.alive)
                 failed = (one.id for one in down if one.exited_unexpectedly)
                 state.chosen = next(failed, state.selected)
-            self._panels.toggle_stderr(self._app.size)
+            self._panels.toggle_stderr()
 
     def _press_listing(self) -> None:
         state = self._state
         following = {Listing.ALL: Listing.SELECTED, Listing.SELECTED: Listing.NO_PRINTS}
         if state.view.settings.supports.prints:
             state.listing = following.get(state.listing, Listing.ALL)
-            self._panels.show_feed(self._app.size)
+            self._panels.show_feed()
 
     def _press_find(self) -> None:
-        self._panels.show_feed(self._app.size)
+        self._panels.show_feed()
         self._open_line("find ")
-
-    def _press_tab(self) -> None:
-        self._panels.next_tab(self._app.size)
 
     def _press_why(self) -> None:
         if self._panels.why.display or not self._state.origins:
-            self._panels.toggle_why(self._app.size)
+            self._panels.toggle_why()
         if self._state.origins:
             self._start_seek(self._show_origin(self._state.origins, 0))
-
-    def _press_diagram(self) -> None:
-        self._panels.toggle_diagram(self._app.size)
 
     def explain(self, event: int) -> None:
         """Show the causes of an event in the message diagram."""
         if self._state.causes.find(event) is None:
             self._state.notice = "that event is too old to explain: go back to it with , or <"
         else:
-            self._panels.explain(event, self._app.size)
-
-    def _press_older(self) -> None:
-        if self._panels.diagram.display:
-            self._panels.diagram.follow(-1)
-        else:
-            self._panels.logs.scroll(1)
-
-    def _press_newer(self) -> None:
-        if self._panels.diagram.display:
-            self._panels.diagram.follow(1)
-        else:
-            self._panels.logs.scroll(-1)
-
-    def _press_up(self) -> None:
-        self._panels.scroll_target.scroll(1)
-
-    def _press_down(self) -> None:
-        self._panels.scroll_target.scroll(-1)
-
-    def _press_earlier(self) -> None:
-        self._panels.feed.scroll(1)
-
-    def _press_later(self) -> None:
-        self._panels.feed.scroll(-1)
+            self._panels.explain(event)
 
     def _press_noise(self) -> None:
         self._state.verbose = not self._state.verbose
-
-    def _press_back(self) -> None:
-        if self._panels.lesson is not None:
-            self._panels.lesson.back()
-
-    def _press_next(self) -> None:
-        if self._panels.lesson is not None:
-            self._panels.lesson.next()
-
-    def _press_again(self) -> None:
-        if self._panels.lesson is not None:
-            self._panels.lesson.again()
-
-    def _press_hint(self) -> None:
-        if self._panels.lesson is not None:
-            self._panels.lesson.hint()
-
-    def _press_steps(self) -> None:
-        if self._panels.lesson is not None:
-            self._panels.lesson.jump()

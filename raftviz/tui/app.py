@@ -20,7 +20,6 @@ from raftviz.api.lab import Lab, Past
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lesson.progress import ProgressStore
-from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
 if TYPE_CHECKING:
@@ -48,8 +47,8 @@ def run(
     return run_loop(
         _explore(
             start(options),
-            lesson,
-            overrides,
+            lesson=lesson,
+            overrides=overrides,
             invite=lesson is None and first is None,
             in_class=in_class,
             first=first,
@@ -60,24 +59,16 @@ def run(
 
 def attach(socket: Path, *, watching: bool = False, overrides: Preferences = NO_PREFERENCES) -> int:
     """Show a lab that is already running, as ``run`` does. The lab keeps running afterwards."""
-    return run_loop(_explore(LabClient.attach(socket, watching=watching), None, overrides))
+    return show(LabClient.attach(socket, watching=watching), overrides=overrides)
 
 
 def show(lab: Coroutine[Any, Any, Lab], *, overrides: Preferences = NO_PREFERENCES) -> int:
     """Show the lab that a coroutine returns, as ``run`` does."""
-    return run_loop(_explore(lab, None, overrides))
+    return run_loop(_explore(lab, overrides=overrides, invite=False))
 
 
-async def _explore(
-    start: Coroutine[Any, Any, Lab],
-    lesson: Lesson | Walkthrough | None,
-    overrides: Preferences,
-    *,
-    invite: bool = False,
-    in_class: bool = False,
-    first: Trusted[str] | None = None,
-    simulation: int = SIMULATION_VERSION,
-) -> int:
+async def _explore(start: Coroutine[Any, Any, Lab], **options: Any) -> int:
+    """Run an ``Explorer`` with these options on the terminal, and return its exit status."""
     for name in ("COLUMNS", "LINES"):
         # Some shells export a stale terminal size, which Textual would prefer to the real one.
         os.environ.pop(name, None)
@@ -95,18 +86,13 @@ async def _explore(
     gc.enable()
     explorer = Explorer(
         lab,
-        lesson,
         progress=ProgressStore(),
         preferences=SettingsFile(),
-        overrides=overrides,
         is_utf8=codecs.lookup(terminal.encoding()).name == "utf-8",
-        invite=invite,
-        in_class=in_class,
-        first=first,
-        simulation=simulation,
         pace=FrameRate(),
         before_exit=end_within,
         driver=driver,
+        **options,
     )
     if terminal.is_classic_console():
         explorer.appearance.default_to_ascii()
@@ -159,7 +145,7 @@ async def draw(past: Past, at: float) -> str:
     async with app.run_test(size=SIZE) as pilot:
         app.state.live = Moment.after(past.events)
         app.travel.marks += past.marks
-        app.panels.arrange(app.size)
+        app.panels.arrange()
         app.frame()
         await pilot.pause()
         return svg_of(app)

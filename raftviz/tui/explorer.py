@@ -206,7 +206,7 @@ class Explorer(ObservedApp):
         """Draw the first frame, and start to receive events."""
         self.theme_changed_signal.subscribe(self, lambda _: self._apply_theme())
         self._apply_theme()
-        self.panels.arrange(self.size)
+        self.panels.arrange()
         self.watch(self.panels.line, "value", self._line_changed, init=False)
         self.run_worker(self._receive_events())
         self._bare_command, self._theme_before_key = BareCommand(), self.theme
@@ -234,7 +234,7 @@ class Explorer(ObservedApp):
         self.panels.repaint()
 
     def _restyle(self) -> None:
-        self.panels.arrange(self.size)
+        self.panels.arrange()
         self._apply_theme()
 
     def on_cursor_position(self, event: events.CursorPosition) -> None:
@@ -282,7 +282,7 @@ class Explorer(ObservedApp):
             await self.screen_stack[0].mount_all(self.panels.guide_widgets)
             if self.actions.lab is not None:
                 panel.start(self.actions.lab)
-        self.panels.arrange(self.size)
+        self.panels.arrange()
         self.panels.repaint()
         self._check_simulation(getattr(lesson, "simulation", SIMULATION_VERSION), "lesson")
 
@@ -375,7 +375,7 @@ class Explorer(ObservedApp):
         if events and self.panels.lesson is not None:
             self.panels.lesson.view_changed(events)
         if (len(state.view.servers), self.panels.has_lesson) != known:
-            self.panels.arrange(self.size)
+            self.panels.arrange()
 
     async def _catch_up(self) -> None:
         await self.travel.catch_up()
@@ -390,7 +390,7 @@ class Explorer(ObservedApp):
             self._wake()
         if self.travel.in_past != self._drew_past:
             self._drew_past = self.travel.in_past
-            self.panels.arrange(self.size)
+            self.panels.arrange()
         if has_new_events and isinstance(self.screen, MessagesScreen):
             self.screen.follow()
         is_animating = self._pace is not None and not self.state.frozen
@@ -468,9 +468,6 @@ class Explorer(ObservedApp):
 
     def on_timeline_chosen(self, event: Timeline.Chosen) -> None:
         self.run_worker(self.travel.seek(event.event), group="travel", exclusive=True)
-
-    def on_lesson_panel_failed(self, event: LessonPanel.Failed) -> None:
-        self.state.notice = event.text
 
     # --- The command line --------------------------------------------------------------------
 

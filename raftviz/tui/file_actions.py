@@ -1,4 +1,4 @@
-"""Actions that export the run or the screen: ``save``, ``compare`` and screenshots."""
+"""Actions that export the run or the screen: ``save`` and screenshots."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from raftviz.tui.state.screen import ScreenState
 
 
 class FileActions:
-    """Saves and compares runs, and takes screenshots. No existing file is ever overwritten.
+    """Saves runs, and takes screenshots. No existing file is ever overwritten.
 
     ``deliver`` receives the path of each new file and returns where the user will find it.
     """
@@ -28,18 +28,6 @@ class FileActions:
         self._app = app
         self._state = state
         self._deliver = deliver
-
-    async def compare(self, lab: Lab, fork: tuple[int, int]) -> Answer:
-        """Compare the current run with the previous one.
-
-        ``fork`` is the event that the last fork started from, and the event at which it finished.
-        """
-        from raftviz.export.from_lab import comparison
-
-        try:
-            return Answer(True, await comparison(lab, fork))
-        except LabError as error:
-            return Answer(False, str(error))
 
     async def save(self, lab: Lab, line: Trusted[CommandText]) -> Answer:
         """Execute a typed ``save`` command.

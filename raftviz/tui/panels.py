@@ -15,18 +15,7 @@ from raftviz.tui.bars.hint import Hint
 from raftviz.tui.bars.status import Status
 from raftviz.tui.draw import layout
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.draw.layout import (
-    CLUSTER,
-    DIAGRAM,
-    FEED,
-    LESSON,
-    LOGS,
-    MIN_HEIGHT,
-    MIN_WIDTH,
-    WHY,
-    Arrangement,
-    Situation,
-)
+from raftviz.tui.draw.layout import CLUSTER, DIAGRAM, FEED, LESSON, LOGS, WHY, Situation
 from raftviz.tui.output.cells import write
 from raftviz.tui.output.mirror import Part
 from raftviz.tui.scene.sides import groups_of
@@ -80,7 +69,7 @@ class TooSmall(Panel):
         width, height = self.app.size
         palette = self.state.palette
         canvas.text(0, 0, "raftviz needs", palette.strong)
-        canvas.text(0, 1, f"{MIN_WIDTH}×{MIN_HEIGHT} cells;", palette.strong)
+        canvas.text(0, 1, f"{layout.MIN_WIDTH}×{layout.MIN_HEIGHT} cells;", palette.strong)
         canvas.text(0, 2, f"this is {width}×{height}.", palette.dim)
         canvas.text(0, 3, "q quits", palette.faint)
 
@@ -99,7 +88,7 @@ class Panels:
         self.progress = progress
         self.tab: str | None = None
         """The panel that the user brought forward, if any."""
-        self.arrangement: Arrangement | None = None
+        self.arrangement: layout.Arrangement | None = None
         self._arranged_for: tuple[Size, Situation] | None = None
         self._needs: dict[tuple[str, int], int] = {}
         """The rows that each panel wanted, by name and width, at the last arrangement."""
@@ -149,7 +138,7 @@ class Panels:
         return [*self._panels, self.too_small, self.hint, self.line]
 
     @property
-    def guide_widgets(self) -> list[Widget]:
+    def guide_widgets(self) -> list[Panel]:
         """The widgets of the lesson or the walkthrough, which come and go with it."""
         return [one for one in (self._scenes_bar, self.lesson) if one is not None]
 
@@ -157,14 +146,10 @@ class Panels:
         self, lesson: Lesson | Walkthrough | None
     ) -> LessonPanel | WalkthroughPanel | None:
         """Replace the lesson or walkthrough, and return its panel. The caller mounts it."""
-        if self.lesson is not None:
-            self._panels.remove(self.lesson)
-        if self._scenes_bar is not None:
-            self._panels.remove(self._scenes_bar)
+        self._panels = [panel for panel in self._panels if panel not in self.guide_widgets]
         self._scenes_bar = None
         self.lesson = None if lesson is None else self._panel_for(lesson)
-        if self.lesson is not None:
-            self._panels.append(self.lesson)
+        self._panels += self.guide_widgets
         self._keys.guide = self._header.guide = self.lesson
         self._header.is_lesson = self.lesson is not None and self._scenes_bar is None
         self.tab = self.state.enlarged = None
@@ -178,7 +163,6 @@ class Panels:
 
             panel = WalkthroughPanel(self.state, lesson, id="lesson")
             self._scenes_bar = panel.scenes_bar
-            self._panels.append(panel.scenes_bar)
             return panel
         # The Markdown parser is slow to import, and only lessons need it.
         from raftviz.lesson.quiz.questions import Quiz
@@ -276,90 +260,90 @@ class Panels:
 
     # --- What the user brings forward ---------------------------------------------------------
 
-    def next_layout(self, size: Size) -> None:
+    def next_layout(self) -> None:
         """Switch to the next layout, and name it in the status line."""
         state = self.state
         names = [name for name in layout.LAYOUTS if name != "lesson" or self.has_lesson]
         state.layout = _after(state.layout, names)
         state.notice = f"layout {state.layout}: {layout.LAYOUTS[state.layout]}"
         state.enlarged = self.tab = None
-        self.arrange(size)
+        self.arrange()
 
-    def enlarge(self, size: Size) -> None:
+    def enlarge(self) -> None:
         """Fill the screen with the panel under the mouse, or else with the main picture.
 
         If a panel is already enlarged, restore the layout.
         """
         if self.state.enlarged is not None:
-            self._enlarge(None, size)
+            self._enlarge(None)
             return
         regions = self.arrangement.regions if self.arrangement else {}
         mouse = self.cluster.app.mouse_position
         visible = [name for name in (WHY, DIAGRAM, *self._enlargeable) if name in regions]
         pointed = [name for name in visible if regions[name].contains_point(mouse)]
         opened = [name for name in visible if name == self.tab]
-        self._enlarge((*pointed, *opened, self._situation().main)[0], size)
+        self._enlarge((*pointed, *opened, self._situation().main)[0])
 
-    def _enlarge(self, name: str | None, size: Size) -> None:
+    def _enlarge(self, name: str | None) -> None:
         self.state.enlarged = name
         self.state.notice = "" if name is None else "enlarged · Tab next panel · z or Esc restores"
-        self.arrange(size)
+        self.arrange()
 
     @property
     def _enlargeable(self) -> list[str]:
         return [name for name in ENLARGEABLE if name != LESSON or self.has_lesson]
 
-    def next_tab(self, size: Size) -> None:
+    def next_tab(self) -> None:
         """Show the next of the panels that share one region, or enlarge the next panel."""
         if self.state.enlarged is not None:
             self.tab = None
-            self._enlarge(_after(self.state.enlarged, self._enlargeable), size)
+            self._enlarge(_after(self.state.enlarged, self._enlargeable))
         elif self.arrangement is not None:
             tabs = self.arrangement.tabs
             shown = self.tab if self.tab in (*tabs, WHY, DIAGRAM) else None
             self.tab = _after(shown or tabs[0], tabs) if tabs else None
-            self.arrange(size)
+            self.arrange()
 
-    def show_feed(self, size: Size) -> None:
+    def show_feed(self) -> None:
         """Show the event feed, unless it or the diagram is visible."""
         if not (self.feed.display or self.diagram.display):
             self.tab, self.state.enlarged = FEED, None
-            self.arrange(size)
+            self.arrange()
 
-    def toggle_stderr(self, size: Size) -> None:
+    def toggle_stderr(self) -> None:
         """Fill the screen with the selected server's printed lines, or restore the layout."""
         state, is_open = self.state, self.state.listing is Listing.PRINTS
         state.listing, state.enlarged = (Listing.ALL, None) if is_open else (Listing.PRINTS, FEED)
-        self.arrange(size)
+        self.arrange()
 
-    def toggle_why(self, size: Size) -> None:
+    def toggle_why(self) -> None:
         """Open or close the panel that explains a server's decisions."""
         self.why.follow()
-        self._toggle(WHY, size)
+        self._toggle(WHY)
 
-    def toggle_diagram(self, size: Size) -> None:
+    def toggle_diagram(self) -> None:
         """Switch between the message diagram and the cluster.
 
         If the feed is scrolled back, the diagram selects the event of its bottom line.
         """
         bottom_event = self.feed.bottom_event
-        self._toggle(DIAGRAM, size)
+        self._toggle(DIAGRAM)
         self.diagram.select(bottom_event)
 
-    def explain(self, event: int, size: Size) -> None:
+    def explain(self, event: int) -> None:
         """Open the message diagram with an event selected."""
         if self.tab != DIAGRAM:
-            self._toggle(DIAGRAM, size)
+            self._toggle(DIAGRAM)
         self.diagram.select(event)
 
-    def _toggle(self, tab: str, size: Size) -> None:
+    def _toggle(self, tab: str) -> None:
         self.state.enlarged = None
         if self.tab == tab:
             self.tab = self._previous_tab
         else:
             self._previous_tab = self._previous_tab if self.tab in (WHY, DIAGRAM) else self.tab
             self.tab = tab
-        self.arrange(size)
+        self.arrange()
 
     # --- Positions ---------------------------------------------------------------------------
 
@@ -406,8 +390,9 @@ class Panels:
         if situation != self._situation() or any(self._rows_wanted(*key) != n for key, n in needs):
             self.arrange(size)
 
-    def arrange(self, size: Size) -> None:
-        """Position every panel for a terminal of this size."""
+    def arrange(self, size: Size | None = None) -> None:
+        """Position every panel for a terminal of this size; by default, of the app's."""
+        size = self.cluster.app.size if size is None else size
         situation = self._situation()
         self._arranged_for, self._needs = (size, situation), {}
         self.logs.is_main = situation.main == LOGS

@@ -67,13 +67,6 @@ class LessonPanel(Panel):
     paged = True
     """Whether the reader sees this panel's pages, and not the whole ``sheet`` elsewhere."""
 
-    class Failed(Message):
-        """A Textual message that reports why the cluster could not be set up for a lesson step."""
-
-        def __init__(self, text: str) -> None:
-            super().__init__()
-            self.text = text
-
     class Followed(Message):
         """A Textual message that reports that the reader asked for the next lesson."""
 
@@ -382,8 +375,7 @@ class LessonPanel(Panel):
 
     def _fail(self, error: SceneError) -> None:
         """Show the error in the panel too, since the next command overwrites the status line."""
-        self._error = str(error)
-        self.post_message(self.Failed(str(error)))
+        self._error = self.state.notice = str(error)
 
     def hint(self) -> None:
         """Cycle through the hints that currently apply."""

@@ -91,11 +91,11 @@ class Diagram(Panel):
         self.select(shown[max(index, 0)] if index < len(shown) else 0)
 
     def follow(self, step: int) -> None:
-        """Select the nearest message among the selected event's causes (-1) or effects (1)."""
+        """Select the nearest message among the selected event's causes (1) or effects (-1)."""
         if not self._selected:
             return
         causes = self.state.causes
-        related = causes.ancestors(self._selected) if step < 0 else causes.effects(self._selected)
+        related = causes.ancestors(self._selected) if step > 0 else causes.effects(self._selected)
         last = 0
         for target in related:
             last = target.event

@@ -15,7 +15,7 @@ from raftviz.commands import language
 from raftviz.model.events import ClockChanged, MessageSent, ServerExited, ServerPaused
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.screens.palette import PaletteScreen
-from raftviz.tui.state.keys import KEYS
+from raftviz.tui.state.keys import KEYS, PROGRAM_KEYS
 from tests.fake_lab import FakeLab
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.scenes import AT, beat, clock, frozen, replication
@@ -346,3 +346,9 @@ async def test_a_click_on_the_footer_opens_the_palette() -> None:
         await pilot.click(offset=(rows[-1].index("more"), len(rows) - 1))
         await show(pilot)
         assert isinstance(pilot.app.screen, PaletteScreen)
+
+
+async def test_every_key_without_a_command_has_an_action() -> None:
+    async with explorer(lab_of(replication())) as pilot:
+        handled = app_of(pilot).actions._screen_keys().keys()
+    assert handled == {key.name for key in (*KEYS, *PROGRAM_KEYS) if key.command is None}
