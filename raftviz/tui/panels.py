@@ -246,9 +246,7 @@ class Panels:
         return tuple(Part(panel.id or "", *panel.region) for panel in seen)
 
     @property
-    def scroll_target(
-        self,
-    ) -> LessonPanel | WalkthroughPanel | ServerPanel | Feed | WhyPanel | Diagram:
+    def scroll_target(self) -> Panel:
         """The visible panel that the up and down keys scroll."""
         for panel in (self.why, self.diagram):
             if panel.display:

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import lru_cache
-from typing import NamedTuple
 
-from textual.geometry import Offset
+from textual.geometry import Region
 
 from raftviz.model.events import LabStarted
-from raftviz.tui.bars.guide import Guide
+from raftviz.tui.bars.guide import Button, Guide
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.state.keys import offered
 from raftviz.tui.state.screen import ScreenState
@@ -22,24 +21,14 @@ QUIT_WIDTH = 120
 """The width from which the footer also shows how to quit."""
 
 
-class _Button(NamedTuple):
-    name: str
-    cap: str
-    label: str
-
-    @property
-    def width(self) -> int:
-        return width_of(self.cap) + 1 + width_of(self.label)
-
-
-LESSONS, HELP = _Button("lessons", "L", "lessons"), _Button("help", "?", "help")
-QUIT = _Button("quit", "q", "quit")
-PALETTE = _Button("palette", "^P", "more")
+LESSONS, HELP = Button("lessons", "L", "lessons"), Button("help", "?", "help")
+QUIT = Button("quit", "q", "quit")
+PALETTE = Button("palette", "^P", "more")
 """Lets the mouse reach every key that has no button of its own."""
 TYPING = (
-    _Button("enter", "Enter", "run"),
-    _Button("tab", "Tab", "complete"),
-    _Button("escape", "Esc", "close"),
+    Button("enter", "Enter", "run"),
+    Button("tab", "Tab", "complete"),
+    Button("escape", "Esc", "close"),
 )
 """The keys of the command line. While it is open, the other keys only type text."""
 STDERR = "stderr", "stderr"
@@ -56,45 +45,33 @@ class KeysLine(Panel):
 
     guide: Guide | None = None
 
-    def __init__(self, state: ScreenState, *, id: str) -> None:
-        super().__init__(state, id=id)
-        self._buttons: list[tuple[int, _Button]] = []
-        """The buttons as last drawn, each with its first column."""
-
     def draw(self, canvas: Canvas) -> None:
         """Draw the fixed keys on the right, and on the left the most useful keys that fit."""
-        palette, gap = self.state.palette, GAP - (canvas.width < NARROW)
+        gap = GAP - (canvas.width < NARROW)
         has_quit = canvas.width >= QUIT_WIDTH or self.state.ended is not None
-        self._buttons, right = [], canvas.width - 1
+        canvas.text(0, 0, " " * canvas.width, self.state.palette.fill_faint)
+        self._keys_at, x, right = {}, 1, canvas.width - 1
         is_bare = self.state.typing or "keys" in self.state.hidden
-        fixed = () if is_bare else (QUIT, HELP, LESSONS, PALETTE)[not has_quit :]
-        for button in fixed:
-            if button is LESSONS and "lesson" in self.state.refused_verbs:
-                continue
-            self._buttons.append((right - button.width, button))
-            right -= button.width + gap
-        x = 1
+        for button in () if is_bare else (QUIT, HELP, LESSONS, PALETTE)[not has_quit :]:
+            if button is not LESSONS or "lesson" not in self.state.refused_verbs:
+                self._draw_button(canvas, right - _width(button), button)
+                right -= _width(button) + gap
         for button in TYPING if self.state.typing else self._suggested():
-            if x + button.width > right:
+            if x + _width(button) > right:
                 break
-            self._buttons.append((x, button))
-            x += button.width + gap
-        dim = palette.style("rv-dim", on="panel")
-        canvas.text(0, 0, " " * canvas.width, dim)
-        primary = "" if self.guide is None else self.guide.primary_key
-        for x, button in self._buttons:
-            end = canvas.text(x, 0, button.cap, palette.style("foreground", on="panel", bold=True))
-            end = canvas.text(end + 1, 0, button.label, dim)
-            if button.name == primary:
-                canvas.paint(0, x - 1, end + 1, palette.fill_accent)
+            x = self._draw_button(canvas, x, button) + gap
 
-    def clicked(self, at: Offset) -> None:
-        """Press the key that was clicked."""
-        for x, button in self._buttons:
-            if x <= at.x < x + button.width:
-                self.post_message(self.Pressed(button.name))
+    def _draw_button(self, canvas: Canvas, x: int, button: Button) -> int:
+        """Draw a button from column ``x``, and return where it ends."""
+        palette = self.state.palette
+        end = canvas.text(x, 0, button.key, palette.style("foreground", on="panel", bold=True))
+        end = canvas.text(end + 1, 0, button.label, palette.fill_faint)
+        if button.is_primary:
+            canvas.paint(0, x - 1, end + 1, palette.fill_accent)
+        self._keys_at[Region(x, 0, end - x, 1)] = button.name
+        return end
 
-    def _suggested(self) -> Iterator[_Button]:
+    def _suggested(self) -> Iterator[Button]:
         """Yield the buttons for the situation, most useful first, without those that do nothing."""
         state, guide = self.state, self.guide
         lab = state.view.settings
@@ -107,9 +84,9 @@ class KeysLine(Panel):
             keys = _in_the_present(state, is_guided=guide is not None)
         taken = set()
         if state.origins:
-            yield _Button("why", "y", "cause")
+            yield Button("why", "y", "cause")
         if guide is not None and state.past is None:
-            for button in map(_Button._make, guide.footer_keys):
+            for button in guide.footer_keys:
                 taken.add(button.name)
                 yield button
             if "keys" in state.hidden:
@@ -117,7 +94,11 @@ class KeysLine(Panel):
         for name, label in keys:
             if name in caps and name not in taken:
                 taken.add(name)
-                yield _Button(name, caps[name], label)
+                yield Button(name, caps[name], label)
+
+
+def _width(button: Button) -> int:
+    return width_of(button.key) + 1 + width_of(button.label)
 
 
 @lru_cache(maxsize=4)

@@ -5,6 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Protocol
 
+from raft.core.value import value
+
+
+@value
+class Button:
+    """An action that is available now. ``name`` is its name in ``raftviz.tui.state.keys``."""
+
+    name: str
+    key: str
+    label: str
+    is_primary: bool = False
+    """Whether the reader is expected to press this button now."""
+
 
 class Guide(Protocol):
     """The panel of a lesson or a walkthrough."""
@@ -14,9 +27,5 @@ class Guide(Protocol):
         """A short title, such as "Figure 8"."""
 
     @property
-    def footer_keys(self) -> Sequence[tuple[str, str, str]]:
-        """The keys that help now, most important first: each key's name, its cap and a label."""
-
-    @property
-    def primary_key(self) -> str:
-        """The name of the key that the reader is expected to press now; empty if there is none."""
+    def footer_keys(self) -> Sequence[Button]:
+        """The keys that help now, most important first."""

@@ -8,7 +8,6 @@ from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS, INTERACTIVE_GROUPS
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 PROMPT = 2
@@ -20,11 +19,9 @@ USAGE = "  Enter runs the command · Tab completes · Up recalls · Esc closes"
 class Hint(Panel):
     """The panel above the command line that shows a command's syntax, or an error in it."""
 
-    def __init__(self, state: ScreenState, *, id: str) -> None:
-        super().__init__(state, id=id)
-        self._text = ""
-        self._error: CommandError | None = None
-        self._queued = 0
+    _text = ""
+    _error: CommandError | None = None
+    _queued = 0
 
     def show(self, text: str, error: CommandError | None, queued: int = 0) -> None:
         """Show the hint for ``text``. ``queued`` is the number of pasted lines after it."""
@@ -41,12 +38,11 @@ class Hint(Panel):
             canvas.spans(0, y, line)
 
     def _lines(self, width: int) -> list[list[Piece]]:
-        return self._error_lines(width) if self._error else self._syntax_lines(width)
+        return self._error_lines(self._error, width) if self._error else self._syntax_lines(width)
 
-    def _error_lines(self, width: int) -> list[list[Piece]]:
+    def _error_lines(self, error: CommandError, width: int) -> list[list[Piece]]:
         """Return the error, the nearest valid command, and a pointer to the column."""
-        palette, error = self.state.palette, self._error
-        assert error is not None
+        palette = self.state.palette
         lines = [
             [(f"  {line}", palette.fill_error)]
             for line in textwrap.wrap(f"× {error.reason}", max(width - 4, 10))
@@ -86,12 +82,11 @@ class Hint(Panel):
     def _verb_lines(self, width: int) -> list[list[Piece]]:
         """Return the verbs by topic, in two columns if these fit."""
         palette = self.state.palette
+        groups = available(INTERACTIVE_GROUPS, self.state.view.settings.supports)
         room = max(width - TOPIC_WIDTH - 3, 10)
         rows = [
             (f"  {'' if index else topic:<{TOPIC_WIDTH}}", verbs)
-            for topic, specs in available(
-                INTERACTIVE_GROUPS, self.state.view.settings.supports
-            ).items()
+            for topic, specs in groups.items()
             for index, verbs in enumerate(textwrap.wrap(" ".join(one.name for one in specs), room))
         ]
         half = (len(rows) + 1) // 2

@@ -12,7 +12,7 @@ from raftviz.model.text.links import end_text
 from raftviz.model.view import Flight, RequestFlight
 from raftviz.tui.draw.canvas import Canvas, Piece, clip, width_of, width_of_pieces
 from raftviz.tui.state.messages import look_of, next_due
-from raftviz.tui.state.screen import ScreenState
+from raftviz.tui.state.screen import CommandStatus
 from raftviz.tui.widgets.panel import Panel
 
 MIN_STATUS = 30
@@ -28,10 +28,8 @@ class Status(Panel):
     it in a dialog.
     """
 
-    def __init__(self, state: ScreenState, *, id: str) -> None:
-        super().__init__(state, id=id)
-        self.is_cut = False
-        """Whether the text was truncated when it was last drawn."""
+    is_cut = False
+    """Whether the text was truncated when it was last drawn."""
 
     def clicked(self, at: Offset) -> None:
         self.post_message(self.Pressed("read"))
@@ -102,11 +100,10 @@ class Status(Panel):
             return [(state.notice, palette.text)]
         if state.last_command is None or state.past is not None:  # its answer lies in the future
             return [(state.refusal, palette.dim)]
-        return self._last_command()
+        return self._last_command(state.last_command)
 
-    def _last_command(self) -> list[Piece]:
-        last, palette = self.state.last_command, self.state.palette
-        assert last is not None
+    def _last_command(self, last: CommandStatus) -> list[Piece]:
+        palette = self.state.palette
         command: Piece = (f": {last.text}  ", palette.key)
         if last.answer is None:
             return [command, (f"… {self._wait_reason()}", palette.dim)]
@@ -134,15 +131,9 @@ class Status(Panel):
         if command is None:
             return "✓", palette.good
         kind = OperationKind[type(command).__name__.upper()]
-        newest = next(
-            (
-                operation
-                for operation in reversed(self.state.view.operations)
-                if (operation.kind, operation.key) == (kind, command.key)
-            ),
-            None,
-        )
-        match newest and newest.outcome:
+        recent = reversed(self.state.view.operations)
+        outcomes = (one.outcome for one in recent if (one.kind, one.key) == (kind, command.key))
+        match next(outcomes, None):
             case Outcome.OK:
                 return "✓", palette.good
             case Outcome.FAILED:

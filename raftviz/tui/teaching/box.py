@@ -12,9 +12,10 @@ from typing import NamedTuple
 
 from textual.geometry import Region
 
+from raftviz.tui.bars.guide import Button
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.teaching.sheet import Block, Button, LessonSheet
+from raftviz.tui.teaching.sheet import Block, LessonSheet
 from raftviz.tui.teaching.typeset import Row, draw_runs, trimmed, typeset
 
 GROUND = "rv-box"

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Sequence
+from dataclasses import dataclass
 from functools import lru_cache, partial
 from string import ascii_uppercase
 
-from textual import events
 from textual.geometry import Offset
 from textual.message import Message
 
@@ -23,11 +23,12 @@ from raftviz.lesson.progress import LessonProgress, ProgressStore
 from raftviz.model.events import Event
 from raftviz.script.subject import NO_SUBJECT, resolve_subject
 from raftviz.share.poll import Poll
+from raftviz.tui.bars.guide import Button
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.layout import AUTO
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.teaching.box import Box, BoxPage, Pages, Target, draw_page, paginate, rows_needed
-from raftviz.tui.teaching.sheet import Button, Kind, LessonSheet, next_button, short_title
+from raftviz.tui.teaching.sheet import Kind, LessonSheet, next_button, short_title
 from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, closing, for_reader
 from raftviz.tui.teaching.steps import StepsScreen
 from raftviz.tui.widgets.panel import Panel
@@ -58,21 +59,23 @@ class LessonPanel(Panel):
 
     MOVES = True
     """The panel is redrawn as time passes, because a step's setup can finish without an event."""
+    WHEEL_STEPS = 1
     REVISITS = True
     """Whether a step that is done opens at its explanation."""
     RUN = ChallengeRun
     """The class that plays the steps."""
+    NEXT_LABEL, LAST_LABEL = "next step", "finish"
+    """The label of the button that leaves a step, and that leaves the last one."""
     opens_at = 0
     """The step to open at, counted from 1. With 0, the saved progress decides."""
     paged = True
     """Whether the reader sees this panel's pages, and not the whole ``sheet`` elsewhere."""
 
+    @dataclass
     class Followed(Message):
         """A Textual message that reports that the reader asked for the next lesson."""
 
-        def __init__(self, name: str) -> None:
-            super().__init__()
-            self.name = name
+        name: str
 
     def __init__(
         self, state: ScreenState, lesson: Lesson, progress: ProgressStore | None, *, id: str
@@ -115,21 +118,19 @@ class LessonPanel(Panel):
         return short_title(self._lesson.title)
 
     @property
-    def footer_keys(self) -> list[tuple[str, str, str]]:
-        """The name, key and label of each action for the footer, the most important first."""
+    def footer_keys(self) -> list[Button]:
+        """The buttons of the footer, the most important first."""
         sheet = self.sheet
         pages, page = self._pages(sheet)
         buttons = self._page_buttons(sheet)
-        if not self._has_buttons_in_footer:
+        box_has_buttons = self.display and Box(*self.content_size).has_buttons
+        if box_has_buttons:
             buttons = [one for one in buttons if one.name in (HINT.name, AGAIN.name)]
         letters = [one.letter.lower() for one in sheet.prompt if one.letter]
         if letters and page >= pages.prompt:
-            buttons.insert(
-                self._has_buttons_in_footer, Button("answer", f"a-{letters[-1]}", "answer")
-            )
+            buttons.insert(not box_has_buttons, Button("answer", f"a-{letters[-1]}", "answer"))
         buttons += [*self._time_buttons(), GLOSSARY]
-        ordered = sorted(buttons, key=lambda one: one in (BACK, EARLIER))
-        return [(one.name, one.key, one.label) for one in (*ordered, STEPS)]
+        return [*sorted(buttons, key=lambda one: one in (BACK, EARLIER)), STEPS]
 
     def _time_buttons(self) -> list[Button]:
         """Return the time controls that the open task needs."""
@@ -150,16 +151,6 @@ class LessonPanel(Panel):
         moves = () if run.step.conceal else run.pending_moves[:1]
         time = self._time_buttons()[:1] if self.state.frozen else []
         return *(move for move in moves if move != "*"), *(one.name for one in time)
-
-    @property
-    def primary_key(self) -> str:
-        """The name of the footer's key that the reader is expected to press now, if any."""
-        buttons = self._page_buttons(self.sheet) if self._has_buttons_in_footer else []
-        return next((one.name for one in buttons if one.is_primary), "")
-
-    @property
-    def _has_buttons_in_footer(self) -> bool:
-        return not (self.display and Box(*self.content_size).has_buttons)
 
     def rows_wanted(self, width: int) -> int:
         """Return the number of rows that show each stage of the step without paging."""
@@ -479,10 +470,9 @@ class LessonPanel(Panel):
         return title, closing(self._lesson, run.done, self._next)
 
     def _notice(self, run: LessonRun) -> Blocks:
-        notice = run.notice
-        return (
-            () if notice is None else block(NOTICE_LOOKS.get(notice.kind, Kind.HINT), notice.text)
-        )
+        if (notice := run.notice) is None:
+            return ()
+        return block(NOTICE_LOOKS.get(notice.kind, Kind.HINT), notice.text)
 
     def _stages(self, step: Step) -> list[Stage]:
         return [Stage.CHOICES, Stage.TASK, Stage.EXPLANATION]
@@ -522,7 +512,7 @@ class LessonPanel(Panel):
         return self._onward_label(run) if run.explains else None
 
     def _onward_label(self, run: LessonRun) -> str:
-        return "next step" if run.index + 1 < len(self._lesson.steps) else "finish"
+        return self.NEXT_LABEL if run.index + 1 < len(self._lesson.steps) else self.LAST_LABEL
 
     # --- Pages -------------------------------------------------------------------------------
 
@@ -544,12 +534,6 @@ class LessonPanel(Panel):
         """Turn one page back (positive), as far as the folded parts, or one page forward."""
         self._turn_to(self._pages(self.sheet)[1] + (-1 if lines > 0 else 1))
         self.repaint()
-
-    def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        self.scroll(1)
-
-    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        self.scroll(-1)
 
     def _page_buttons(self, sheet: LessonSheet) -> list[Button]:
         """Return the buttons of the open page. Before the last page, next offers more text."""

@@ -15,9 +15,10 @@ from raftviz.lesson.quiz.proof import ANNOUNCE_SECONDS, Proof
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
 from raftviz.model.events import Event
+from raftviz.tui.bars.guide import Button
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.lesson import AGAIN, SETTING_SCENE, LessonPanel
-from raftviz.tui.teaching.sheet import Button, Kind, LessonSheet
+from raftviz.tui.teaching.sheet import Kind, LessonSheet
 from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, for_quiz
 
 REPLAY = Button(AGAIN.name, AGAIN.key, "replay")
@@ -31,6 +32,7 @@ class QuizPanel(LessonPanel):
     """
 
     REVISITS = False
+    NEXT_LABEL, LAST_LABEL = "next question", "score"
     pause = ANNOUNCE_SECONDS
 
     def __init__(self, state: ScreenState, quiz: Quiz, *, id: str) -> None:
@@ -186,9 +188,6 @@ class QuizPanel(LessonPanel):
             return self._onward_label(run)
         return "proof" if stage is Stage.CHOICES and self.state.in_class else None
 
-    def _onward_label(self, run: LessonRun) -> str:
-        return "next question" if run.index + 1 < len(self._quiz.steps) else "score"
-
     def _ending(self, run: LessonRun) -> tuple[str, Parts]:
         score = Score.of(self._quiz)
         topics = block(Kind.TEXT, "\n".join(f"- {line}" for line in score.by_topic))
@@ -199,6 +198,8 @@ class QuizPanel(LessonPanel):
 
 class HomeworkPanel(QuizPanel):
     """Saves each answer before its proof starts. A skipped question stays open."""
+
+    LAST_LABEL = "hand in"
 
     def __init__(self, state: ScreenState, quiz: Quiz, answers: SavedAnswers, *, id: str) -> None:
         super().__init__(state, quiz, id=id)
@@ -236,9 +237,6 @@ class HomeworkPanel(QuizPanel):
         if self._finished and not was_finished:
             self._rows.clear()
             self._whereabouts = deliver(self._answers)
-
-    def _onward_label(self, run: LessonRun) -> str:
-        return "next question" if run.index + 1 < len(self._quiz.steps) else "hand in"
 
     def _ending(self, run: LessonRun) -> tuple[str, Parts]:
         numbers = ", ".join(map(str, self._unanswered))

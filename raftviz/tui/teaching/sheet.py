@@ -9,6 +9,7 @@ import enum
 import re
 
 from raft.core.value import value
+from raftviz.tui.bars.guide import Button
 
 
 class Kind(enum.StrEnum):
@@ -46,17 +47,6 @@ class Block:
     mark: ChoiceMark = ChoiceMark.OPEN
     votes: int | None = None
     """The number of guests who voted for a choice, or None if the votes are not shown."""
-
-
-@value
-class Button:
-    """An action that is available now. ``name`` is its name in ``raftviz.tui.state.keys``."""
-
-    name: str
-    key: str
-    label: str
-    is_primary: bool = False
-    """Whether the reader is expected to press this button now."""
 
 
 def next_button(label: str | None) -> Button:

@@ -6,6 +6,7 @@ import asyncio
 
 from raftviz.lesson import LessonRun, SceneError
 from raftviz.lesson.tour import TourRun
+from raftviz.tui.bars.guide import Button
 from raftviz.tui.teaching.box import MARGIN, MAX_LINE
 from raftviz.tui.teaching.lesson import LessonPanel
 from raftviz.tui.teaching.sheet import Kind
@@ -28,7 +29,7 @@ class TourPanel(LessonPanel):
             self._run.close()
 
     @property
-    def footer_keys(self) -> list[tuple[str, str, str]]:
+    def footer_keys(self) -> list[Button]:
         """Only the key that continues, while the other keys are hidden."""
         return super().footer_keys[: 1 if "keys" in self.state.hidden else None]
 

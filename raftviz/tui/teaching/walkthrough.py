@@ -20,10 +20,11 @@ from raftviz.model.events import Event
 from raftviz.model.view import ClusterView
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.script.walkthrough import Scene, Walkthrough, WalkthroughRun, is_assertion
+from raftviz.tui.bars.guide import Button
 from raftviz.tui.bars.scenes import ScenesBar
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.state.screen import ScreenState
-from raftviz.tui.teaching.sheet import Block, Button, Kind, LessonSheet, next_button, short_title
+from raftviz.tui.teaching.sheet import Block, Kind, LessonSheet, next_button, short_title
 from raftviz.tui.teaching.typeset import Row, Run, draw_runs, wrapped
 from raftviz.tui.widgets.panel import Panel
 
@@ -120,16 +121,11 @@ class WalkthroughPanel(Panel):
         return short_title(self._walkthrough.title)
 
     @property
-    def primary_key(self) -> str:
-        """No key of the footer stands out."""
-        return ""
-
-    @property
-    def footer_keys(self) -> list[tuple[str, str, str]]:
-        """The name, key and label of each action for the footer, the most important first."""
-        keys = [(one.name, one.key, one.label) for one in reversed(self._buttons)]
+    def footer_keys(self) -> list[Button]:
+        """The buttons of the footer, the most important first. None stands out."""
+        keys = [Button(one.name, one.key, one.label) for one in reversed(self._buttons)]
         if self._walkthrough.is_staged and not (self._run and self._run.over):
-            keys.append(("hint", "m", "one command"))
+            keys.append(Button("hint", "m", "one command"))
         return keys
 
     def rows_wanted(self, width: int) -> int:
@@ -155,15 +151,12 @@ class WalkthroughPanel(Panel):
 
     # --- Navigation --------------------------------------------------------------------------
 
-    def next(self) -> None:
-        """Play the next scene or command. If one is being played, end it at once."""
-        self._advance(one_command=False)
-
     def hint(self) -> None:
         """Play one command of a scene. A walkthrough has no hints, so their key is free."""
-        self._advance(one_command=True)
+        self.next(one_command=True)
 
-    def _advance(self, *, one_command: bool) -> None:
+    def next(self, *, one_command: bool = False) -> None:
+        """Play the next scene or command. If one is being played, end it at once."""
         if self._run is None or self._run.over:
             return
         if self._has_left_script(self.state.live.view):

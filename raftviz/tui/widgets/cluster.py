@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 
 from textual.geometry import Offset, Size
 from textual.message import Message
@@ -37,20 +38,18 @@ class ClusterPanel(Panel):
     FADES = True
     MOVES = True
 
+    @dataclass
     class LinkClicked(Message):
         """A link was clicked."""
 
-        def __init__(self, one: ServerId, two: ServerId) -> None:
-            super().__init__()
-            self.one = one
-            self.two = two
+        one: ServerId
+        two: ServerId
 
+    @dataclass
     class MessageClicked(Message):
         """A message in flight was clicked."""
 
-        def __init__(self, flight: Flight) -> None:
-            super().__init__()
-            self.flight = flight
+        flight: Flight
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)

@@ -13,7 +13,6 @@ from textwrap import wrap
 from typing import Any
 
 from rich.style import Style
-from textual import events
 from textual.geometry import Offset
 
 from raft.core.messages import Entry, ServerId
@@ -53,6 +52,7 @@ class Diagram(Panel):
 
     BORDER_TITLE = "Messages over time · ▲ ▼ select · ◄ cause · ► effect · Esc"
     MOVES = True
+    WHEEL_STEPS = 1
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
@@ -108,12 +108,6 @@ class Diagram(Panel):
         """Select the event drawn at or next to the cell; if there is none, clear the selection."""
         near = (Offset(at.x + dx, at.y + dy) for dy in (0, -1, 1) for dx in (0, -1, 1, -2, 2))
         self.select(next((self._event_at[cell] for cell in near if cell in self._event_at), 0))
-
-    def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        self.scroll(1)
-
-    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        self.scroll(-1)
 
     def _transmissions(self) -> list[Transmission]:
         """Return the messages near the selected event that pass the filters."""

@@ -11,7 +11,6 @@ from typing import NamedTuple
 from rich.cells import chop_cells
 from rich.style import Style
 from rich.text import Text
-from textual import events
 from textual.geometry import Offset
 
 from raft.printable import printable
@@ -21,7 +20,6 @@ from raftviz.model.presentation import Sentence, Tone
 from raftviz.tui.draw.canvas import Canvas, clip, width_of
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.feed import FeedFilter, FeedLine, on_screen
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 
 MARK = 3
@@ -41,16 +39,15 @@ class Feed(Panel):
 
     BORDER_TITLE = "Events"
     BORDER_SUBTITLE = "/ find"
+    WHEEL_STEPS = 3
 
-    def __init__(self, state: ScreenState, *, id: str) -> None:
-        super().__init__(state, id=id)
-        self._pinned: int | None = None
-        """The sequence number of the bottom line while the feed is scrolled back."""
-        self._drawn_title = self.BORDER_TITLE
-        self._pinned_in: tuple[int, FeedFilter] | None = None
-        """The id of the history, and the filter, that ``_pinned`` refers to."""
-        self._row_lines: list[FeedLine] = []
-        """The event line that is drawn in each row of the panel, kept to resolve clicks."""
+    _pinned: int | None = None
+    """The sequence number of the bottom line while the feed is scrolled back."""
+    _drawn_title = BORDER_TITLE
+    _pinned_in: tuple[int, FeedFilter] | None = None
+    """The id of the history, and the filter, that ``_pinned`` refers to."""
+    _row_lines: Sequence[FeedLine] = ()
+    """The event line that is drawn in each row of the panel, kept to resolve clicks."""
 
     def scroll(self, lines: int) -> None:
         """Move back (positive) or towards the newest line, which is then followed."""
@@ -108,12 +105,6 @@ class Feed(Panel):
         """Ask for the causes of the clicked line's event."""
         if at.y < len(self._row_lines) and self._row_lines[at.y].event:
             self.post_message(self.ExplainRequested(self._row_lines[at.y].event))
-
-    def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        self.scroll(3)
-
-    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        self.scroll(-3)
 
     def draw(self, canvas: Canvas) -> None:
         """Fill the rows from the bottom up, with whole events only."""

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from textwrap import wrap
 
-from textual.geometry import Offset, Region
+from textual.geometry import Region
 
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 TITLE, HIDE = "Start here", "Esc hides"
@@ -39,10 +38,6 @@ def sentence(servers: int) -> str:
 class InvitationPanel(Panel):
     """One sentence about the cluster, and two offers that can be clicked."""
 
-    def __init__(self, state: ScreenState, *, id: str) -> None:
-        super().__init__(state, id=id)
-        self._buttons: dict[str, Region] = {}
-
     def rows_wanted(self, width: int) -> int:
         """Return the rows of the title, the sentence and the offers, and blank rows between."""
         return 1 + len(self._lines(width)) + len(OFFERS) + (4 if width >= PADDED_WIDTH else 2)
@@ -65,26 +60,19 @@ class InvitationPanel(Panel):
         top = int(spare >= 4)
         canvas.text(left, top, TITLE, strong)
         canvas.text(right - len(HIDE), top, HIDE, dim)
-        self._buttons = {"leave": Region(right - len(HIDE), top, len(HIDE), 1)}
+        self._keys_at = {Region(right - len(HIDE), top, len(HIDE), 1): "leave"}
         for y, line in enumerate(lines, top + 1):
             canvas.text(left, y, line, text, right - left)
         y = top + 1 + len(lines) + (spare >= 2)
         for name, key, label, remark in OFFERS:
             if name == "kill" and self.state.live.view.leader is None:
                 canvas.text(left, y, WATCH, dim, right - left)
-                y += 1 + (spare >= 1)
-                continue
-            x = canvas.spans(left, y, [(f" {key} ", key_style), (f" {label}", strong)])
-            if x + len(remark) <= right:
-                canvas.text(x, y, remark, dim)
-            self._buttons[name] = Region(0, y, canvas.width, 1)
+            else:
+                x = canvas.spans(left, y, [(f" {key} ", key_style), (f" {label}", strong)])
+                if x + len(remark) <= right:
+                    canvas.text(x, y, remark, dim)
+                self._keys_at[Region(0, y, canvas.width, 1)] = name
             y += 1 + (spare >= 1)
-
-    def clicked(self, at: Offset) -> None:
-        """Press the key of the offer that was clicked."""
-        for name, region in self._buttons.items():
-            if region.contains_point(at):
-                self.post_message(self.Pressed(name))
 
 
 def _margin(width: int) -> int:

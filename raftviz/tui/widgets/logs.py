@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from textwrap import wrap
 
-from textual import events
 from textual.geometry import Offset
 
 from raftviz.tui.draw.canvas import Canvas
@@ -14,7 +13,6 @@ from raftviz.tui.scene.logs.drawing import draw_table
 from raftviz.tui.scene.logs.machines import is_fresh
 from raftviz.tui.scene.logs.rows import SPACED, TALL
 from raftviz.tui.scene.logs.table import LogTable, arrange
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
 _HEADER_AND_LEGEND = 3
@@ -26,17 +24,16 @@ class LogsPanel(Panel):
 
     BORDER_TITLE = "Logs"
     FADES = True
+    WHEEL_STEPS = 1
 
-    def __init__(self, state: ScreenState, *, id: str) -> None:
-        super().__init__(state, id=id)
-        self.is_main = False
-        """Whether the logs are the main picture, with cards as row heads and tall cells."""
-        self.boundary_rows: Callable[[], tuple[int, ...]] = tuple
-        """Returns the screen rows of the partition's boundaries in the panel beside this one."""
-        self._scrolled_to: int | None = None
-        """The last index in view, or None while the panel follows the newest entries."""
-        self._drawn: tuple[LogTable, object] | None = None
-        """The table that was drawn last, and its ``_motion`` at that time."""
+    is_main = False
+    """Whether the logs are the main picture, with cards as row heads and tall cells."""
+    boundary_rows: Callable[[], tuple[int, ...]] = tuple
+    """Returns the screen rows of the partition's boundaries in the panel beside this one."""
+    _scrolled_to: int | None = None
+    """The last index in view, or None while the panel follows the newest entries."""
+    _drawn: tuple[LogTable, object] | None = None
+    """The table that was drawn last, and its ``_motion`` at that time."""
 
     def has_moved(self) -> bool:
         """Return whether time alone has changed the picture since it was drawn."""
@@ -70,16 +67,10 @@ class LogsPanel(Panel):
             self._scrolled_to = max(last - entries, table.logs.oldest)
         self.repaint()
 
-    def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
+    def on_mouse_scroll_left(self) -> None:
         self.scroll(1)
 
-    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        self.scroll(-1)
-
-    def on_mouse_scroll_left(self, event: events.MouseScrollLeft) -> None:
-        self.scroll(1)
-
-    def on_mouse_scroll_right(self, event: events.MouseScrollRight) -> None:
+    def on_mouse_scroll_right(self) -> None:
         self.scroll(-1)
 
     def clicked(self, at: Offset) -> None:

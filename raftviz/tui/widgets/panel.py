@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import dataclass
 from typing import ClassVar
 
 from rich.style import Style
@@ -38,39 +39,46 @@ class Panel(Widget):
 
     MOVES: ClassVar[bool] = False
     """Whether the panel changes with time alone, without an event or input."""
+    WHEEL_STEPS: ClassVar[int] = 0
+    """The steps by which one notch of the mouse wheel scrolls; 0 if the panel ignores the wheel."""
 
+    @dataclass
     class ServerClicked(Message):
         """A server was clicked."""
 
-        def __init__(self, server: ServerId) -> None:
-            super().__init__()
-            self.server = server
+        server: ServerId
 
+    @dataclass
     class Pressed(Message):
         """A button was clicked. ``name`` is the name of its key in ``raftviz.tui.state.keys``."""
 
-        def __init__(self, name: str) -> None:
-            super().__init__()
-            self.name = name
+        name: str
 
+    @dataclass
     class ExplainRequested(Message):
         """The user asked for the causes of an event."""
 
-        def __init__(self, event: int) -> None:
-            super().__init__()
-            self.event = event
+        event: int
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(id=id)
         self.state = state
         self._content = self._shown = Canvas(0, 0, state.palette.text)
         self._is_stale = False
+        self._keys_at: dict[Region, str] = {}
+        """The name of the key that a click on each region presses. ``draw`` may fill this in."""
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the content. Subclasses override this."""
 
     def clicked(self, at: Offset) -> None:
-        """Handle a click on a cell of the content. The default does nothing."""
+        """Handle a click on a cell of the content. The default presses the key drawn there."""
+        for region, name in self._keys_at.items():
+            if region.contains_point(at):
+                self.post_message(self.Pressed(name))
+
+    def scroll(self, steps: int, /) -> None:
+        """Move back (positive) or forward. The default does nothing."""
 
     def repaint(self) -> None:
         """Draw, and write the cells that changed."""
@@ -92,10 +100,7 @@ class Panel(Widget):
                 self.draw(drawn)
             if self.FADES and self.state.ended is not None:
                 drawn.fade(self.state.palette.faint, self.state.palette.fill_faint)
-        before, self._shown = (
-            self._shown,
-            self._highlighted(drawn, selection) if selection else drawn,
-        )
+        before, self._shown = self._shown, self._highlighted(drawn, selection)
         if (before.width, before.height) != (width, height):
             self.refresh()
             return []
@@ -113,6 +118,14 @@ class Panel(Widget):
         if at is not None and self.text_selection is None:
             self.clicked(at)
 
+    def on_mouse_scroll_up(self) -> None:
+        if self.WHEEL_STEPS:
+            self.scroll(self.WHEEL_STEPS)
+
+    def on_mouse_scroll_down(self) -> None:
+        if self.WHEEL_STEPS:
+            self.scroll(-self.WHEEL_STEPS)
+
     def cell_at(self, point: Offset) -> Offset:
         """Return the content cell that is nearest to a point on the screen."""
         inside = self.content_region
@@ -127,11 +140,12 @@ class Panel(Widget):
         spans = _spans(self._content, selection)
         return "\n".join(self._content.read(*span).rstrip() for span in spans), "\n"
 
-    def _highlighted(self, canvas: Canvas, selection: Selection) -> Canvas:
-        """Return a copy of the canvas with the selection highlighted."""
-        canvas = canvas.copy()
-        for span in _spans(canvas, selection):
-            canvas.paint(*span, self.state.palette.marked)
+    def _highlighted(self, canvas: Canvas, selection: Selection | None) -> Canvas:
+        """Return the canvas or, if there is a selection, a copy in which that is highlighted."""
+        if selection:
+            canvas = canvas.copy()
+            for span in _spans(canvas, selection):
+                canvas.paint(*span, self.state.palette.marked)
         return canvas
 
     # --- Textual's hooks ---------------------------------------------------------------------

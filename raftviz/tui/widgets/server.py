@@ -7,7 +7,6 @@ from itertools import islice, zip_longest
 from textwrap import wrap
 
 from rich.style import Style
-from textual import events
 
 from raft.core.events import Role, TimerKind
 from raft.core.messages import Granted, ServerId
@@ -20,7 +19,6 @@ from raftviz.model.text.faults import disk_text
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import face_of, time_left
 from raftviz.tui.scene.cards.parts import bar, timer_style
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.logs import NO_STATE
 from raftviz.tui.widgets.panel import Panel, draw_note
 
@@ -44,23 +42,16 @@ class ServerPanel(Panel):
     BORDER_TITLE = "Selected server"
     FADES = True
     MOVES = True
+    WHEEL_STEPS = 1
 
-    def __init__(self, state: ScreenState, *, id: str) -> None:
-        super().__init__(state, id=id)
-        self._top = 0
-        """The number of rows scrolled out of view below the headline."""
+    _top = 0
+    """The number of rows scrolled out of view below the headline."""
 
     def scroll(self, lines: int) -> None:
         """Move up (positive) or down, where there is more than fits."""
         self.screen.clear_selection()  # a panel with a selection is not redrawn
         self._top = max(self._top - lines, 0)
         self.repaint()
-
-    def on_mouse_scroll_up(self, event: events.MouseScrollUp) -> None:
-        self.scroll(1)
-
-    def on_mouse_scroll_down(self, event: events.MouseScrollDown) -> None:
-        self.scroll(-1)
 
     def draw(self, canvas: Canvas) -> None:
         """Draw a fixed headline, and below it the state as scrollable rows."""

@@ -13,7 +13,6 @@ from raft.printable import printable
 from raftviz.model.explain.decisions import Decision, rule_statement
 from raftviz.model.text.events import clock_text
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel, draw_note
 from raftviz.tui.widgets.rule_source import RuleText, mutants, text_of_rule
 
@@ -34,9 +33,7 @@ class WhyPanel(Panel):
 
     BORDER_TITLE = "Why? · ▲ ▼ other decisions"
 
-    def __init__(self, state: ScreenState, *, id: str) -> None:
-        super().__init__(state, id=id)
-        self._pinned: Decision | None = None
+    _pinned: Decision | None = None
 
     def scroll(self, decisions: int) -> None:
         """Go to earlier decisions (positive), or towards the latest, which is then followed."""
@@ -107,10 +104,8 @@ class WhyPanel(Panel):
         if not reason.broken:
             yield from self._applied(name, rule, reason, reason.result, palette.key, width)
             return
-        mutant = mutants().get(reason.broken, (printable(reason.broken, MAX_REPORT_LENGTH), None))[
-            0
-        ]
-        title = f"× broken on purpose: {mutant}"
+        mutant, _ = mutants().get(reason.broken, (reason.broken, None))
+        title = f"× broken on purpose: {printable(mutant, MAX_REPORT_LENGTH)}"
         yield from self._applied(title, broken, reason, reason.result, palette.bad_bold, width)
         yield ()
         yield from self._applied(f"✓ {name}", rule, reason, reason.right, palette.good, width)
@@ -138,15 +133,12 @@ class WhyPanel(Panel):
             ):
                 yield ((row.ljust(width), palette.style("foreground", on="rv-box")),)
         ran = text.with_values(reason.values) if text else None
-        indent = "  "
         if ran is None:
             ran = ", ".join(f"{value.name} = {value.value}" for value in reason.values)
         ran = printable(f"{ran}  ►  {result}".lstrip(), MAX_REPORT_LENGTH)
-        yield from _wrapped(ran, width, style, indent, indent)
+        yield from _wrapped(ran, width, style, indent="  ")
 
 
-def _wrapped(
-    text: str, width: int, style: Style, indent: str = "", hanging: str = ""
-) -> Iterator[Row]:
-    for row in wrap(text, width, initial_indent=indent, subsequent_indent=hanging):
+def _wrapped(text: str, width: int, style: Style, indent: str = "") -> Iterator[Row]:
+    for row in wrap(text, width, initial_indent=indent, subsequent_indent=indent):
         yield ((row, style),)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from itertools import takewhile
 
 from textual.geometry import Offset, Region
@@ -25,12 +26,11 @@ class Timeline(Panel):
 
     ALLOW_SELECT = False
 
+    @dataclass
     class Chosen(Message):
         """The user clicked the point of the numbered event."""
 
-        def __init__(self, event: int) -> None:
-            super().__init__()
-            self.event = event
+        event: int
 
     def __init__(self, state: ScreenState, travel: TimeTravel, *, id: str) -> None:
         super().__init__(state, id=id)

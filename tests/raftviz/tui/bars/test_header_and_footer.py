@@ -8,12 +8,13 @@ import pytest
 from raftviz.model.events import LinkChanged, ServerExited, Verdict
 from raftviz.model.faults import RuleBroken
 from raftviz.tui.bars.footer import KeysLine
+from raftviz.tui.bars.guide import Button
 from raftviz.tui.bars.header import Header, pace_text
 from raftviz.tui.bars.status import Status
 from tests.raftviz.tui.bars.drawing import drawn, state_of, words
 from tests.raftviz.tui.scenes import clock, frozen, partition, replication
 
-LESSON = SimpleNamespace(heading="Figure 8", primary_key="", footer_keys=[("next", "n", "next")])
+LESSON = SimpleNamespace(heading="Figure 8", footer_keys=[Button("next", "n", "next")])
 VIOLATION = Verdict("Election Safety", "§5.2", "two leaders")
 
 
