@@ -50,7 +50,7 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.panel import Panel
-from raftviz.tui.widgets.timeline import Timeline
+from raftviz.tui.widgets.timeline.panel import Timeline
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson

@@ -27,13 +27,13 @@ from raftviz.tui.widgets.caption import CaptionLine
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.diagram import Diagram
 from raftviz.tui.widgets.feed import Feed
-from raftviz.tui.widgets.graphs import GraphsPanel
+from raftviz.tui.widgets.graphs.panel import GraphsPanel
 from raftviz.tui.widgets.invitation import InvitationPanel
 from raftviz.tui.widgets.logs import LogsPanel
 from raftviz.tui.widgets.notes import NotesPanel
 from raftviz.tui.widgets.panel import Panel
 from raftviz.tui.widgets.server import ServerPanel
-from raftviz.tui.widgets.timeline import Timeline
+from raftviz.tui.widgets.timeline.panel import Timeline
 from raftviz.tui.widgets.votes import VotesPanel
 from raftviz.tui.widgets.why import WhyPanel
 

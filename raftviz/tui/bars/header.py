@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
 from dataclasses import replace
 
 from rich.style import Style
@@ -14,14 +13,13 @@ from raftviz.model.pace import PacePhase
 from raftviz.model.text.events import enabled_options
 from raftviz.model.text.faults import broken_text
 from raftviz.tui.bars.guide import Guide
-from raftviz.tui.draw.canvas import Canvas, clip, width_of, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import doubt_of
 from raftviz.tui.scene.sides import is_stale
 from raftviz.tui.state.concealment import PUBLIC
 from raftviz.tui.widgets.panel import Panel
 
-Form = Sequence[tuple[str, Style]]
-Item = list[Form]
+Item = list[Pieces]
 """The forms of one item of the header, shortest first. It has none if there is nothing to say."""
 
 LEFT = ("name", "title", "term", "leader", "up", "safety", "broken", "chaos", "load", "options")
@@ -73,7 +71,7 @@ class Header(Panel):
         detailed = f"{up}, {paused} paused" if paused else up
         decimals = 3 if state.frozen or state.past is not None else 2
         is_late = state.lag > 0 and state.ended is None and not state.frozen
-        about_the_cluster: dict[str, Item] = {
+        items |= {
             **self._leadership(),
             "up": self._texts(up, f"last known: {up}" if state.ended is not None else detailed),
             "safety": self._safety(),
@@ -88,7 +86,6 @@ class Header(Panel):
             "lag": self._badges(f"behind by {state.lag:.0f} s" if is_late else "", on="error"),
             "time": self._texts(f"{state.virtual:.{decimals}f} s"),
         }
-        items |= about_the_cluster
         return {
             name: item for name, item in items.items() if not state.hidden & {name, PART.get(name)}
         }
@@ -221,12 +218,12 @@ def _title_forms(title: str) -> list[str]:
     return [clip(title, width) for width in (14, 24, MAX_TITLE)]
 
 
-def _fitting(items: dict[str, Item], room: int) -> tuple[dict[str, Form], int]:
+def _fitting(items: dict[str, Item], room: int) -> tuple[dict[str, Pieces], int]:
     """Return a form for each item that fits, and the cells left over.
 
     Warnings grow before the items of low priority are placed, and all others after them.
     """
-    chosen: dict[str, Form] = {}
+    chosen: dict[str, Pieces] = {}
     room += GAP
     essential = BY_PRIORITY[: BY_PRIORITY.index("title")]
     passes = (essential, 1), (("safety", "leader"), 2), (BY_PRIORITY[:-1], 1), (BY_PRIORITY, None)

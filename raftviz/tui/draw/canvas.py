@@ -79,7 +79,7 @@ def clip(text: str, width: int) -> str:
 
 
 @lru_cache(maxsize=8192)
-def _cells(text: str) -> tuple[str, ...]:
+def cells_of(text: str) -> tuple[str, ...]:
     """Return the content of each cell. The second cell of a wide character is empty."""
     if text.isascii() and text.isprintable():
         return tuple(text)
@@ -124,7 +124,7 @@ class Canvas:
             text = clip(text, width)
         if not 0 <= y < self.height:
             return x + width_of(text)
-        cells = _cells(text)
+        cells = cells_of(text)
         start, end = x, x + len(cells)
         if start < 0 or end > self.width:
             start, cells = _inside(cells, x, self.width)

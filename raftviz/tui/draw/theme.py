@@ -183,11 +183,12 @@ def _style(ink: str, *, on: str = "background", bold: bool = False) -> cached_pr
     return cached_property(lambda palette: palette.style(ink, on=on, bold=bold))
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, eq=False)
 class Palette:
     """The styles of one theme.
 
     Each style is created once and cached, because a canvas compares styles by identity.
+    For the same reason, a palette equals only itself.
     """
 
     variables: Mapping[str, str]
@@ -196,7 +197,7 @@ class Palette:
     """Whether the terminal gets only ASCII characters, so that block digits cannot be drawn."""
     has_256_colours: bool = False
     """Whether the terminal lacks true colour, so that mixed colours would shift their hue."""
-    _styles: dict[tuple[str, str, bool], Style] = field(default_factory=dict, compare=False)
+    _styles: dict[tuple[str, str, bool], Style] = field(default_factory=dict)
 
     text = _style("foreground")
     """The style of ordinary text."""
@@ -220,6 +221,8 @@ class Palette:
     """The style of text that reports a failure and must stand out."""
     warn = _style("warning")
     """The style of warnings, such as a paused server or an unknown outcome."""
+    warn_bold = _style("warning", bold=True)
+    """The style of a warning that must stand out, such as the one in place of a paused timer."""
     frozen = _style("rv-frozen")
     """The style of text that indicates that simulated time is frozen."""
     fill_bad = _style("rv-ink", on="error", bold=True)

@@ -15,7 +15,7 @@ from rich.console import Console, RenderableType
 from rich.segment import ControlType
 from rich.style import Style
 
-from raftviz.tui.draw.canvas import Canvas, Span, glyphs
+from raftviz.tui.draw.canvas import Canvas, Span, cells_of
 
 MAX_STYLES = 4096
 """The size at which the cache of canonical styles is cleared."""
@@ -65,15 +65,13 @@ class Mirror:
     def apply(self, update: RenderableType, console: Console) -> None:
         """Apply an update that is being written to the terminal."""
         x = y = 0
-        for segment in console.render(update):
-            for code in segment.control or ():
+        for text, given, control in console.render(update):
+            for code in control or ():
                 if code[0] is ControlType.CURSOR_MOVE_TO:
                     x, y = int(code[1]), int(code[2])  # type: ignore[misc]
-            if not segment.control and segment.text != "\n":
-                style = (
-                    self._now.ground if segment.style is None else self._canonical(segment.style)
-                )
-                x = self._now.text(x, y, segment.text, style)
+            if not control and text != "\n":
+                style = self._now.ground if given is None else self._canonical(given)
+                x = self._now.text(x, y, text, style)
 
     def paste(self, name: str, picture: Canvas, row: int) -> Part:
         """Copy a picture to a row of the annex, and return its region."""
@@ -138,11 +136,7 @@ def _css(color: Color | None) -> str:
     return "" if color is None else color.get_truecolor().hex
 
 
-def _cells(text: str) -> str | list[str]:
-    """Return ``text`` itself if each character takes one cell, else a list of its cells."""
-    if text.isascii():
-        return text
-    parts = glyphs(text)
-    if all(width == len(glyph) == 1 for glyph, width in parts):
-        return text
-    return [cell for glyph, width in parts for cell in (glyph, "")[:width]]
+def _cells(text: str) -> str | tuple[str, ...]:
+    """Return ``text`` itself if each character takes one cell, else its cells."""
+    cells = cells_of(text)
+    return text if cells == tuple(text) else cells

@@ -14,9 +14,10 @@ from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.link_rules import CLIENT
 from raftviz.model.text.events import operation_text
 from raftviz.model.view import ClusterView, OperationView
+from raftviz.tui.draw.box import ROUNDED, draw_box
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
-from raftviz.tui.scene.cards.parts import ROUNDED, draw_box, fitting
+from raftviz.tui.scene.cards.parts import fitting
 from raftviz.tui.scene.seats import Seating
 
 LISTED = 3
@@ -177,7 +178,7 @@ def _result(operation: OperationView, palette: Palette) -> tuple[tuple[str, ...]
     if operation.outcome is Outcome.FAILED:
         return ("× failed", "×"), palette.bad_bold
     if operation.outcome is Outcome.UNKNOWN:
-        return ("? outcome unknown", "? unknown", "?"), palette.style("warning", bold=True)
+        return ("? outcome unknown", "? unknown", "?"), palette.warn_bold
     good = palette.style("success", bold=True)
     if operation.kind is not OperationKind.GET:
         return ("✓ OK",), good

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from raft.core.value import value
+from dataclasses import dataclass
+
 from raftviz.model.view import ClusterView, Flight
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.tui.draw.theme import Palette
@@ -11,11 +12,12 @@ from raftviz.tui.state.messages import SLOW, Look, MessageLooks, in_plain_words
 from raftviz.tui.state.motion import NO_PULL, Pull
 
 
-@value
+@dataclass(slots=True, eq=False)
 class Frame:
     """The inputs for drawing the cluster once: its state and the seats of its servers.
 
-    ``now`` is the lab's monotonic time, and ``virtual`` is the cluster's simulated time.
+    ``now`` is the lab's monotonic time, and ``virtual`` is the cluster's simulated time. Frames
+    are compared by identity.
     """
 
     view: ClusterView

@@ -253,10 +253,8 @@ class _LaneState:
 
     def apply(self, what: ev.Payload) -> None:
         match what:
-            case core.RoleChanged(role, term) | ServerState(role=role, term=term):
-                self.role, self.term = role, term
-            case ev.RoleGuessed(role, term):
-                self.role, self.term = role, term
+            case core.RoleChanged() | ServerState() | ev.RoleGuessed():
+                self.role, self.term = what.role, what.term
             case core.TermChanged(term):
                 self.term = term
             case ev.ServerExited() | ev.ServerPaused():

@@ -3,27 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from rich.style import Style
 from textual.geometry import Region
 
-from raft.core.value import value
 from raftviz.model.capabilities import BUILT_IN, Capabilities
-from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.canvas import Canvas, Pieces, width_of_pieces
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.boundary import DASH
 from raftviz.tui.scene.cards.face import CardStatus, Face
-from raftviz.tui.scene.cards.parts import Spans, fractions, length, paused_style, timer_sample
+from raftviz.tui.scene.cards.parts import fractions, timer_sample
 
 GAP = 4
 """The columns between two items of a legend."""
 
 
-@value
-class Symbol:
+class Symbol(NamedTuple):
     """A sample of something in the picture, and what it means."""
 
-    sample: tuple[tuple[str, Style], ...]
+    sample: str
+    style: Style
     meaning: str
 
 
@@ -37,7 +37,7 @@ def symbols(palette: Palette, supports: Capabilities = BUILT_IN) -> dict[str, li
             ("┃ ◇ ●●○  ┃", style(second.full, bold=True), "candidate, 2 of 3 votes"),
             (" follower ", style("foreground", on=first.tint), "copies the leader's log"),
             ("│learner │", style(first.full), "does not vote"),
-            (" ■ PAUSED ", paused_style(palette), "alive, but not running"),
+            (" ■ PAUSED ", palette.warn_bold, "alive, but not running"),
             ("× crashed", palette.bad, "keeps only its disk"),
             (*timer_sample(1, palette, 10), "election timer"),
             ("○S4 –S5", palette.text, "learner, non-member"),
@@ -72,10 +72,7 @@ def symbols(palette: Palette, supports: Capabilities = BUILT_IN) -> dict[str, li
             (" my_type ", request, "a message of its own"),
         ]
         table = {"Your program": own, **table}
-    return {
-        heading: [Symbol(((text, ink),), meaning) for text, ink, meaning in rows]
-        for heading, rows in table.items()
-    }
+    return {heading: [Symbol(*row) for row in rows] for heading, rows in table.items()}
 
 
 def draw_legend(
@@ -103,7 +100,7 @@ def draw_summary(canvas: Canvas, region: Region, faces: Sequence[Face], palette:
     _draw_items(canvas, region, list(_summary(faces, palette)), [("…", palette.dim)])
 
 
-def _summary(faces: Sequence[Face], palette: Palette) -> Iterator[Spans]:
+def _summary(faces: Sequence[Face], palette: Palette) -> Iterator[Pieces]:
     """Yield the leaders, then the candidates by their votes, then the remaining terms."""
     active = [face for face in faces if face.status is CardStatus.LEADER or face.tally]
     active.sort(key=lambda face: (bool(face.tally), -face.term, [-n.have for n in face.tally]))
@@ -117,11 +114,11 @@ def _summary(faces: Sequence[Face], palette: Palette) -> Iterator[Spans]:
         yield [(f" {terms[term]} ", palette.style(colours.full, on=colours.tint))]
 
 
-def _draw_items(canvas: Canvas, region: Region, items: Sequence[Spans], more: Spans) -> None:
+def _draw_items(canvas: Canvas, region: Region, items: Sequence[Pieces], more: Pieces) -> None:
     """Centre as many items as fit in a row, followed by ``more`` if some are left out."""
     for count in range(len(items), 0, -1):
         shown = [*items[:count], more] if more and count < len(items) else items[:count]
-        width = sum(map(length, shown)) + GAP * (len(shown) - 1)
+        width = sum(map(width_of_pieces, shown)) + GAP * (len(shown) - 1)
         if width <= region.width:
             x = region.x + (region.width - width) // 2
             for item in shown:

@@ -8,8 +8,8 @@ from raft.core.events import ConfigurationChanged, Role
 from raft.core.messages import Index, ServerId
 from raft.core.value import value
 from raftviz.model.view import ClusterView, LinkView
+from raftviz.tui.scene.seats import Groups
 
-Groups = tuple[tuple[ServerId, ...], ...]
 Links = Mapping[tuple[ServerId, ServerId], LinkView]
 
 

@@ -132,7 +132,7 @@ def _contains(text: str, words: Iterable[str]) -> bool:
 
 
 def _symbol(symbol: Symbol) -> Text:
-    sample = Text.assemble(*symbol.sample)
+    sample = Text.assemble((symbol.sample, symbol.style))
     return Text.assemble(sample, " " * (SAMPLE_WIDTH - sample.cell_len), symbol.meaning)
 
 

@@ -15,11 +15,11 @@ from rich.theme import Theme
 from raft.printable import printable
 from raftviz.tui.draw.canvas import Canvas, width_of
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.cards.parts import bar
 from raftviz.tui.teaching.sheet import Block, ChoiceMark, Kind
 
 BAR = 10
 """The width, in cells, of the poll bar for a choice that the whole class has voted for."""
-EIGHTHS = ("", *"▏▎▍▌▋▊▉")
 
 _GLUE = chr(0xE000)
 """Stands for a space at which no row may end. Rich breaks even at a no-break space."""
@@ -162,8 +162,7 @@ def _choice(block: Block, width: int, is_marked: bool, total: int) -> list[Row]:
     letter = Run(label, "primary" if block.mark is ChoiceMark.OPEN else ink, bold=True)
     rows = _hanging(letter, _with_code(block.text, room - len(label)), room, ink)
     if total:
-        eighths = round(8 * BAR * (block.votes or 0) / total)
-        bar = f"{block.votes or 0:>4} {'█' * (eighths // 8)}{EIGHTHS[eighths % 8]}"
+        votes = f"{block.votes or 0:>4} {bar((block.votes or 0) / total, BAR).rstrip()}"
         gap = " " * (room - sum(width_of(run.text) for run in rows[0].runs))
-        rows[0] = Row((*rows[0].runs, Run(gap + bar, "primary", bold=True)))
+        rows[0] = Row((*rows[0].runs, Run(gap + votes, "primary", bold=True)))
     return [row._replace(letter=block.letter) for row in rows]

@@ -12,7 +12,7 @@ from raft.core.messages import ServerId
 from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.boundary import arrow_to, draw_dashes, draw_label, draw_overview, draw_title
-from raftviz.tui.scene.cards.deck import Deck
+from raftviz.tui.scene.cards.deck import draw_card, draw_timer
 from raftviz.tui.scene.cards.face import Face, faces_of, time_left, without
 from raftviz.tui.scene.cards.glide import Glide
 from raftviz.tui.scene.cards.parts import draw_brackets
@@ -21,7 +21,13 @@ from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.legend import draw_legend, draw_summary
 from raftviz.tui.scene.seats import Seating, seating
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
-from raftviz.tui.scene.wires import draw_chips, draw_client_wire, draw_wires, link_at, message_at
+from raftviz.tui.scene.wires.paint import (
+    draw_chips,
+    draw_client_wire,
+    draw_wires,
+    link_at,
+    message_at,
+)
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.widgets.panel import Panel
 
@@ -53,7 +59,6 @@ class ClusterPanel(Panel):
 
     def __init__(self, state: ScreenState, *, id: str) -> None:
         super().__init__(state, id=id)
-        self._deck = Deck()
         self._glide = Glide()
         self._backdrop = Canvas(0, 0, state.palette.text)
         self._backdrop_inputs: object = None
@@ -83,14 +88,7 @@ class ClusterPanel(Panel):
         draw_wires(canvas, frame)
         for client in clients:
             if (wire := wire_of(client, view, frame.virtual)) is not None:
-                draw_client_wire(
-                    canvas,
-                    frame,
-                    client.region,
-                    wire.server,
-                    is_reply=wire.is_reply,
-                    is_lost=wire.is_lost,
-                )
+                draw_client_wire(canvas, frame, client.region, wire)
         self._draw_cards(canvas, frame, faces)
         draw_chips(canvas, frame)
 
@@ -119,11 +117,12 @@ class ClusterPanel(Panel):
 
     def _draw_cards(self, canvas: Canvas, frame: Frame, faces: Sequence[Face]) -> None:
         state, places = self.state, self._glide.places
-        draw = self._deck.draw if state.gliding else self._deck.draw_timer
         for face in faces:
             if (place := places.get(face.id)) is not None:
+                if state.gliding:
+                    draw_card(canvas, place, face, frame.palette)
                 share = time_left(frame.view.servers[face.id], frame.virtual)
-                draw(canvas, place, face, share, frame.palette)
+                draw_timer(canvas, place, face, share, frame.palette)
         marked = state.chosen if state.pending_cut is None else state.pending_cut.server
         if marked is not None and marked in places:
             draw_brackets(canvas, places[marked], frame.palette)
@@ -154,7 +153,7 @@ class ClusterPanel(Panel):
             draw_legend(layer, seats.legend, faces, palette, self.state.hidden)
         for face in faces:
             if face.id in resting:
-                self._deck.draw(layer, resting[face.id], face, 0.0, palette)
+                draw_card(layer, resting[face.id], face, palette)
         self._backdrop, self._backdrop_inputs = layer, inputs
         return layer
 

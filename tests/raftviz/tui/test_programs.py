@@ -33,7 +33,7 @@ from raftviz.recording.chapters import CHAPTER_EVENTS, Recorder
 from raftviz.script.parser import read_script
 from raftviz.script.walkthrough import parse_walkthrough
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.scene.cards.deck import Deck
+from raftviz.tui.scene.cards.deck import draw_card
 from raftviz.tui.scene.cards.face import faces_of
 from raftviz.tui.screens.palette import PaletteActions, palette_entries
 from raftviz.tui.state.feed import MAX_LINES, FeedFilter, Listing
@@ -230,7 +230,7 @@ def test_cards_of_every_size_mark_a_guess(size):
     state = state_of(guessed())
     for face in faces_of(state.view, ()):
         canvas = Canvas(*size, state.palette.text)
-        Deck().draw(canvas, Region(0, 0, *size), face, 0.0, state.palette)
+        draw_card(canvas, Region(0, 0, *size), face, state.palette)
         card = "\n".join(canvas.read(y, 0, canvas.width) for y in range(canvas.height))
         assert card.count("?") >= min(size[1], 2), card
         assert "○" not in card

@@ -6,11 +6,11 @@ from dataclasses import replace
 
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.canvas import Canvas, Pieces, width_of_pieces
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.face import Body, Face
-from raftviz.tui.scene.cards.parts import CardStyles, Spans, Timer
+from raftviz.tui.scene.cards.parts import CardStyles, Timer
 
 
 def flat_styles(face: Face, palette: Palette) -> CardStyles:
@@ -27,7 +27,7 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     """Draw the id and term above the role or tally, and return the timer."""
     styles = _cleared(card, face, palette)
     name = [(f"S{face.id}", styles.name), *_fault_mark(face, palette)]
-    room = card.width - 2 - parts.length(name)
+    room = card.width - 2 - width_of_pieces(name)
     term = parts.fitting((f" {form}" for form in face.terms), room)
     card.spans(1, 0, name)
     card.text(card.width - 1 - len(term), 0, term, styles.term)
@@ -43,7 +43,7 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
     end = card.spans(0, 1, line)
     timer = Region(max(end, card.width - 2), 1, 1, 1)
     if face.is_paused:
-        card.text(timer.x, 1, "■", parts.paused_style(palette))
+        card.text(timer.x, 1, "■", palette.warn_bold)
     return Timer(timer, parts.GAUGE, styles.fill)
 
 
@@ -56,7 +56,7 @@ def draw_one_row(card: Canvas, face: Face, palette: Palette) -> Timer:
         sign, fault = fault[0], []
     names = (f"S{face.id}", styles.name), (str(face.id), styles.name)
     term = f" {face.terms[1]}", styles.term
-    details: list[Spans] = [[term], [(face.doubt, styles.term)]]
+    details: list[Pieces] = [[term], [(face.doubt, styles.term)]]
     if face.tally:
         tally = f" {parts.fractions(face.tally)}", styles.role
         votes = "●" + "+".join(str(half.have) for half in face.tally), styles.role
@@ -65,7 +65,7 @@ def draw_one_row(card: Canvas, face: Face, palette: Palette) -> Timer:
     room = last if face.has_timer or face.is_paused else card.width
     card.spans(0, 0, parts.fitting_spans([*forms, [sign, names[1]]], room))
     if face.is_paused:
-        card.text(last, 0, "■", parts.paused_style(palette))
+        card.text(last, 0, "■", palette.warn_bold)
     return Timer(Region(last, 0, 1, 1), parts.GAUGE, styles.fill)
 
 
@@ -76,5 +76,5 @@ def _cleared(card: Canvas, face: Face, palette: Palette) -> CardStyles:
     return styles
 
 
-def _fault_mark(face: Face, palette: Palette) -> Spans:
+def _fault_mark(face: Face, palette: Palette) -> Pieces:
     return [("!", palette.fill_bad)] if face.faults else []

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.draw.canvas import Canvas, width_of_pieces
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards import parts
 from raftviz.tui.scene.cards.face import Body, Face
@@ -44,7 +44,7 @@ def draw_full(card: Canvas, face: Face, palette: Palette) -> Timer:
     if face.is_paused:
         x, y, width, _ = timer.region
         text = fitting(("■ PAUSED", "PAUSED"), width).center(width)
-        card.text(x, y, text, parts.paused_style(palette))
+        card.text(x, y, text, palette.warn_bold)
     return timer
 
 
@@ -90,7 +90,7 @@ def _role(face: Face, width: int) -> str:
 def _draw_tally(card: Canvas, face: Face, styles: CardStyles, left: int, width: int) -> None:
     """Draw the tally from column ``left``, or further left if it would cover the frame."""
     tally = parts.tally_spans(face, styles, width)
-    card.spans(min(left, card.width - 1 - parts.length(tally)), 2, tally)
+    card.spans(min(left, card.width - 1 - width_of_pieces(tally)), 2, tally)
 
 
 def _draw_edges(card: Canvas, face: Face, palette: Palette, left: int) -> Region:
@@ -107,7 +107,7 @@ def _draw_edges(card: Canvas, face: Face, palette: Palette, left: int) -> Region
         if card.height < 5:
             room -= len("PAUSED") if face.is_paused else SHORTEST_TIMER
     note = parts.note_spans(face, palette, room)
-    place = Region(right - parts.length(note), row, parts.length(note), 1)
+    place = Region(right - width_of_pieces(note), row, width_of_pieces(note), 1)
     if note and not row and face.status.body in _FILLED and not face.is_subject:
         # Text fills its whole row, so the rest of the edge rises to meet it.
         styles = parts.card_styles(face, palette)

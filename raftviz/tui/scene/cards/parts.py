@@ -8,12 +8,11 @@ from rich.style import Style
 from textual.geometry import Region
 
 from raft.core.value import value
-from raftviz.tui.draw.canvas import Canvas, clip, width_of
+from raftviz.tui.draw.box import ROUNDED, draw_box
+from raftviz.tui.draw.canvas import Canvas, Pieces, clip, width_of, width_of_pieces
 from raftviz.tui.draw.theme import Palette, mix
 from raftviz.tui.scene.cards.face import Body, CardStatus, Face
 from raftviz.tui.scene.sides import Count
-
-Spans = Sequence[tuple[str, Style]]
 
 _EIGHTHS = " ▏▎▍▌▋▊▉"
 
@@ -23,8 +22,7 @@ LOW_BAR, HIGH_BAR, GAUGE = "▄", "▀", "▁▂▃▄▅▆"
 _FADE_STEPS = 3
 """The shades that a cell of a bar passes through, so that the bar drains smoothly."""
 
-# The top, middle and bottom rows of a box, each as its left, inner and right character.
-ROUNDED = ("╭─╮", "│ │", "╰─╯")
+# The rows of the boxes, as for ``draw_box``.
 _FILLED = ("▗▄▖", "▐ ▌", "▝▀▘")
 _HALO = ("▛▀▜", "▌ ▐", "▙▄▟")
 _EDGES = {
@@ -72,17 +70,6 @@ def card_styles(face: Face, palette: Palette) -> CardStyles:
     )
 
 
-def draw_box(
-    canvas: Canvas, region: Region, rows: Sequence[str], edge: Style, inside: Style
-) -> None:
-    """Draw a box, such as ``ROUNDED``, and clear its inside."""
-    x, top, width, height = region
-    for y in range(height):
-        left, inner, right = tuple(rows[0 if y == 0 else 2 if y == height - 1 else 1])
-        between = inner * (width - 2), inside if inner == " " else edge
-        canvas.spans(x, top + y, ((left, edge), between, (right, edge)))
-
-
 def draw_body(
     canvas: Canvas, region: Region, face: Face, styles: CardStyles, palette: Palette
 ) -> None:
@@ -102,14 +89,9 @@ def fitting(forms: Iterable[str], width: int) -> str:
     return clip(form, width)
 
 
-def length(spans: Spans) -> int:
-    """Return the number of cells that the spans take."""
-    return sum(width_of(text) for text, _ in spans)
-
-
-def fitting_spans(forms: Sequence[Spans], width: int) -> Spans:
+def fitting_spans(forms: Sequence[Pieces], width: int) -> Pieces:
     """Return the first form that fits, or else the last one."""
-    return next((form for form in forms if length(form) <= width), forms[-1])
+    return next((form for form in forms if width_of_pieces(form) <= width), forms[-1])
 
 
 def fractions(tally: Sequence[Count]) -> str:
@@ -117,14 +99,14 @@ def fractions(tally: Sequence[Count]) -> str:
     return "+".join(f"{half.have}/{half.needed}" for half in tally)
 
 
-def tally_spans(face: Face, styles: CardStyles, width: int) -> Spans:
+def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
     """Return a candidate's tally. It has one dot for each vote needed, filled once received.
 
     The shortest form is never clipped, so it may exceed ``width``.
     """
     dots = [("●" * half.have).ljust(half.needed, "○") for half in face.tally]
     brief = fractions(face.tally)
-    forms: list[Spans]
+    forms: list[Pieces]
     if len(dots) == 1:
         have = face.tally[0].have
         votes = f"{have} vote{'' if have == 1 else 's'}"
@@ -139,7 +121,7 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Spans:
     return fitting_spans([*forms, [(brief, styles.name)]], width)
 
 
-def note_spans(face: Face, palette: Palette, width: int) -> Spans:
+def note_spans(face: Face, palette: Palette, width: int) -> Pieces:
     """Return the first note. A fault is a red badge, with the number of further faults."""
     if not face.notes:
         return ()
@@ -150,11 +132,6 @@ def note_spans(face: Face, palette: Palette, width: int) -> Spans:
         return [(fitting([*forms, f"!{more}", "!"], width), palette.fill_bad)]
     styles = card_styles(face, palette)
     return [(fitting(forms, width), styles.term)]
-
-
-def paused_style(palette: Palette) -> Style:
-    """Return the style of the text that takes the place of a paused server's timer."""
-    return palette.style("warning", bold=True)
 
 
 def bar(share: float, width: int) -> str:
@@ -178,7 +155,7 @@ class Timer:
     on: str
     """The colour behind the timer."""
 
-    def spans(self, share: float, term: int, palette: Palette) -> Spans:
+    def spans(self, share: float, term: int, palette: Palette) -> Pieces:
         """Return the timer with ``share`` of its time left. It drains from right to left."""
         colours, width = palette.colours(term), self.region.width
         left = palette.style(_timer_colour(term, palette), on=self.on)

@@ -7,6 +7,7 @@ from textual.geometry import Region
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
 from raftviz.tui.scene.cards.face import Body, Face, face_of, without
+from raftviz.tui.scene.cards.parts import draw_brackets
 from raftviz.tui.scene.cards.row_head import draw_row_head, edge_spans
 from raftviz.tui.scene.logs.cells import CellSlot, draw_fill
 from raftviz.tui.scene.logs.rows import DENSE, TALL, LogRow
@@ -23,14 +24,17 @@ def draw_head(canvas: Canvas, state: ScreenState, table: LogTable, row: LogRow) 
     for labelled, label in sorted(state.subject.labels):
         if labelled == server.id:
             canvas.text(1, row.y, label, palette.strong)
+    face = face_of(server, state.view, is_subject=server.id in state.subject.servers)
+    face = without(face, state.hidden)
     if table.head.kind == "card":
         margin = table.rows.pitch == TALL
-        draw_row_head(canvas, Region(left, row.y - margin, CARD, 1 + 2 * margin), server, state)
+        card = Region(left, row.y - margin, CARD, 1 + 2 * margin)
+        draw_row_head(canvas, card, face, palette)
+        if server.id == state.chosen:
+            draw_brackets(canvas, card, palette)
         return
     if server.id == state.chosen:
         canvas.text(0, row.y, "►", palette.strong)
-    face = face_of(server, state.view, is_subject=server.id in state.subject.servers)
-    face = without(face, state.hidden)
     if table.head.kind == "name":
         _draw_name(canvas, palette, left, row, face)
     else:

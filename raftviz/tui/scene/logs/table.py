@@ -119,12 +119,7 @@ def arrange(
 
 def _with_majority(choice: Choice, logs: Logs, rows: Rows, room: int) -> Choice:
     """Scroll back if the leader is so far ahead that most running servers have no cell in view."""
-    ends = [
-        end
-        for row in rows.shown
-        if row.server.alive
-        for end in [row.server.last_index] * len(row.servers)
-    ]
+    ends = [row.server.last_index for row in rows.shown if row.server.alive for _ in row.servers]
     last = median_low(ends or [0])
     return choice if last in choice.indexes or last < logs.oldest else logs.ending_at(last, room)
 

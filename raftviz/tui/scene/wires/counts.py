@@ -12,12 +12,11 @@ from collections.abc import Iterator
 from rich.style import Style
 from textual.geometry import Region
 
-from raftviz.tui.draw.canvas import Canvas, width_of
+from raftviz.tui.draw.canvas import Canvas, Piece, width_of
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.wires.traffic import Traffic
 from raftviz.tui.state.messages import LOST
 
-Part = tuple[str, Style]
 GAP = 2
 
 
@@ -26,7 +25,7 @@ def draw_counts(canvas: Canvas, frame: Frame, traffic: Traffic) -> None:
     region = frame.seating.counts
     if not region:
         return
-    lines: list[list[Part]] = []
+    lines: list[list[Piece]] = []
     for parts in _forms(frame, traffic):
         lines = _wrap(parts, region)
         if len(lines) <= region.height and all(_width(line) <= region.width for line in lines):
@@ -42,7 +41,7 @@ def draw_counts(canvas: Canvas, frame: Frame, traffic: Traffic) -> None:
             x = canvas.text(x, y, text, style, region.right - x) + GAP
 
 
-def _forms(frame: Frame, traffic: Traffic) -> Iterator[list[Part]]:
+def _forms(frame: Frame, traffic: Traffic) -> Iterator[list[Piece]]:
     """Yield the counts in ever shorter forms."""
     palette, has_wires = frame.palette, frame.seating.has_wires
     if frame.followable:
@@ -57,7 +56,7 @@ def _forms(frame: Frame, traffic: Traffic) -> Iterator[list[Part]]:
     unseated = len(frame.view.servers) - len(frame.seating.cards)
     faults, general = traffic.counted_faults, traffic.general_fault
 
-    def some(count: object, text: str, style: Style) -> list[Part]:
+    def some(count: object, text: str, style: Style) -> list[Piece]:
         return [(text, style)] if count else []
 
     notes = [
@@ -85,12 +84,12 @@ def _forms(frame: Frame, traffic: Traffic) -> Iterator[list[Part]]:
     yield [*brief, *notes, *summed, *some(general, general, palette.warn)]
 
 
-def _width(line: list[Part]) -> int:
+def _width(line: list[Piece]) -> int:
     return sum(width_of(text) + GAP for text, _ in line) - GAP
 
 
-def _wrap(parts: list[Part], region: Region) -> list[list[Part]]:
-    lines: list[list[Part]] = []
+def _wrap(parts: list[Piece], region: Region) -> list[list[Piece]]:
+    lines: list[list[Piece]] = []
     for part in parts:
         if lines and _width([*lines[-1], part]) <= region.width:
             lines[-1].append(part)

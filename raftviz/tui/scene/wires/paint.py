@@ -16,6 +16,7 @@ from raft.core.messages import ServerId
 from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.scene.clients import Wire
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.wires.chips import Place
 from raftviz.tui.scene.wires.counts import draw_counts
@@ -70,23 +71,15 @@ def draw_chips(canvas: Canvas, frame: Frame) -> None:
     draw_counts(canvas, frame, traffic)
 
 
-def draw_client_wire(
-    canvas: Canvas,
-    frame: Frame,
-    client_region: Region,
-    server: ServerId,
-    *,
-    is_reply: bool,
-    is_lost: bool,
-) -> None:
+def draw_client_wire(canvas: Canvas, frame: Frame, client: Region, wire: Wire) -> None:
     """Draw the wire between a client and a server on its side, below any other wires."""
-    route = wiring(frame.seating).client_route(client_region, server, is_reply=is_reply)
+    route = wiring(frame.seating).client_route(client, wire.server, is_reply=wire.is_reply)
     if route is not None:
         palette = frame.palette
         for (x, y), char in zip(route.cells, route.line, strict=True):
             if canvas.read(y, x, x + 1) == " ":
                 canvas.text(x, y, char, palette.dim)
-        if is_lost:
+        if wire.is_lost:
             canvas.text(*route.cells[-1], "×", palette.bad_bold)
         else:
             _draw_head(canvas, frame, route, palette.dim)
@@ -136,7 +129,7 @@ def _wire_styles(look: Look, palette: Palette) -> tuple[Style, Style]:
 def _chip_style(chip: Chip, palette: Palette, is_muted: bool, is_subject: bool) -> Style:
     look = chip.look
     if chip.flight.held:
-        return palette.style("rv-ink", on="rv-frozen", bold=True)
+        return palette.fill_frozen
     if look.is_request:
         colours = palette.colours(look.term)
         if is_muted:
@@ -144,9 +137,7 @@ def _chip_style(chip: Chip, palette: Palette, is_muted: bool, is_subject: bool) 
         return palette.style("rv-ink", on=colours.full, bold=True)
     if is_muted or (look.is_routine and not is_subject):
         return palette.style("foreground", on="rv-box")
-    return palette.style(
-        "rv-ink", on="error" if look.kind is LookKind.REFUSAL else "foreground", bold=True
-    )
+    return palette.fill_bad if look.kind is LookKind.REFUSAL else palette.fill_ask
 
 
 def _draw_head(canvas: Canvas, frame: Frame, route: Route, style: Style) -> None:

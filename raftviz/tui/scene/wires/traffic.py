@@ -20,6 +20,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
+from functools import lru_cache
 from typing import NamedTuple
 
 from raft.core.events import Role
@@ -284,17 +285,7 @@ def _hub(flight: Flight, look: Look) -> ServerId:
     return flight.src if look.is_request else flight.dst
 
 
-class _LastTraffic:
-    """Plans a frame's traffic, and caches it for the calls that draw the frame's layers."""
-
-    def __init__(self) -> None:
-        self._last: tuple[Frame | None, Traffic] = None, Traffic()
-
-    def __call__(self, frame: Frame) -> Traffic:
-        if frame is not self._last[0]:
-            self._last = frame, _Planner(frame).traffic
-        return self._last[1]
-
-
-traffic_of = _LastTraffic()
-"""Return what a frame draws on the wires, and what it counts."""
+@lru_cache(maxsize=1)
+def traffic_of(frame: Frame) -> Traffic:
+    """Return what a frame draws on the wires, and what it counts. Its layers share the result."""
+    return _Planner(frame).traffic

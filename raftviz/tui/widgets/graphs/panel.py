@@ -13,6 +13,7 @@ from raftviz.tui.draw.canvas import Canvas, width_of_pieces
 from raftviz.tui.state.load import PER_SECOND, Sample
 from raftviz.tui.widgets.graphs.series import Graph, figure, graphs_of
 from raftviz.tui.widgets.panel import Panel
+from raftviz.tui.widgets.timeline.lanes import round_up
 
 BARS = " ▁▂▃▄▅▆▇█"
 BOXED_ROWS, TITLED_ROWS = 12, 6
@@ -95,7 +96,7 @@ class GraphsPanel(Panel):
     ) -> float:
         """Draw the newest values that fit, and return the value of a full bar."""
         palette, values = self.state.palette, values[-plot.width :]
-        top = _round_up(max(values, default=0))
+        top = round_up(max([1, *values]), (1, 2, 3, 4, 6, 8, 10))  # so the scale rarely changes
         x = plot.x
         for term, run in groupby(samples[-plot.width :], key=lambda sample: sample.term):
             part = values[x - plot.x :][: len(list(run))]
@@ -106,9 +107,3 @@ class GraphsPanel(Panel):
                 canvas.text(x, plot.bottom - 1 - row, text, style)
             x += len(part)
         return top
-
-
-def _round_up(value: float) -> float:
-    """Return a round number that is at least ``value``, so that the scale rarely changes."""
-    power = 10.0 ** math.floor(math.log10(max(value, 1)))
-    return next(step * power for step in (1, 2, 3, 4, 6, 8, 10) if step * power >= value)

@@ -1,5 +1,1 @@
 """The timeline: the run so far, in one row or in a row per server. A click travels to that time."""
-
-from raftviz.tui.widgets.timeline.panel import Timeline
-
-__all__ = ["Timeline"]

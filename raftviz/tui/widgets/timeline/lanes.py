@@ -29,7 +29,7 @@ class TimeAxis:
 
     def __init__(self, now: float, panel_width: int) -> None:
         self.width = max(panel_width - LEFT - RIGHT, 2)
-        self.span = _round_up(max(now, 1.0), (1, 1.5, 2, 3, 4, 6, 8, 10))
+        self.span = round_up(max(now, 1.0), (1, 1.5, 2, 3, 4, 6, 8, 10))
         self.now = self.column(now)
 
     def column(self, time: float) -> int:
@@ -42,7 +42,7 @@ class TimeAxis:
 
     def draw(self, canvas: Canvas, y: int, palette: Palette) -> None:
         """Label round times, and the present."""
-        step = _round_up(self.span * TICK_COLUMNS / self.width, (1, 2, 5, 10))
+        step = round_up(self.span * TICK_COLUMNS / self.width, (1, 2, 5, 10))
         now = min(self.now - 2, canvas.width - 7)
         for number in range(math.ceil(self.span / step)):
             x, label = self.column(number * step) - 1, f" {number * step:g} s "
@@ -126,6 +126,7 @@ def _sign(change: PhaseChange, palette: Palette) -> tuple[str, Style]:
     return signs.get(change.phase, ("▲", palette.good))
 
 
-def _round_up(value: float, steps: Sequence[float]) -> float:
+def round_up(value: float, steps: Sequence[float]) -> float:
+    """Return the least product of a step and a power of ten that is at least ``value``."""
     power = 10.0 ** math.floor(math.log10(value))
     return next((step * power for step in steps if step * power >= value), 10 * power)

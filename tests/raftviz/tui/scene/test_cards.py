@@ -9,7 +9,7 @@ from raftviz.model import events as ev
 from raftviz.model.faults import DiskChanged
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.theme import DARK, Palette
-from raftviz.tui.scene.cards.deck import Deck
+from raftviz.tui.scene.cards.deck import draw_card, draw_timer
 from raftviz.tui.scene.cards.face import face_of
 from raftviz.tui.scene.cards.parts import bar
 from raftviz.tui.scene.cards.row_head import draw_row_head
@@ -20,7 +20,6 @@ from tests.raftviz.tui.scene.clusters import (
     emit,
     kill,
     members,
-    panel_of,
     text_in,
 )
 
@@ -30,7 +29,8 @@ PALETTE = Palette.of(DARK)
 def drawn(view, server, size=(21, 5), left=0.5, palette=PALETTE, is_subject=False):
     canvas = Canvas(*size, palette.text)
     face = face_of(view.servers[server], view, is_subject=is_subject)
-    Deck().draw(canvas, Region(0, 0, *size), face, left, palette)
+    draw_card(canvas, Region(0, 0, *size), face, palette)
+    draw_timer(canvas, Region(0, 0, *size), face, left, palette)
     return canvas
 
 
@@ -132,5 +132,5 @@ def test_a_row_head_keeps_what_fits(size, lines):
     kill(view.servers[3])
     for server, line in zip(view.servers.values(), lines, strict=True):
         canvas = Canvas(*size, PALETTE.text)
-        draw_row_head(canvas, Region(0, 0, *size), server, panel_of(view).state)
+        draw_row_head(canvas, Region(0, 0, *size), face_of(server, view), PALETTE)
         assert line in text_in(canvas)

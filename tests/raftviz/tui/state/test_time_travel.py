@@ -20,7 +20,7 @@ from raftviz.tui.state.messages import LINGER
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
-from raftviz.tui.widgets.timeline import Timeline
+from raftviz.tui.widgets.timeline.panel import Timeline
 from tests.fake_lab import FakeLab, Stream, cluster
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of

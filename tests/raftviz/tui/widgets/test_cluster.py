@@ -97,9 +97,9 @@ def test_the_symbols_are_readable_and_fit_one_page_of_help(palette):
     rows = [symbol for section in table.values() for symbol in section]
     assert len(table) + len(rows) <= 30
     for symbol in rows:
-        assert sum(width_of(text) for text, _ in symbol.sample) <= 11
+        assert width_of(symbol.sample) <= 11
         assert len(symbol.meaning) <= 24
-        assert all(GRAPHICS.fullmatch(text) or contrast(ink) >= 4.5 for text, ink in symbol.sample)
+        assert GRAPHICS.fullmatch(symbol.sample) or contrast(symbol.style) >= 4.5
 
 
 # --- Random clusters -----------------------------------------------------------------------------

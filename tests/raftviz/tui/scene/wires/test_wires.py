@@ -24,10 +24,17 @@ from raftviz.model.events import (
 )
 from raftviz.script.subject import Subject
 from raftviz.tui.draw.canvas import Canvas
+from raftviz.tui.scene.clients import Wire
 from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.seats import seating
 from raftviz.tui.scene.sides import groups_of
-from raftviz.tui.scene.wires import draw_chips, draw_client_wire, draw_wires, link_at, message_at
+from raftviz.tui.scene.wires.paint import (
+    draw_chips,
+    draw_client_wire,
+    draw_wires,
+    link_at,
+    message_at,
+)
 from raftviz.tui.scene.wires.routes import Wiring, wiring
 from raftviz.tui.scene.wires.traffic import traffic_of
 from raftviz.tui.state.screen import ScreenState
@@ -421,7 +428,9 @@ def check_directions_are_plain(frame):
     draw_wires(canvas, frame)
     if seats.has_wires and seats.clients[0]:
         server = seats.groups[0][0]
-        draw_client_wire(canvas, frame, seats.clients[0], server, is_reply=False, is_lost=False)
+        draw_client_wire(
+            canvas, frame, seats.clients[0], Wire(server, is_reply=False, is_lost=False)
+        )
     heads = {(x, y) for x, y in cells_of(seats.size.region) if canvas.read(y, x, x + 1) in ARROWS}
     for chip in (chip for chip in traffic_of(frame).chips if chip.place):
         (x, y, text, step), cells = chip.place, chip.route.cells
