@@ -544,12 +544,12 @@ class Actions:
         """Go to one of the events in which a violation arose, and describe its server's turn."""
         await self._travel.seek_instant(origins[place])
         state = self._state
-        if (origin := state.causes.find(origins[place])) is None:
+        if (origin := state.shown.causes.find(origins[place])) is None:
             state.notice = "that event is no longer recorded"
             return
         if len(origins) == 1:
-            origins += earlier_answers(state.causes, origin)
-        server, lines = turn_of(state.causes, origin, state.view)
+            origins += earlier_answers(state.shown.causes, origin)
+        server, lines = turn_of(state.shown.causes, origin, state.view)
         state.chosen = server or state.chosen
 
         def show_next() -> None:
@@ -651,7 +651,7 @@ class Actions:
 
     def explain(self, event: int) -> None:
         """Show the causes of an event in the message diagram."""
-        if self._state.causes.find(event) is None:
+        if self._state.shown.causes.find(event) is None:
             self._state.notice = "that event is too old to explain: go back to it with , or <"
         else:
             self._panels.explain(event)

@@ -40,7 +40,7 @@ from raftviz.tui.screens.palette import PaletteScreen
 from raftviz.tui.screens.text import AnswerScreen, TextScreen
 from raftviz.tui.sharing import Sharing
 from raftviz.tui.state.feed import Listing
-from raftviz.tui.state.keyboard import BareCommand, from_keypad, is_foreign, shortcut_of
+from raftviz.tui.state.keyboard import BareCommand, caught_up, from_keypad, is_foreign, shortcut_of
 from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS
 from raftviz.tui.state.motion import STILL
 from raftviz.tui.state.preferences.appearance import Appearance
@@ -484,7 +484,7 @@ class Explorer(ObservedApp):
 
     async def action_type(self, key: str) -> None:
         """Submit, complete or close the command line."""
-        await self.panels.line.caught_up()
+        await caught_up(self.panels.line)
         match key:
             case "enter":
                 self._submit_line()
@@ -553,7 +553,7 @@ class Explorer(ObservedApp):
         """Paste into the command line and run each complete line. Text is never shortcuts."""
         if not self.state.typing:
             self.open_line("")
-        await self.panels.line.caught_up()
+        await caught_up(self.panels.line)
         if self.panels.line.paste(text):
             self._submit_line()
 

@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Iterable, Iterator
 from itertools import chain
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from rich.console import RenderableType
 from textual.app import App
@@ -30,7 +30,6 @@ if TYPE_CHECKING:
 
     from raftviz.share.files import PageFiles
     from raftviz.share.server import ShareServer
-    from raftviz.tui.teaching.sheet import LessonSheet
 
 FRAME_INTERVAL = 1 / 10
 """The seconds between screen updates sent to guests (browsers that watch the shared screen).
@@ -136,7 +135,11 @@ class Sharing:
             return
         lesson = self._panels.lesson
         server.ballot.ask(None if lesson is None else lesson.poll)
-        server.sheet = None if lesson is None else _encoded(lesson.sheet)
+        server.sheet = None
+        if lesson is not None:
+            from raftviz.tui.teaching.sheet_json import encode_sheet  # slow to import
+
+            server.sheet = encode_sheet(lesson.sheet)
         state.guests, state.votes = server.guests, server.ballot.votes
         if server.event_audience:
             events, self._unsent = self._unsent, []
@@ -197,12 +200,6 @@ def _tls(address: str, file: str) -> SSLContext:
     if file:
         return tls.from_file(Path(os.path.expanduser(file)))
     return tls.self_signed(endpoint.host_and_port(address)[0])
-
-
-def _encoded(sheet: LessonSheet) -> dict[str, Any]:
-    from raftviz.tui.teaching.sheet_json import encode_sheet  # slow to import
-
-    return encode_sheet(sheet)
 
 
 def _frames(events: Iterable[Event]) -> bytes:

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable
+from os.path import commonprefix
 
 from textual import events
 from textual.suggester import Suggester
@@ -42,12 +42,6 @@ class CommandLine(Input):
 
         The last one has no line break, so it runs only when the user presses Enter.
         """
-
-    async def caught_up(self) -> None:
-        """Wait until the line has read every key that was pressed before."""
-        done = asyncio.Event()
-        if self.call_later(done.set):
-            await done.wait()
 
     def open(self, text: str = "") -> None:
         """Show the line with ``text`` already in it."""
@@ -127,9 +121,9 @@ class CommandLine(Input):
 
         If there are no completions, replace an invalid command with the nearest valid one.
         """
-        found = self._completions(self.value)
-        if found:
-            self.value = _common(found) if _common(found) != self.value else found[0]
+        if found := self._completions(self.value):
+            common = commonprefix(found)  # noqa: RUF071 (not paths)
+            self.value = common if common != self.value else found[0]
         elif isinstance(error := language.try_parse(self.value), CommandError):
             self.value = error.nearest
         self.cursor_position = len(self.value)
@@ -150,11 +144,3 @@ class _Completer(Suggester):
 def _command(line: str) -> str:
     """Return a pasted line without the colon that opens the command line."""
     return line.strip().removeprefix(":")
-
-
-def _common(texts: list[str]) -> str:
-    shortest = min(texts, key=len)
-    for length in range(len(shortest), 0, -1):
-        if all(text.startswith(shortest[:length]) for text in texts):
-            return shortest[:length]
-    return ""

@@ -18,7 +18,7 @@ class GlossaryScreen(SearchScreen):
     """Lists the terms of the paper, starting with those in ``context``. Typing filters them."""
 
     CLOSING = ";"  # not q, with which "quorum" begins
-    CONTENT = "all terms"
+    SUBTITLE = "▼ all terms · type to search · Esc closes"
 
     def __init__(self, state: ScreenState, context: str = "") -> None:
         super().__init__("Glossary", state)

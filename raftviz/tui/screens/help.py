@@ -44,7 +44,7 @@ class HelpScreen(SearchScreen):
     ``settings`` describes the lab's cluster.
     """
 
-    CONTENT = "all keys and commands"
+    SUBTITLE = "▼ all keys and commands · type to search · Esc closes"
 
     def __init__(self, keys: Iterable[Key], state: ScreenState, *, settings: str = "") -> None:
         lab = state.lab

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from typing import ClassVar
 
 from rich.text import Text
@@ -22,7 +22,7 @@ from raftviz.tui.state.screen import ScreenState
 BUTTONS = (
     "[@click=screen.send('deliver')]Enter delivers[/] · [@click=screen.send('drop')]d drops[/] · "
     "[@click=screen.send('duplicate')]c copies[/] · [@click=screen.hold]h holds or releases[/] · "
-    "[@click=screen.close]Esc[/]"
+    "[@click=screen.dismiss]Esc[/]"
 )
 """The buttons below the list of messages, each of which acts on the highlighted message."""
 INSPECT = " · [@click=screen.inspect]i shows the JSON[/]"
@@ -78,8 +78,9 @@ class MessagesScreen(ModalScreen[None]):
         return TITLE if self._state.view.settings.supports.raft_messages else TITLE + INSPECT
 
     def _in_flight(self) -> list[Flight]:
-        flights = self._state.pickable
-        return in_order(flight for flight in flights if flight.message_id not in self._ended)
+        """Return the messages in order of arrival, with held messages last."""
+        flights = (one for one in self._state.pickable if one.message_id not in self._ended)
+        return sorted(flights, key=lambda flight: (flight.held, arrival(flight)))
 
     def _line(self, flight: Flight) -> Text:
         left = milliseconds(flight.due - self._state.virtual)
@@ -93,9 +94,6 @@ class MessagesScreen(ModalScreen[None]):
     def _picked(self) -> Flight | None:
         row = self._choices.highlighted
         return None if row is None else self._flights[row]
-
-    def action_close(self) -> None:
-        self.dismiss()
 
     def action_send(self, verb: str) -> None:
         """Send the command ``verb`` for the highlighted message."""
@@ -118,8 +116,3 @@ class MessagesScreen(ModalScreen[None]):
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
         event.stop()
         self.action_send("deliver")
-
-
-def in_order(flights: Iterable[Flight]) -> list[Flight]:
-    """Return messages in order of arrival, with held messages last."""
-    return sorted(flights, key=lambda flight: (flight.held, arrival(flight)))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 from typing import ClassVar, NamedTuple
@@ -11,7 +10,6 @@ from rich.text import Text
 from textual.binding import Binding, BindingType
 from textual.command import CommandInput, CommandList, CommandPalette, Hit, Hits, Provider
 from textual.fuzzy import FuzzySearch
-from textual.widget import Widget
 
 from raft.printable import printable
 from raftviz.commands import language, screen
@@ -21,6 +19,7 @@ from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.syntax.spec import CommandSpec, Scope
 from raftviz.tui.draw.layout import LAYOUTS
 from raftviz.tui.draw.theme import Palette
+from raftviz.tui.state.keyboard import caught_up
 from raftviz.tui.state.keys import Key, by_topic
 from raftviz.tui.state.screen import ScreenState
 
@@ -143,7 +142,7 @@ class PaletteScreen(CommandPalette):
 
     async def ready(self) -> None:
         """Wait until the input field receives keys."""
-        await _caught_up(self)
+        await caught_up(self)
         self.set_focus(self.query_one(CommandInput))
 
     def on_input_changed(self, event: CommandInput.Changed) -> None:
@@ -195,7 +194,7 @@ class PaletteScreen(CommandPalette):
         for an earlier query.
         """
         field = self.query_one(CommandInput)
-        await _caught_up(field)
+        await caught_up(field)
         query = field.value.strip()
         row = self.query_one(CommandList).highlighted if query == self._listed_query else 0
         for entry in self._matches(query)[row or 0 :][:1]:
@@ -213,13 +212,6 @@ def _rank(entry: PaletteEntry, words: list[str]) -> int:
         + all(word in name for word in words)
         + all(word in everything for word in words)
     )
-
-
-async def _caught_up(widget: Widget) -> None:
-    """Wait until a widget has handled every message that was sent to it before."""
-    done = asyncio.Event()
-    if widget.call_later(done.set):
-        await done.wait()
 
 
 class _Entries(Provider):

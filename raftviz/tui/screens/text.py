@@ -24,6 +24,7 @@ from raftviz.tui.state.screen import ScreenState
 
 WIDEST = 110
 MAX_QUERY = 30
+END_SEARCH = "Esc ends the search"
 FRAME = 6
 """Columns taken by the border, the padding and the scroll bar."""
 
@@ -31,6 +32,8 @@ FRAME = 6
 class TextScreen(ModalScreen[None]):
     """A dialog that shows the text from ``lines``. With ``fills_screen`` its height is fixed."""
 
+    SUBTITLE = "Esc closes"
+    """The text in the bottom border."""
     AUTO_FOCUS = "VerticalScroll"
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q,question_mark,enter", "dismiss", "close"),
@@ -49,11 +52,6 @@ class TextScreen(ModalScreen[None]):
             styles = self._body.styles
             styles.width = styles.height = styles.max_height = "100%"
 
-    @property
-    def subtitle(self) -> str:
-        """The text in the bottom border."""
-        return "Esc closes"
-
     def lines(self, width: int) -> Iterable[Text]:
         """Return the text, wrapped to ``width`` cells. Subclasses override this."""
         return ()
@@ -66,19 +64,13 @@ class TextScreen(ModalScreen[None]):
 
     def compose(self) -> ComposeResult:
         self._body.border_title = Text(self._title)
-        self._body.border_subtitle = self.subtitle
+        self._body.border_subtitle = self.SUBTITLE
         yield self._body
 
     def on_resize(self, event: events.Resize) -> None:
         """Rewrap the text."""
         self._width = max(min(event.size.width * self._percent // 100, WIDEST) - FRAME, 10)
         self.fill()
-
-    def rewrite(self) -> None:
-        """Show the text from its beginning, after it has changed."""
-        self.fill()
-        self._body.border_subtitle = self.subtitle
-        self._body.scroll_home(animate=False)
 
     def fill(self) -> None:
         """Typeset the text again, in the current width and colours."""
@@ -98,8 +90,6 @@ class SearchScreen(TextScreen):
 
     CLOSING = "q?"
     """The characters that close the dialog, unless a search has begun."""
-    CONTENT = ""
-    """What scrolling down reveals, for the bottom border."""
 
     def __init__(self, title: str, state: ScreenState) -> None:
         super().__init__(title, fills_screen=True)
@@ -110,12 +100,6 @@ class SearchScreen(TextScreen):
     @property
     def _palette(self) -> Palette:
         return self._state.palette
-
-    @property
-    def subtitle(self) -> str:
-        if self._query is None:
-            return f"▼ {self.CONTENT} · type to search · Esc closes"
-        return "Esc ends the search"
 
     def on_key(self, event: events.Key) -> None:
         """Edit the search text, or close the dialog."""
@@ -133,7 +117,9 @@ class SearchScreen(TextScreen):
         event.stop()
         event.prevent_default()
         if self._query != query:
-            self.rewrite()
+            self.fill()
+            self._body.border_subtitle = self.SUBTITLE if self._query is None else END_SEARCH
+            self._body.scroll_home(animate=False)
 
     def lines(self, width: int) -> Iterable[Text]:
         if self._query is None:
@@ -166,15 +152,12 @@ class AnswerScreen(TextScreen):
 class CauseScreen(AnswerScreen):
     """Shows one turn of a server that led to a violation. ``y`` calls ``show_next``."""
 
+    SUBTITLE = "y goes further back · Esc shows this moment"
     BINDINGS: ClassVar[list[BindingType]] = [Binding("y", "next", show=False)]
 
     def __init__(self, title: str, text: str, show_next: Callable[[], None]) -> None:
         super().__init__(title, text)
         self._show_next = show_next
-
-    @property
-    def subtitle(self) -> str:
-        return "y goes further back · Esc shows this moment"
 
     def action_next(self) -> None:
         self.dismiss()

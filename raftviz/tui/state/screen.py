@@ -12,16 +12,13 @@ from raftviz.commands import language
 from raftviz.commands.availability import is_useful, refused_verbs
 from raftviz.commands.clients import ClientCommand
 from raftviz.model.events import Event, LabStarted
-from raftviz.model.explain.causes import Causes
-from raftviz.model.explain.decisions import Decisions
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.events import program_warnings
 from raftviz.model.view import ClusterView, Flight
 from raftviz.script.subject import NO_SUBJECT, Subject
 from raftviz.tui.draw.theme import DARK, Palette
 from raftviz.tui.state.caption import Caption
-from raftviz.tui.state.feed import FeedFilter, History, Listing
-from raftviz.tui.state.messages import MessageLooks
+from raftviz.tui.state.feed import FeedFilter, Listing
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.motion import STILL, Move, Pull, StepAnimator
 
@@ -180,31 +177,10 @@ class ScreenState:
         return self.shown.view
 
     @property
-    def traffic(self) -> MessageLooks:
-        return self.shown.traffic
-
-    @property
-    def history(self) -> History:
-        return self.shown.history
-
-    @property
-    def decisions(self) -> Decisions:
-        return self.shown.decisions
-
-    @property
-    def causes(self) -> Causes:
-        return self.shown.causes
-
-    @property
     def caption(self) -> Caption:
         """The caption, which is empty while a lesson hides it."""
         is_hidden = self.asks_prediction or "captions" in self.hidden
         return Caption() if is_hidden else self.shown.caption
-
-    @property
-    def last_leader(self) -> ServerId | None:
-        """The current leader, or else the most recent one."""
-        return self.shown.last_leader
 
     def _update_lag(self, events: Sequence[Event]) -> None:
         """Update ``lag``. It stays set until an event is on time, or ``LATE`` seconds pass."""
@@ -254,7 +230,7 @@ class ScreenState:
     @property
     def user_state(self) -> object:
         """Everything whose change redraws the whole screen at once."""
-        user = (
+        return (
             self.chosen,
             self.pending_cut,
             self.last_command,
@@ -267,9 +243,6 @@ class ScreenState:
             self.enlarged,
             self.inviting,
             self.subject,
-        )
-        return (
-            user,
             # A new headline redraws every panel in the same frame, so that none contradicts it.
             self.caption.line and self.caption.line.headline,
             self.verbose,
@@ -291,7 +264,7 @@ class ScreenState:
         """The clocks that affect drawing. While this value is constant, nothing moves."""
         return (
             self.virtual,
-            self.now if self.traffic.ended else None,
+            self.now if self.shown.traffic.ended else None,
             self.real_now if self.gliding or self.move.arriving else None,
         )
 
@@ -319,16 +292,11 @@ class ScreenState:
         return self.shown.pace.rate
 
     @property
-    def shown_time(self) -> float:
-        """The lab's monotonic time at the moment that is shown."""
-        return self.now if self.past is None else self.past.view.monotonic
-
-    @property
     def selected(self) -> ServerId | None:
         """The server that keys act on: the chosen one, else the last leader, else the first."""
         if self.chosen is not None and self.chosen in self.view.servers:
             return self.chosen
-        return self.last_leader or next(iter(self.view.servers), None)
+        return self.shown.last_leader or next(iter(self.view.servers), None)
 
     @property
     def origins(self) -> tuple[int, ...]:

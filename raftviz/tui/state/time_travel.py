@@ -179,12 +179,8 @@ class TimeTravel:
         self._merge_marks(past, asked)
         if live.view.sequence == asked and live.view.time and not self._state.recorded:
             rebuilt = Moment.after(_Chapter(past.events).leading_to(asked))
-            live.history, live.causes, live.decisions = (
-                rebuilt.history,
-                rebuilt.causes,
-                rebuilt.decisions,
-            )
-            live.load, live.roles = rebuilt.load, rebuilt.roles
+            live.history, live.load, live.roles = rebuilt.history, rebuilt.load, rebuilt.roles
+            live.causes, live.decisions = rebuilt.causes, rebuilt.decisions
 
     def leave(self) -> None:
         """Show the present."""

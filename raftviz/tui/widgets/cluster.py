@@ -103,9 +103,9 @@ class ClusterPanel(Panel):
         state = self.state
         return Frame(
             view=state.view,
-            traffic=state.traffic,
+            traffic=state.shown.traffic,
             palette=state.palette,
-            now=state.shown_time,
+            now=state.now if state.past is None else state.view.monotonic,
             virtual=state.virtual,
             animated=state.animated,
             seating=seats,

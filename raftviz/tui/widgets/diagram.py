@@ -74,7 +74,7 @@ class Diagram(Panel):
     @property
     def selected_message(self) -> PeerMessage | None:
         """The message that the selected event sent, if any."""
-        target = self.state.causes.find(self._selected)
+        target = self.state.shown.causes.find(self._selected)
         return target.what.message if target and isinstance(target.what, ev.MessageSent) else None
 
     def scroll(self, messages: int) -> None:
@@ -94,7 +94,7 @@ class Diagram(Panel):
         """Select the nearest message among the selected event's causes (1) or effects (-1)."""
         if not self._selected:
             return
-        causes = self.state.causes
+        causes = self.state.shown.causes
         related = causes.ancestors(self._selected) if step > 0 else causes.effects(self._selected)
         last = 0
         for target in related:
@@ -112,7 +112,7 @@ class Diagram(Panel):
     def _transmissions(self) -> list[Transmission]:
         """Return the messages near the selected event that pass the filters."""
         state = self.state
-        messages, newest = state.causes.messages, state.view.sequence
+        messages, newest = state.shown.causes.messages, state.view.sequence
         filters = state.search, state.chosen, state.verbose, self._selected
         if self._cache_key != (key := (id(messages), newest, filters)):
             index = bisect_right(messages, self._selected, key=lambda one: one.sent)
@@ -138,7 +138,7 @@ class Diagram(Panel):
 
     def draw(self, canvas: Canvas) -> None:
         """Draw lanes and arrows, and the selected event's details below them."""
-        causes = self.state.causes
+        causes = self.state.shown.causes
         target = causes.find(self._selected)
         before = [*causes.ancestors(target.event)] if target else []
         after = [*causes.effects(target.event)] if target else []
@@ -164,7 +164,7 @@ class Diagram(Panel):
             canvas.text(0, y, text, style, width=canvas.width)
 
     def _empty_text(self) -> str:
-        if not self.state.causes.messages:
+        if not self.state.shown.causes.messages:
             return "no message has been sent since this view opened"
         if self.state.search:
             return f"nothing matches: {self.state.search}"

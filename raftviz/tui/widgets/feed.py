@@ -85,7 +85,7 @@ class Feed(Panel):
         state = self.state
         if state.asks_prediction:
             return ()
-        return state.history.lines(
+        return state.shown.history.lines(
             verbose=state.verbose, search=state.search, only=state.feed_filter
         )
 
@@ -110,7 +110,7 @@ class Feed(Panel):
         """Fill the rows from the bottom up, with whole events only."""
         if self._drawn_title != self._title:
             self._drawn_title, self.border_title = self._title, Text(self._title)
-        if self._pinned_in != (listed := (id(self.state.history), self.state.feed_filter)):
+        if self._pinned_in != (listed := (id(self.state.shown.history), self.state.feed_filter)):
             self._pinned_in, self._pinned = listed, None
         lines = self._lines()
         newest = len(lines) - 1

@@ -148,7 +148,7 @@ class ServerPanel(Panel):
 
     def _prints(self, server: ServerView, room: int) -> list[Row]:
         """Return a heading, and as many of the server's latest printed lines as there is room."""
-        palette, printed = self.state.palette, self.state.history.prints.get(server.id, ())
+        palette, printed = self.state.palette, self.state.shown.history.prints.get(server.id, ())
         latest = [*islice(reversed(printed), max(room - 1, 1))]
         heading = "stderr · ! shows all" if latest else "stderr: nothing so far"
         rows: list[Row] = [[(0, heading, palette.dim)]]

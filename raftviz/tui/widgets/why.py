@@ -48,7 +48,7 @@ class WhyPanel(Panel):
         self._pinned = None
 
     def _decisions(self) -> Sequence[Decision]:
-        return self.state.decisions.of(self.state.chosen)
+        return self.state.shown.decisions.of(self.state.chosen)
 
     def _index_of(self, shown: Sequence[Decision]) -> int:
         """Return the index of the decision to show: the pinned one if listed, else the last."""

@@ -68,9 +68,9 @@ def test_an_answer_belongs_to_the_server_that_was_asked_and_leads_to_earlier_one
         lab.feed(ev.OperationReturned(number, ev.Outcome.OK, False, b"", ""))
         answers.append(lab.sequence)
     state = state_of(lab)
-    last = state.causes.find(answers[-1])
-    assert turn_of(state.causes, last, state.view)[0] == 1
-    assert earlier_answers(state.causes, last) == (answers[0],)
+    last = state.shown.causes.find(answers[-1])
+    assert turn_of(state.shown.causes, last, state.view)[0] == 1
+    assert earlier_answers(state.shown.causes, last) == (answers[0],)
 
 
 def with_variables():

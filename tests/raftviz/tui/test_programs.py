@@ -72,7 +72,7 @@ def state_of(lab):
 
 
 def texts(state, **options):
-    return [line.text for line in state.history.lines(verbose=False, **options)]
+    return [line.text for line in state.shown.history.lines(verbose=False, **options)]
 
 
 @pytest.mark.parametrize(

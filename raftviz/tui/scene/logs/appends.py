@@ -39,7 +39,7 @@ def _notable(state: ScreenState) -> list[Flight]:
         awaits_reply = receiver.role is Role.LEADER and receiver.term <= message.term
         if isinstance(message, AppendEntriesReply) and not awaits_reply:
             continue  # the receiver will ignore it
-        is_notable = not state.traffic.look(flight, view).is_routine
+        is_notable = not state.shown.traffic.look(flight, view).is_routine
         if isinstance(message, AppendEntries) and message.prev_log_index >= receiver.first_index:
             tested = receiver.entry(message.prev_log_index)  # a heartbeat can fail the check too
             is_notable |= tested is None or tested.term != message.prev_log_term

@@ -6,7 +6,7 @@ import codecs
 import os
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import platformdirs
@@ -59,14 +59,6 @@ class SettingsFile(PreferenceStore):
                     replace_content(path, _within_limit(mark + changed.encode(_ENCODINGS[mark])))
 
 
-@contextmanager
-def _reporting_os_errors() -> Iterator[None]:
-    try:
-        yield
-    except OSError as error:
-        raise PreferencesError(error.strerror) from None
-
-
 def _content(path: Path) -> bytes:
     if not path.exists():
         return b""
@@ -96,21 +88,23 @@ def _decode(content: bytes) -> tuple[bytes, str]:
 @contextmanager
 def _locked(folder: Path) -> Iterator[None]:
     """Lock the folder. The wait is bounded: the holder may be a suspended explorer."""
-    descriptor = _lock(folder)
+    with ExitStack() as held:
+        for _ in range(LOCK_ATTEMPTS):
+            try:
+                held.callback(os.close, locks.lock_directory(folder))
+                break
+            except BlockingIOError:
+                time.sleep(LOCK_PAUSE)
+            except OSError:
+                break  # some network file systems cannot lock; the replacement is still atomic
+        else:
+            raise PreferencesError("another explorer is saving it")
+        yield
+
+
+@contextmanager
+def _reporting_os_errors() -> Iterator[None]:
     try:
         yield
-    finally:
-        if descriptor is not None:
-            os.close(descriptor)
-
-
-def _lock(folder: Path) -> int | None:
-    """Return the descriptor that holds the lock, or None if the folder cannot be locked."""
-    for _ in range(LOCK_ATTEMPTS):
-        try:
-            return locks.lock_directory(folder)
-        except BlockingIOError:
-            time.sleep(LOCK_PAUSE)
-        except OSError:
-            return None  # some network file systems cannot lock; the replacement is still atomic
-    raise PreferencesError("another explorer is saving it")
+    except OSError as error:
+        raise PreferencesError(error.strerror) from None

@@ -7,7 +7,8 @@ import pytest
 from raft.core.messages import Granted
 from raftviz.model.events import ClockChanged, MessageDelivered, MessageHeld, MessageSent
 from raftviz.tui.explorer import Explorer
-from raftviz.tui.screens.messages import MessagesScreen, in_order
+from raftviz.tui.screens.messages import MessagesScreen
+from raftviz.tui.state.messages import arrival
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
 from tests.raftviz.tui.teaching.test_lesson_panel import LESSON
@@ -40,7 +41,7 @@ async def test_one_message_after_the_other_is_picked() -> None:
     async with explorer(lab) as pilot:
         app = pilot.app
         assert isinstance(app, Explorer)
-        numbers = [flight.message_id for flight in in_order(app.state.view.flights.values())]
+        numbers = [flight.message_id for flight in sorted(app.state.pickable, key=arrival)]
         answer = scenes.vote(5, 3, 3, Granted())
         lab.react(
             f"deliver #{numbers[0]}", MessageDelivered(numbers[0]), MessageSent(9, answer, 99)

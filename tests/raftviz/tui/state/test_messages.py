@@ -79,8 +79,8 @@ def test_messages_are_counted_per_second_and_repeats_are_kept_once() -> None:
         sent = MessageSent(100 + number, beat(2, 3, 3), scenes.AT)
         lost = MessageDropped(100 + number, DropReason.LOSS)
         state.fold(stream.events(sent, lost, at=scenes.AT), number / 20)
-    assert state.traffic.rates == {"heartbeat": 20, LOST: 20}
-    assert [one.flight.message_id for one in state.traffic.ended] == [120]
+    assert state.shown.traffic.rates == {"heartbeat": 20, LOST: 20}
+    assert [one.flight.message_id for one in state.shown.traffic.ended] == [120]
 
 
 def test_a_message_moves_with_the_clusters_time() -> None:
@@ -94,13 +94,13 @@ def test_what_ended_is_seen_for_a_moment_and_then_forgotten() -> None:
     sent = MessageSent(50, append(2, 3, 3, 6, LOG[6:7]), 12.35)
     state = watched(ClockChanged(scenes.AT, 0.0, 1.0), sent)
     state.fold(Stream().events(MessageDelivered(50), at=12.35), 1.0)
-    (ended,) = state.traffic.ended
+    (ended,) = state.shown.traffic.ended
     assert (ended.dropped, ended.share) == (None, 1.0)
     moment = LINGER * state.view.clock.speed
     state.fold([], 1.0 + 0.9 * moment)
-    assert len(state.traffic.ended) == 1
+    assert len(state.shown.traffic.ended) == 1
     state.fold([], 1.0 + 1.1 * moment)
-    assert state.traffic.ended == []
+    assert state.shown.traffic.ended == []
 
 
 def test_in_slow_motion_a_delivered_message_is_gone_at_once() -> None:
@@ -119,7 +119,7 @@ def test_a_lost_message_dies_where_it_was() -> None:
     state.fold(
         Stream().events(MessageDropped(50, DropReason.SERVER_DOWN), at=scenes.AT + 0.004), 1.0
     )
-    (ended,) = state.traffic.ended
+    (ended,) = state.shown.traffic.ended
     assert ended.dropped is DropReason.SERVER_DOWN
     assert ended.share == pytest.approx(0.4)
 

@@ -136,7 +136,7 @@ def test_what_is_remembered_does_not_grow_with_the_load() -> None:
                 judge.apply(event, state.view)
             state.live.history = History()  # it has an end, which takes long to reach
             if number % 40 == 39:
-                remembered = (state.view, judge, state.traffic, state.shown.committed)
+                remembered = (state.view, judge, state.shown.traffic, state.shown.committed)
                 sizes.append(len(pickle.dumps(remembered)))
     assert state.shown.committed.has(400, Term(1))
     assert state.view.servers[ServerId(3)].kv[b"9"] == b"399"
@@ -201,7 +201,7 @@ async def test_the_feed_is_in_order_and_merges_a_round_of_messages() -> None:
         await pilot.press("v")
         await show(pilot)
         state = pilot.app.state  # type: ignore[attr-defined]
-        lines = [line.text for line in state.history.everything][-4:]
+        lines = [line.text for line in state.shown.history.everything][-4:]
         words = "RequestVote  term 4, its log ends at 6/3"
         assert lines == [
             "S1 starts an election in term 4: the user requested it",
@@ -211,7 +211,9 @@ async def test_the_feed_is_in_order_and_merges_a_round_of_messages() -> None:
         ]
         lab.feed(MessageSent(90, ask(1, 2, 4), AT + 0.1), at=AT + 0.09)
         await show(pilot)
-        assert state.history.everything[-1].text == f"S1 → S2  {words}", "that is another round"
+        assert state.shown.history.everything[-1].text == f"S1 → S2  {words}", (
+            "that is another round"
+        )
 
 
 async def test_a_resent_message_is_listed_once_unless_verbose() -> None:
@@ -225,7 +227,7 @@ async def test_a_resent_message_is_listed_once_unless_verbose() -> None:
         state = pilot.app.state  # type: ignore[attr-defined]
         told = "S3 → S5  AppendEntries  term 3, after 6 (t3), "
         once = [f"{told}+1 entry", f"{told}+2 entries"]
-        notable = state.history.notable
+        notable = state.shown.history.notable
         noted = [line.text.removeprefix("lost, the link is cut: ") for line in notable]
         assert [noted.count(text) for text in once] == [2, 2], "sent, and lost"
-        assert [line.text for line in state.history.everything].count(once[0]) == 3
+        assert [line.text for line in state.shown.history.everything].count(once[0]) == 3

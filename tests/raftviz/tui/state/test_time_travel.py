@@ -46,7 +46,7 @@ async def test_the_present_keeps_running_while_the_past_is_shown():
         assert "THE PAST" in text_of(pilot)
         on_their_way = state.view.flights.keys()
         assert on_their_way
-        assert state.traffic.looks.keys() == on_their_way, "they are drawn, too"
+        assert state.shown.traffic.looks.keys() == on_their_way, "they are drawn, too"
         await press(pilot, "comma")
         assert state.view.sequence < first
         await press(pilot, "full_stop")
@@ -153,7 +153,7 @@ async def test_conditions_are_evaluated_on_complete_views_in_any_chapter(long_ru
     assert (state.past, "there is no s9" in state.notice) == (None, True)
     border = (await app.travel.lab.recall(600)).events[0].sequence
     await app.travel.seek(border + 1)
-    assert state.history.everything[0].event < border - 50, "what led to it is told, too"
+    assert state.shown.history.everything[0].event < border - 50, "what led to it is told, too"
 
 
 @pytest.mark.thorough
@@ -255,7 +255,7 @@ def test_a_moment_deep_in_a_long_chapter_is_exact_without_words_for_all(tmp_path
             whole = Moment.after(events[:event])
             assert travel.position == event
             assert state.view == whole.view
-            assert state.traffic.looks.keys() == whole.traffic.looks.keys()
+            assert state.shown.traffic.looks.keys() == whole.traffic.looks.keys()
             assert state.past.history.everything[0].event >= event - 100
 
     asyncio.run(main())

@@ -101,7 +101,7 @@ async def test_a_concealed_fault_is_on_no_panel_until_the_goal():
     async with student_of(replace(LESSON, steps=(step,)), WIDE) as student:
 
         def seen():
-            history = student.app.state.history.everything
+            history = student.app.state.shown.history.everything
             picture = student.text().rpartition("\n")[0]
             return "\n".join((picture, *(line.text for line in history))).replace("slower", "")
 

@@ -60,7 +60,7 @@ def test_a_search_finds_the_words_that_are_shown():
     appended = (1, EntriesAppended(7, (put(3, "x", "1"),)))
     state = state_of(replication(), appended, ServerExited(2, 82, "killed", True))
     for search in ("S2 crashed", "appends 7 (t3)", "S2 ►"):
-        assert state.history.lines(verbose=False, search=search)
+        assert state.shown.history.lines(verbose=False, search=search)
 
 
 def test_a_kill_is_one_line_and_the_next_command_is_listed():
@@ -71,5 +71,5 @@ def test_a_kill_is_one_line_and_the_next_command_is_listed():
         CommandGiven("kill 2", True, "S2 killed", 7),
         CommandGiven("heal", True, "healed", 8),
     )
-    texts = [line.text for line in state.history.notable]
+    texts = [line.text for line in state.shown.history.notable]
     assert texts[-2:] == ["S2 crashed: killed", "» heal: healed"]

@@ -57,7 +57,7 @@ def frame_of(*events, servers=5, size=(77, 25), rate=0.05, share=0.5, **fields):
     state.fold(Stream().events(started, ClockChanged(0.0, 0.0, rate), *events), 0.0)
     frame = Frame(
         view=state.view,
-        traffic=state.traffic,
+        traffic=state.shown.traffic,
         palette=state.palette,
         now=0.0,
         virtual=share * DELAY,
