@@ -138,10 +138,10 @@ async def test_the_wheel_scrolls_what_is_under_it() -> None:
     async with explorer(lab, (120, 30)) as pilot:
         app = pilot.app
         assert isinstance(app, Explorer)
-        app.panels.feed.on_mouse_scroll_up(None)  # type: ignore[arg-type]
+        app.panels.feed.on_mouse_scroll_up()
         await show(pilot)
         assert "▼ 3 newer" in text_of(pilot)
         assert "►" not in app.panels.logs.render_line(0).text
-        app.panels.logs.on_mouse_scroll_up(None)  # type: ignore[arg-type]
+        app.panels.logs.on_mouse_scroll_up()
         await show(pilot)
         assert "►" in app.panels.logs.render_line(0).text

@@ -104,14 +104,16 @@ def test_what_ended_is_seen_for_a_moment_and_then_forgotten() -> None:
 
 
 def test_in_slow_motion_a_delivered_message_is_gone_at_once() -> None:
-    assert not watched(MessageSent(50, ask(3, 2, 4), scenes.AT), MessageDelivered(50)).traffic.ended
+    assert not watched(
+        MessageSent(50, ask(3, 2, 4), scenes.AT), MessageDelivered(50)
+    ).shown.traffic.ended
 
 
 def test_what_ended_at_full_speed_is_gone_when_time_slows() -> None:
     ended = MessageSent(50, ask(3, 2, 4), scenes.AT), MessageDelivered(50)
     fast, frozen = (ClockChanged(scenes.AT, 0.0, rate) for rate in (float("inf"), 0.0))
-    assert not watched(fast, *ended, frozen).traffic.ended
-    assert watched(frozen, *ended, frozen).traffic.ended, "a step shows its message"
+    assert not watched(fast, *ended, frozen).shown.traffic.ended
+    assert watched(frozen, *ended, frozen).shown.traffic.ended, "a step shows its message"
 
 
 def test_a_lost_message_dies_where_it_was() -> None:

@@ -28,14 +28,14 @@ async def test_scrolling_and_clicking():
         await show(pilot)
         assert indexes(panel)[-1] == 18, "new entries do not move a view that is scrolled back"
         for _ in LOG:
-            panel.on_mouse_scroll_up(None)
+            panel.on_mouse_scroll_up()
         first_page = indexes(panel)
         assert first_page[0] == 1
         assert len(first_page) > 1
         panel.clicked(Offset(panel.content_size.width - 1, 0))
         assert indexes(panel)[-1] == first_page[-1] + 1
         for _ in LOG:
-            panel.on_mouse_scroll_down(None)
+            panel.on_mouse_scroll_down()
         assert indexes(panel)[-1] == 20
         panel.clicked(Offset(9, next(y for y, line in enumerate(lines(panel)) if "S3" in line)))
         await show(pilot)
