@@ -205,6 +205,9 @@ struct Event {
     printed @61 :Printed;
     roleGuessed @62 :RoleGuessed;
     variablesChanged @63 :VariablesChanged;
+    logGuessed @64 :LogGuessed;
+    violationReported @65 :ViolationReported;
+    adviceOffered @66 :AdviceOffered;
   }
 }
 
@@ -334,6 +337,26 @@ struct RoleGuessed {
   role @0 :UInt16;
   # As in RoleChanged.
   term @1 :UInt64;
+}
+
+struct LogGuessed {
+  # From now on, the log, snapshot, commitIndex and lastApplied of this server are guesses.
+
+  server @0 :UInt64;
+}
+
+struct ViolationReported {
+  # The event's source reported a violation, or applied a conflicting op. A Verdict follows.
+
+  promise @0 :Text;  # the name of the property
+  text @1 :Text;
+}
+
+struct AdviceOffered {
+  # The event's source supplied the last sentence of a verdict on a property.
+
+  promise @0 :Text;  # the name of the property
+  text @1 :Text;
 }
 
 struct ServerPaused {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from raft.core.value import value
+from raftviz.commands.syntax.reader import Servers, format_duration, format_servers
 from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers
 
 
@@ -36,7 +37,18 @@ class Stop(OnServers):
     """``stop leader``: shut a server down (SIGTERM). A leader first transfers its leadership."""
 
 
-ServerCommand = Kill | Stop | Restart | Pause | Resume | Timeout
+@value
+class StallThreads:
+    """``stall 2 40ms``: a program delays some threads. ``network`` has the spec of ``stall``."""
+
+    servers: Servers
+    seconds: float
+
+    def __str__(self) -> str:
+        return f"stall {format_servers(self.servers)} {format_duration(self.seconds)}"
+
+
+ServerCommand = Kill | Stop | Restart | Pause | Resume | Timeout | StallThreads
 
 SPECS: tuple[CommandSpec[ServerCommand], ...] = (
     CommandSpec(

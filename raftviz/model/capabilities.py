@@ -36,6 +36,8 @@ class Capabilities:
     """Any key is valid. Otherwise the lab proposes integers, as Maelstrom's clients do."""
     duplicates: bool = True
     """A correct server tolerates a network that duplicates messages."""
+    stalls: bool = False
+    """A server may offer to stall its threads."""
 
     raft_messages: bool = True
     """The servers exchange the messages of ``schemas/raft.capnp``, which the lab interprets."""
@@ -64,6 +66,7 @@ MAELSTROM = Capabilities(
     weak_reads=False,
     text_keys=False,
     duplicates=False,  # Maelstrom never duplicates, so a forwarded write may be executed twice
+    stalls=True,
     raft_messages=False,
     known_rules=False,
     full_state=False,

@@ -218,6 +218,30 @@ class RoleGuessed:
 
 
 @value
+class LogGuessed:
+    """A program declared its log, snapshot, commitIndex and lastApplied to be guesses."""
+
+    server: ServerId
+
+
+@value
+class ViolationReported:
+    """The event's source, a program, reported a violation, or applied a conflicting op."""
+
+    promise: str
+    """The name of the property, as in the ``Verdict`` that follows."""
+    text: str
+
+
+@value
+class AdviceOffered:
+    """The event's source, a program, supplied the last sentence of a verdict on a property."""
+
+    promise: str
+    text: str
+
+
+@value
 class Variable:
     """One of a Maelstrom program's own variables, with its value as text."""
 
@@ -454,6 +478,9 @@ Payload = (
     | Printed
     | RoleGuessed
     | VariablesChanged
+    | LogGuessed
+    | ViolationReported
+    | AdviceOffered
     | ServerPaused
     | ServerResumed
     | MachineKnown

@@ -91,6 +91,14 @@ def body_of(message: JsonMessage) -> Mapping[str, Any]:
     return body if isinstance(body, dict) else {}
 
 
+def shown_line(message: JsonMessage) -> str:
+    """Return a message's line without the members that only its receiver reads."""
+    members, shown = json.loads(message.line) if body_of(message) else {}, ("src", "dest", "body")
+    if members.keys() <= {*shown}:
+        return message.line
+    return json.dumps({name: members.get(name) for name in shown}, ensure_ascii=False)
+
+
 def _field(message: JsonMessage, *names: str) -> Any:
     """Return the first of these fields that the body has, in any case style, or else None."""
     fields = {_letters(name): value for name, value in body_of(message).items()}

@@ -131,6 +131,8 @@ class ServerView:
     """The server's Raft role. A server without a process counts as a follower."""
     is_guessed: bool = False
     """Whether ``role`` and ``term`` are the lab's guesses rather than the server's report."""
+    is_log_guessed: bool = False
+    """Whether the program only guesses its log, snapshot, ``commit_index`` and ``last_applied``."""
     leader: ServerId | None = None
     commit_index: Index = Index(0)
     last_applied: Index = Index(0)
@@ -339,6 +341,8 @@ class ServerView:
             yield ev.MachineKnown(self.id, index, term, self.machine.snapshot(), current=True)
 
     def _host_events(self) -> Iterator[tuple[ServerId, ev.Payload]]:
+        if self.is_log_guessed:
+            yield LAB, ev.LogGuessed(self.id)
         if self.disk is not None:
             yield LAB, self.disk
         if self.clock != 1:
@@ -380,6 +384,10 @@ class ServerView:
             entries=(),
             snapshot_term=Term(0),
         )
+
+    def without_log(self) -> ServerView:
+        """Return a copy that lacks all that ``is_log_guessed`` refers to."""
+        return replace(self, **{name: getattr(_NEW_SERVER, name) for name in _FROM_LOG})
 
     def _reset_volatile_state(self) -> None:
         """Reset the volatile state."""
@@ -429,6 +437,9 @@ class ServerView:
             self.timer_deadline = now + (self.timer_deadline - now) * ratio
             self.timer_interval *= ratio
         self.clock = factor
+
+    def _log_guessed(self, what: ev.LogGuessed) -> None:
+        self.is_log_guessed = True
 
     def _rule_broken(self, what: RuleBroken) -> None:
         if what.rule not in self.broken:
@@ -618,6 +629,8 @@ class Installed:
     prefix: CompactedPrefix | None
 
 
+_NEW_SERVER = ServerView(LAB)
+_FROM_LOG = "log", "first_index", "compacted", "snapshot", "commit_index", "last_applied", "machine"
 _Handler = Callable[[ServerView, Any], None]
 
 HOST_HANDLERS: dict[type, _Handler] = {
@@ -626,6 +639,7 @@ HOST_HANDLERS: dict[type, _Handler] = {
     ev.ServerPaused: ServerView._paused,
     ev.ServerResumed: ServerView._resumed,
     ev.MachineKnown: ServerView._machine_known,
+    ev.LogGuessed: ServerView._log_guessed,
     DiskChanged: ServerView._disk_changed,
     RuleBroken: ServerView._rule_broken,
     RuleMended: ServerView._rule_mended,

@@ -230,6 +230,17 @@ class ClusterView:
         return max((server.commit_index for server in self.servers.values()), default=Index(0))
 
     @property
+    def has_guessed_logs(self) -> bool:
+        """Whether any program only guesses its log, so that no verdict may rest on any log."""
+        return any(server.is_log_guessed for server in self.servers.values())
+
+    def confirmed(self) -> ClusterView:
+        """Return the view to judge by: this one, or a copy without logs if they are guessed."""
+        if not self.has_guessed_logs:
+            return self
+        return replace(self, servers={one.id: one.without_log() for one in self.servers.values()})
+
+    @property
     def broken(self) -> dict[ServerId, tuple[str, ...]]:
         """The servers that break rules on purpose, each with the names of the rules."""
         return {server.id: server.broken for server in self.servers.values() if server.broken}
@@ -531,6 +542,7 @@ def _only(rules: LinkRules) -> LinkView:
 _STATELESS = (
     *(ev.CommandBegun, ev.CommandGiven, ev.Warned, DiskDamaged, PowerCut, ObservationsLost),
     *(core.PreVoteCast, core.SnapshotSent, core.RuleApplied),
+    *(ev.ViolationReported, ev.AdviceOffered),
 )
 _REPORTS = (*CORE_HANDLERS, core.SnapshotInstalled, ServerState)
 

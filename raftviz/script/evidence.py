@@ -88,7 +88,8 @@ class Evidence:
             facts.append("reports no state")
         else:
             facts.append(f"{role_name(server.role)} in term {server.term}")
-            facts.append(f"log length {server.last_index}, commit index {server.commit_index}")
+            log = f"log length {server.last_index}, commit index {server.commit_index}"
+            facts.append(log + " (guesses)" * server.is_log_guessed)
         if server.is_armed:
             facts.append(f"a timer is due in {duration_text(max(server.timer_deadline - now, 0))}")
         elif not self._view.settings.real_time:  # a program with its own clock reports no timer

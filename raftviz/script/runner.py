@@ -158,8 +158,12 @@ class ScriptRunner:
             is_violated = self.histories.violation() is not None
             mark = "✗" if is_violated else "?" if is_undecided else "✓"
             return f"{mark} linearizability · safety not checked: the program reports no state"
-        marks = (f"{'✗' if p.value in violated else '✓'} {p.word}" for p in SafetyProperty)
-        return f"safety {' '.join(marks)}" + " ? linearizability" * is_undecided
+        is_guessed = self.view.has_guessed_logs
+        held = dict.fromkeys(SafetyProperty, "?" if is_guessed else "✓")
+        held[SafetyProperty.ELECTION_SAFETY] = "✓"
+        marks = (f"{'✗' if p.value in violated else mark} {p.word}" for p, mark in held.items())
+        unchecked = " · the logs are guesses, and not checked" * is_guessed
+        return f"safety {' '.join(marks)}" + " ? linearizability" * is_undecided + unchecked
 
     def _report(self, verdict: Verdict) -> None:
         if verdict.violated:

@@ -22,7 +22,7 @@ class Need(enum.Enum):
     )
     LOCKSTEP = "the program does not run in lockstep (level 3)"
     TIMEOUT = 'the program ignores `timeout` (in a kit, name the election timer "election")'
-    LOGS = "the program does not report its log and commit index (level 2)"
+    LOGS = "the program does not report its log and commit index (level 2), or only guesses them"
     """Without these reports a scenario is played, and can fail, but cannot pass."""
     SNAPSHOTS = "the program reports no snapshots"
 

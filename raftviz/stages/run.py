@@ -168,7 +168,7 @@ def _compacts(options: LabOptions) -> bool:
         runner = play(options, read_script(_FIRST_SNAPSHOT, options.servers))
     except LabError:
         return False
-    failure, line, servers = runner.failure, runner.at, runner.view.servers.values()
+    failure, line, servers = runner.failure, runner.at, runner.view.confirmed().servers.values()
     breaks = failure and line and failure.what != line.text and runner.histories.answered
     return bool(breaks) or any(server.snapshot for server in servers)
 
@@ -192,7 +192,7 @@ def _play(scenario: StageScenario, script: Script) -> StageRun:
     except LabError as error:
         return replace(run, failure=_not_started(error))
     failure, line = runner.failure, runner.at
-    if failure is None and Need.LOGS in scenario.needs and not runner.view.commit_index:
+    if failure is None and Need.LOGS in scenario.needs and not runner.view.confirmed().commit_index:
         return replace(run, skipped=Need.LOGS.value)
     if failure is None or line is None or failure.what != line.text:
         return replace(run, failure=failure)

@@ -89,6 +89,20 @@ class Process(Protocol):
         """Wait until the process has exited."""
 
 
+class Threads(Protocol):
+    """What a lab can do with the threads of a Maelstrom program. No frame carries this."""
+
+    stalls: bool
+    """Whether the program has offered ``stall``."""
+
+    @property
+    def poll_at(self) -> float | None:
+        """When a program that has no known timer wakes next, on its own clock; else None."""
+
+    def stall(self, seconds: float) -> None:
+        """Make the program delay some threads before they take a lock, for this long."""
+
+
 class Backend(ABC):
     """Runs the servers of a lab, as operating-system processes or inside this process."""
 
@@ -99,6 +113,8 @@ class Backend(ABC):
         """A callback for events about a server that the server does not report itself."""
         self.joining: set[ServerId] = set()
         """The servers that join an existing cluster instead of founding it."""
+        self.threads: dict[ServerId, Threads] = {}
+        """The threads of each server's latest process, if it is a Maelstrom program."""
         self._options, self._seeds = options, Seeds(options)
         self._founders: dict[ServerId, str] = {}
 

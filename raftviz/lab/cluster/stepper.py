@@ -7,7 +7,8 @@ returns, and nothing else happens in between.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+import math
+from collections.abc import Collection, Iterator
 from functools import partial
 from operator import itemgetter
 
@@ -26,6 +27,9 @@ from raftviz.model.link_rules import CLIENT
 from raftviz.model.server_view import ServerView
 from raftviz.model.text.messages import message_name
 
+MAX_QUIET_SECONDS = 5.0
+"""The simulated time after which a step gives up on programs that do nothing but poll."""
+
 
 class Stepper:
     """Triggers due messages, timers and disk syncs one by one."""
@@ -36,19 +40,28 @@ class Stepper:
         self._cluster = cluster
         self._stream = stream
 
-    async def step(self, due: Due = Due.ANY, at: Collection[ServerId] | None = None) -> str:
+    async def step(
+        self, due: Due = Due.ANY, at: Collection[ServerId] | None = None, until: float = math.inf
+    ) -> str:
         """Trigger the next message delivery, timer or end of a disk sync, and describe it.
 
         ``due`` selects the kind, and ``at`` the servers (None for all). Raises CommandRefused if
-        there is nothing to trigger.
+        there is nothing to trigger. After a program's poll that causes no event, the step goes on,
+        but not beyond the time ``until``.
         """
-        if (first := min(self._pending(due, at), key=itemgetter(0), default=None)) is None:
-            raise CommandRefused(_nothing_due(due, at))
-        moment, trigger = first
-        self._time.advance(moment)
-        what = trigger()
-        await until_idle()
-        return what
+        began = self._time.clock.now()
+        while first := min(self._pending(due, at), key=itemgetter(0), default=None):
+            moment, trigger = first
+            if moment > until:
+                return "nothing else was due"
+            self._time.advance(moment)
+            what, before = trigger(), self._stream.sequence
+            await until_idle()
+            if trigger.func != self._poll or self._stream.sequence > before:
+                return what
+            if until == math.inf and moment - began > MAX_QUIET_SECONDS:
+                raise CommandRefused(f"nothing but polling for {MAX_QUIET_SECONDS:g} s")
+        raise CommandRefused(_nothing_due(due, at))
 
     def next_moment(self) -> float | None:
         """Return the cluster time of the next delivery, timer or end of a sync; None if none."""
@@ -56,7 +69,7 @@ class Stepper:
 
     def _pending(
         self, due: Due, at: Collection[ServerId] | None
-    ) -> Iterator[tuple[float, Callable[[], str]]]:
+    ) -> Iterator[tuple[float, partial[str]]]:
         """Yield the time and a trigger of the next delivery, each end of a sync and each timer.
 
         Of several that are due at the same time, a step takes the one that is yielded first.
@@ -72,6 +85,10 @@ class Stepper:
         for server in awake:
             if due is not Due.MESSAGE and server.is_armed:
                 yield server.timer_deadline, partial(self.fire, server)
+            threads = self._cluster.threads.get(server.id)
+            if due is not Due.MESSAGE and threads and (own := threads.poll_at):
+                moment = self._cluster.host(server.id).clock.to_cluster(own)
+                yield moment, partial(self._poll, server)
 
     def _deliver(self, flight: Delivery) -> str:
         arrived = self._fabric.traffic.deliver(flight)
@@ -89,6 +106,10 @@ class Stepper:
     def _end_sync(self, server: ServerView) -> str:
         self._cluster.control(server.id, EndSync())
         return f"S{server.id}'s slow disk finished its sync"
+
+    def _poll(self, server: ServerView) -> str:
+        self._cluster.control(server.id, FireTimer())
+        return f"S{server.id} woke up"
 
     def fire(self, server: ServerView) -> str:
         """Fire a server's timer, due or not, and return a description."""

@@ -53,6 +53,7 @@ class Cluster:
         identity: Identity,
         tasks: asyncio.TaskGroup,
     ) -> None:
+        self.threads = backend.threads
         self._backend = backend
         self._fabric = fabric
         self._stream = stream

@@ -9,6 +9,7 @@ from raft.wire.frames import Campaign
 from raftviz.commands import servers as cmd
 from raftviz.commands.targets import eligible, names
 from raftviz.lab.cluster.context import Context
+from raftviz.model.text.events import duration_text
 
 
 class ServerHandler:
@@ -51,6 +52,18 @@ class ServerHandler:
                     self._cluster.control(server, Campaign())
                 await until_idle()
                 return f"{names(chosen)} timed out"
+            case cmd.StallThreads(servers, seconds):
+                chosen = eligible(servers, self._context.view, self._cannot_stall)
+                for server in chosen:
+                    self._cluster.threads[server].stall(seconds)
+                await until_idle()
+                return f"the threads of {names(chosen)} stall for {duration_text(seconds)}"
+
+    def _cannot_stall(self, server: ServerId) -> str | None:
+        if reason := self._cluster.not_running(server):
+            return reason
+        offers = self._cluster.threads[server].stalls
+        return None if offers else f'S{server} cannot stall threads: its init_ok lacks "stalls"'
 
     def _not_paused(self, server: ServerId) -> str | None:
         running = None if self._cluster.is_paused(server) else f"S{server} is not paused"

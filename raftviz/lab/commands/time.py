@@ -115,7 +115,7 @@ class TimeHandler:
                 and (due := self._stepper.next_moment()) is not None
                 and due <= limit
             ):
-                await self._stepper.step()
+                await self._stepper.step(until=limit)
         finally:
             before_event.discard(on_event)
         if not descriptions:
@@ -139,7 +139,7 @@ class TimeHandler:
             if len(done) == cmd.MAX_STEPS:
                 at = clock_text(self._time.clock.now())
                 raise CommandRefused(f"{len(done)} things happened up to {at}; more are due")
-            done.append(await self._stepper.step())
+            done.append(await self._stepper.step(until=until))
         self._time.advance(until)
         return _shown(done) if done else "nothing was due"
 

@@ -17,12 +17,14 @@ from raft.wire import frames
 from raft.wire.encoding import encode
 from raft.wire.frames import JsonMessage, PeerMessage
 from raftviz.lab.maelstrom.clients import LinKvClients
+from raftviz.lab.maelstrom.conversation import INIT_CLIENT
 from raftviz.lab.maelstrom.dialect import Dialect
+from raftviz.lab.maelstrom.findings import Findings
 from raftviz.lab.maelstrom.guess import next_guess, term_of
 from raftviz.lab.maelstrom.lines import LAB, MAX_MESSAGE_BYTES, OutputLine, format_line
 from raftviz.lab.maelstrom.state import ReportedState, changes, has_events
 from raftviz.lab.maelstrom.ticks import ProgramClock
-from raftviz.model.events import Payload, RoleGuessed, VariablesChanged
+from raftviz.model.events import LogGuessed, Payload, RoleGuessed, VariablesChanged
 
 MAX_KIND = 60
 """The most characters of a message's type that events show."""
@@ -39,6 +41,9 @@ class SharedState:
     reported: dict[ServerId, ReportedState] = field(default_factory=dict)
     """The latest report of each server. A new process starts from its persistent part, because a
     log that the process has not reported yet must not look like a lost one."""
+    findings: Findings = field(default_factory=Findings)
+    guessing: set[ServerId] = field(default_factory=set)
+    """The servers that have declared their logs to be guesses."""
 
 
 class _JsonListener(Listener):
@@ -48,8 +53,8 @@ class _JsonListener(Listener):
 class Adapter:
     """Translates between the lab's connections and the lines of one process of a program.
 
-    It runs on a ``ServerLoop``, and implements the ``Handlers`` of a ``Listener``. The caller
-    passes ``take_inputs`` on to the program, and the program's output to ``handle``.
+    It runs on a ``ServerLoop``, and implements ``Threads`` and the ``Handlers`` of a ``Listener``.
+    The caller passes ``take_inputs`` on to the program, and the program's output to ``handle``.
     """
 
     def __init__(
@@ -66,6 +71,8 @@ class Adapter:
         self.node = self.dialect.node_id(identity.server)
         self.unmatched_reply: str | None = None
         """The latest line to a client that had no ``in_reply_to``, if any."""
+        self.stalls = False
+        """Whether the program has offered to stall its threads."""
         self._me = identity.server
         self._servers = {self.dialect.node_id(server): server for server in peers}
         self._clock = clock
@@ -82,6 +89,7 @@ class Adapter:
         self._state: ReportedState | None = None
         self._guess = RoleGuessed(Role.FOLLOWER, Term(0))
         self._inputs: list[str] = []
+        self._declarations: list[Payload] = []
         self._events: list[Payload] = []
         self._unsent: list[OutputLine] = []
         self._replies: list[tuple[Connection, frames.ClientReply]] = []
@@ -107,13 +115,25 @@ class Adapter:
         """Whether ``handle`` has messages or replies to send, even without new lines."""
         return bool(self._unsent or self._replies)
 
+    @property
+    def poll_at(self) -> float | None:
+        return self.program_clock.poll_at
+
+    def stall(self, seconds: float) -> None:
+        self._inputs.append(format_line(LAB, self.node, {"type": "stall", "seconds": seconds}))
+
     def take_inputs(self) -> list[str]:
         """Return the new lines for the program."""
         inputs, self._inputs = self._inputs, []
         return inputs
 
+    def take_declarations(self) -> list[Payload]:
+        """Return the events that the caller must emit before those of the reported state."""
+        events, self._declarations = self._declarations, []
+        return events
+
     def take_events(self) -> list[Payload]:
-        """Return the new guesses and changes of variables, which the caller must emit."""
+        """Return the new guesses, variables and violations, which the caller must emit."""
         if not self._observers:  # a view ignores a new server until its ServerState
             return []
         events, self._events = self._events, []
@@ -126,16 +146,27 @@ class Adapter:
 
         Changes of state go first, so that viewers see a cause before the messages that it caused.
         """
-        idle = None
+        idle, findings = None, self._shared.findings
         for line in lines:
-            if line.dest != LAB:
+            if (line.dest, line.kind) == (INIT_CLIENT, "init_ok"):
+                self.stalls = line.body.get("stalls") is True
+                self._declarations += findings.advice(line)
+            elif line.dest != LAB:
                 self._unsent.append(line)
             elif line.kind == "state":
                 self._report(line)
             elif line.kind == "idle":
                 idle = line
-            else:
-                raise line.error("the lab accepts only the types state and idle")
+            elif line.kind == "applied":
+                self._events += findings.applied(self._me, line)
+            elif line.kind == "violation":
+                self._events += findings.violation(self._me, line)
+            elif line.kind != "guessed":
+                kinds = "state, idle, guessed, applied and violation"
+                raise line.error(f"the lab accepts only the types {kinds}")
+            elif self._me not in self._shared.guessing:
+                self._shared.guessing.add(self._me)
+                self._declarations.append(LogGuessed(self._me))
         if idle is not None:
             self._on_idle(idle.body.get("next"))
         if self._observers:  # a new server's first event is its ServerState
@@ -155,6 +186,9 @@ class Adapter:
             self._events.append(VariablesChanged.of(changed))
         now = self._clock.now()
         if old is None or not has_events(old, new):  # no event withdraws a guess either
+            if old and self._shared.guessing and has_events(old, certain := new.with_log_of(old)):
+                # The checker must see each vote and election, whatever happens to a guessed log.
+                self._observers.publish(list(changes(old, certain)), now)
             for connection in self._callers:
                 if connection.caller is frames.Caller.OBSERVER:
                     self._observers.answer(connection, self._server_state(), now)

@@ -49,7 +49,7 @@ class MaelstromBackend(ProcessBackend):
         clock = VirtualClock(float(options.real_time), scheduler.inner_loop.time)
         clock.virtual = now
         identity = Identity(CLUSTER, server, self._run.secret)
-        adapter = Adapter(identity, peers, clock, self._shared)
+        adapter = self.threads[server] = Adapter(identity, peers, clock, self._shared)
         try:
             init = self._init(server, peers, seed, now)
         except OSError as error:

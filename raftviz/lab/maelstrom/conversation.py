@@ -104,6 +104,7 @@ class Conversation:
         if line.kind != "init_ok":
             raise line.error("it must answer init with init_ok")
         self.is_initialized, self.in_lockstep = True, line.body.get("lockstep") is True
+        self.lines.append(line)
         if self.in_lockstep:
             self._tick_around(())
 

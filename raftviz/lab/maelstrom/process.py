@@ -131,6 +131,8 @@ class MaelstromProcess(ServerProcess):
         if self._is_ready and self._conversation.lines:
             self._loop.advance_to(now)
             self._run_adapter()
+        for event in self._adapter.take_declarations():
+            soon(self._emit, event, self.server)
         super().settle()
         for event in self._adapter.take_events():  # after a ServerState, which would reset a guess
             soon(self._emit, event, self.server)

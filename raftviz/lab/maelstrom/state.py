@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from difflib import get_close_matches
@@ -18,6 +19,7 @@ from raftviz.model.maelstrom import changed_index, reported_entry
 _ROLES = {"follower": Role.FOLLOWER, "candidate": Role.CANDIDATE, "leader": Role.LEADER}
 _ENVELOPE = ("type", "msg_id", "in_reply_to")
 _SNAPSHOT = ("snapshot_index", "snapshot_term")
+_DEADLINE = 'seconds or "unknown"'
 _FIELDS = frozenset(
     ("role", "term", "voted_for", "leader", "votes", "from", "log", "commit", "applied")
 ) | {"election_at", *_SNAPSHOT, *_ENVELOPE}
@@ -52,6 +54,7 @@ class ReportedState:
     commit: Index = Index(0)
     applied: Index | None = None
     election_at: float | None = None
+    """The deadline of the election timer; infinite if the program polls and cannot say."""
     variables: Mapping[str, str] = field(default_factory=dict)
     """The program's own variables, as text."""
     named: frozenset[str] = field(default=frozenset(), compare=False)
@@ -70,6 +73,11 @@ class ReportedState:
         """Return the part of the state that must survive a restart (Figure 2)."""
         kept = ("term", "voted_for", "log", *_SNAPSHOT)
         return ReportedState(**{name: getattr(self, name) for name in kept})
+
+    def with_log_of(self, other: ReportedState) -> ReportedState:
+        """Return this state with the log, snapshot, commitIndex and lastApplied of another."""
+        taken = ("log", "commit", "applied", *_SNAPSHOT)
+        return replace(self, **{name: getattr(other, name) for name in taken})
 
     def reaches(self, index: Index, term: Term) -> bool:
         """Return whether the snapshot or an entry of the log has this index and term."""
@@ -134,8 +142,10 @@ class ReportedState:
             case "votes":
                 voters = _checked(value or [], _is_list, "a list of node ids")
                 return {name: tuple(sorted({_one_of(servers, voter) for voter in voters}))}
+            case "election_at" if value == "unknown":
+                return {name: math.inf}
             case "election_at":
-                return {name: None if value is None else _checked(value, is_time, "seconds")}
+                return {name: None if value is None else _checked(value, is_time, _DEADLINE)}
             case "from":
                 last = self.last_index + 1
                 if not (is_count(value) and 1 <= value <= last):

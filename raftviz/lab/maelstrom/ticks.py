@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 
 from raft.clock import VirtualClock
 from raft.core.events import TimerArmed, TimerKind
@@ -26,6 +27,8 @@ class ProgramClock:
         """The timer that viewers see and steps fire. Its interval is 0 if there is none."""
         self.due: float | None = None
         """The time of a tick that is due even without other input, or None."""
+        self.poll_at: float | None = None
+        """The next deadline of a program that polls. It has no ``timer``, but steps wake it."""
         self._clock = clock
         self._next: float | None = None
         self._alarm: asyncio.TimerHandle | None = None
@@ -33,8 +36,8 @@ class ProgramClock:
     def advance(self) -> float:
         """Return the time for the next tick."""
         now = self._clock.now()
-        if self._clock.rate == 0 and self.timer.interval:
-            now = min(now, self.timer.deadline - MARGIN)
+        if self._clock.rate == 0 and (self.poll_at or self.timer.interval):
+            now = min(now, (self.poll_at or self.timer.deadline) - MARGIN)
         self.now, self.due = max(now, self.now, self.due or 0.0), None
         return self.now
 
@@ -43,6 +46,9 @@ class ProgramClock:
         if wake_at != self._next or self._alarm is None:
             self._next = wake_at
             self.reschedule()
+        self.poll_at = None
+        if election_at == math.inf:
+            self.poll_at, wake_at, election_at, leads = wake_at, None, None, False
         kind = TimerKind.HEARTBEAT if leads else TimerKind.ELECTION
         is_election = not leads and election_at is not None and election_at > self.now
         deadline = float((election_at if is_election else wake_at) or 0)
@@ -63,5 +69,5 @@ class ProgramClock:
         self._alarm, self.due = None, self._next
 
     def fire(self) -> None:
-        """Make ``timer`` expire now."""
-        self.due = max(self._clock.now(), self.timer.deadline)
+        """Make ``timer`` expire now, or the next poll happen."""
+        self.due = max(self._clock.now(), self.poll_at or self.timer.deadline)

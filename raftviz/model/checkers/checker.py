@@ -17,11 +17,11 @@ from raft.core.messages import ServerId
 from raft.wire.frames import ServerState
 from raftviz.model.capabilities import BUILT_IN, Capabilities
 from raftviz.model.checkers.linearizability import LINEARIZABILITY, Histories
-from raftviz.model.checkers.properties import ClientProperty, Property, SafetyProperty
+from raftviz.model.checkers.properties import PROPERTIES, ClientProperty, Property, SafetyProperty
 from raftviz.model.checkers.protocol import ProtocolChecker
 from raftviz.model.checkers.reports import ReportChecker
 from raftviz.model.checkers.safety import SafetyChecker, Violation
-from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict
+from raftviz.model.events import Event, LabStarted, OperationReturned, Verdict, ViolationReported
 from raftviz.model.text.events import clock_text, describe
 from raftviz.model.view import ClusterView
 
@@ -58,8 +58,12 @@ class Checker:
             self._elections[event.source] = event
         elif isinstance(what, LabStarted):
             self._reset(what.supports)
+        elif isinstance(what, ViolationReported):
+            verdict = self._advised(PROPERTIES[what.promise], what.text)
+            found.append(replace(verdict, origins=(event.sequence,)))
         if (cause := self._protocol.apply(event, view)) is not None:
-            verdict = _verdict(cause.property, cause.text, _quoted(cause.proof, event, view))
+            proof = _quoted(cause.proof, event, view)
+            verdict = self._advised(cause.property, cause.text, proof, cause.advice)
             found.append(replace(verdict, origins=_origins(cause.proof, event)))
         for violation in self._safety.apply(event, view):
             if self._reports and not self._reports.confirms(violation):
@@ -67,13 +71,17 @@ class Checker:
             text, evidence = violation.text, [*self._evidence(violation)]
             if self._reports and violation.property is SafetyProperty.ELECTION_SAFETY:
                 text += self._reports.list_votes()
-            verdict = _verdict(violation.property, text, _quoted(evidence, event, view))
+            verdict = self._advised(violation.property, text, _quoted(evidence, event, view))
             evidence += self._deletions(violation)
             found.append(replace(verdict, origins=_origins(evidence, event)))
         self._histories.apply(event)
         if isinstance(what, OperationReturned) and (LINEARIZABILITY, True) not in self._reported:
             found += (replace(one, origins=(event.sequence,)) for one in self._check_history())
         return found and list(filter(self._is_first, found))
+
+    def _advised(self, property_: Property, text: str, proof: str = "", usual: str = "") -> Verdict:
+        ending = self._reports.ending(property_, usual) if self._reports else ""
+        return _verdict(property_, text + ending, proof)
 
     def _is_first(self, verdict: Verdict) -> bool:
         key = verdict.promise, verdict.violated

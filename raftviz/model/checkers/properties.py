@@ -74,3 +74,9 @@ class ClientProperty(Property):
 
     LINEARIZABILITY = "Linearizability", "§8"
     """Each operation appears to take effect once, between its invocation and its response."""
+
+
+PROPERTIES: dict[str, Property] = {
+    one.value: one for one in (*SafetyProperty, *ProtocolProperty, *ClientProperty)
+}
+"""All properties, by name."""

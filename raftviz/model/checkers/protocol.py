@@ -36,6 +36,8 @@ class ProtocolViolation:
     """A description of the violation, without terminal control characters."""
     proof: tuple[ev.Event, ...] = ()
     """The earlier events that demonstrate the violation."""
+    advice: str = ""
+    """How to avoid the violation, unless the program has its own advice."""
 
 
 @value

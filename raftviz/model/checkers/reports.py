@@ -2,7 +2,8 @@
 
 A program may omit fields and report rarely or late, so a rule applies only where the reports
 prove its violation. A rule that compares servers needs lockstep, and counts against a server only
-if its last report is current and its earlier ones were in time. No rule uses a guessed role.
+if its last report is current and its earlier ones were in time. No rule uses a guessed role,
+and none uses any log once a program has declared its own a guess.
 """
 
 from __future__ import annotations
@@ -15,8 +16,8 @@ from raft.core import events as core
 from raft.core.messages import Entry, ServerId
 from raft.wire.frames import PeerMessage, ServerState
 from raftviz.model import events as ev
+from raftviz.model.checkers.properties import ClientProperty, Property, SafetyProperty
 from raftviz.model.checkers.properties import ProtocolProperty as Rule
-from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.checkers.protocol import ProtocolViolation
 from raftviz.model.checkers.safety import Violation
 from raftviz.model.faults import DiskDamaged
@@ -82,6 +83,8 @@ class ReportChecker:
         """The highest commitIndex that any process has reported."""
         self._last_commit: tuple[int, Entry, ev.Event] | None = None
         """The index and entry that a leader committed last, and the event in which it did."""
+        self._knows_logs = True
+        self._advice: dict[str, str] = {}
 
     def apply(self, event: ev.Event, view: ClusterView) -> ProtocolViolation | None:
         """Check the next event; ``view`` is the cluster just before it."""
@@ -97,7 +100,11 @@ class ReportChecker:
                 known.is_starting, known.started_at = True, event.virtual_time
             case DiskDamaged(server_id):
                 self._records[server_id] = _Reporter(is_unreliable=True)
-            case ev.Printed() | ev.RoleGuessed() | ev.VariablesChanged():
+            case ev.LogGuessed():
+                self._knows_logs = False
+            case ev.AdviceOffered(name, text):
+                self._advice[name] = text
+            case ev.Printed() | ev.RoleGuessed() | ev.VariablesChanged() | ev.ViolationReported():
                 pass
             case _ if event.source in view.servers:
                 return self._reported(view.servers[event.source], event)
@@ -105,6 +112,8 @@ class ReportChecker:
 
     def confirms(self, violation: Violation) -> bool:
         """Return whether the programs report the fields on which a violation of Figure 3 rests."""
+        if not self._knows_logs and violation.property is not SafetyProperty.ELECTION_SAFETY:
+            return False
         known = [self._records[server].latest for server in violation.servers]
         has_terms = all(core.TermChanged in latest for latest in known)
         if violation.property is SafetyProperty.LEADER_COMPLETENESS:
@@ -112,12 +121,18 @@ class ReportChecker:
             return has_terms and (is_one_program or core.EntriesAppended in known[0])
         return has_terms or violation.property is not SafetyProperty.ELECTION_SAFETY
 
+    def ending(self, property_: Property, usual: str = "") -> str:
+        """Return the end of a verdict: the program's advice, or else the ``usual`` one, if any."""
+        advice = self._advice.get(property_.value) or usual
+        return advice and f": {advice}"
+
     def explain_loss(self) -> str:
         """Return the likely reason for wrong answers if a program without reports was restarted."""
         for server, known in self._records.items():
             if known.starts > 1 and known.latest.keys() <= {ServerState}:
-                return f"; this is expected if the restart of S{server} lost data: {NOTHING_SAVED}"
-        return ""
+                advice = self.ending(ClientProperty.LINEARIZABILITY, NOTHING_SAVED)
+                return f"; this is expected if the restart of S{server} lost data{advice}"
+        return self.ending(ClientProperty.LINEARIZABILITY)
 
     def list_votes(self) -> str:
         """Return text like "; the latest votes: S1 S2 for S1 in term 3", if any was reported."""
@@ -147,10 +162,10 @@ class ReportChecker:
                 known.vote, known.cleared_at = what, None
             case core.RoleChanged(core.Role.LEADER, term) if term:
                 violation = self._elected(server, term)
-            case core.EntriesTruncated(index):
+            case core.EntriesTruncated(index) if self._knows_logs:
                 violation = self._truncates(server, index)
                 known.promises.pop("entry", None)
-            case core.CommitAdvanced(index):
+            case core.CommitAdvanced(index) if self._knows_logs:
                 violation = self._commits(server, index, event)
                 self._committed = max(self._committed, index)
         known.latest[type(what)] = event
@@ -162,10 +177,11 @@ class ReportChecker:
     ) -> ProtocolViolation | None:
         """Check a first report, or one that has reset a vote or changed an entry."""
         known, first = self._records[server.id], state.first_index
-        if index := changed_index(server.log, server.first_index, state.entries, first):
+        index = changed_index(server.log, server.first_index, state.entries, first)
+        if index and self._knows_logs:
             old, new = server.log[index - server.first_index], state.entries[index - first]
             text = f"S{server.id} changes its entry {index} (t{old.term}) {change_text(old, new)}"
-            return ProtocolViolation(SafetyProperty.LOG_MATCHING, f"{text}: {KEEP_ENTRY}")
+            return ProtocolViolation(SafetyProperty.LOG_MATCHING, text, advice=KEEP_ENTRY)
         is_first = known.is_starting and (self._view.settings.real_time or now == known.started_at)
         if server.voted_for and not (state.voted_for or is_first) and state.term == server.term:
             known.cleared_at = now  # no violation yet: it may refuse further votes by other means
@@ -209,8 +225,10 @@ class ReportChecker:
                 if known.cleared_at is not None:
                     when = f"within term {term}, at {clock_text(known.cleared_at)}"
                     text = f"S{server.id} forgot its vote for S{number} {when}, and restarts"
-                    text = f"{text} without it: {KEEP_VOTE}"
-                    return ProtocolViolation(Rule.ONE_VOTE, text, known.proof(core.VoteCast))
+                    cast = known.proof(core.VoteCast)
+                    return ProtocolViolation(Rule.ONE_VOTE, f"{text} without it", cast, KEEP_VOTE)
+            elif not self._knows_logs:
+                continue
             elif state.term == term and name == "entry" and last < number:
                 loss = f"without entry {number}, which it acknowledged"
             elif state.term == term and name == "entry" and _differs(server, state, number):
@@ -223,7 +241,7 @@ class ReportChecker:
                 continue
             proof = *known.proof(_CAUSES.get(name, core.EntriesAppended)), sent
             why = ADVICE if state.term or state.entries else NOTHING_SAVED
-            return ProtocolViolation(Rule.DURABILITY, f"S{server.id} restarts {loss}: {why}", proof)
+            return ProtocolViolation(Rule.DURABILITY, f"S{server.id} restarts {loss}", proof, why)
         return None
 
     # --- Elections ---------------------------------------------------------------------------
@@ -240,7 +258,8 @@ class ReportChecker:
 
     def _voted_wrongly(self, server: ServerView, cast: core.VoteCast) -> ProtocolViolation | None:
         voter, asker = self._records[server.id], self._records[cast.candidate]
-        is_known = voter.is_trusted() and voter.is_current and asker.is_trusted()
+        is_trusted = voter.is_trusted() and asker.is_trusted()
+        is_known = self._knows_logs and is_trusted and voter.is_current
         if not is_known or not self._has_role(cast.candidate, core.Role.CANDIDATE, cast.term):
             return None
         other = self._view.servers[cast.candidate]
@@ -270,7 +289,8 @@ class ReportChecker:
         """Check the server's indexes between two turns, when it has sent all its reports."""
         known = self._records[server.id]
         known.unreported += 1
-        if server.commit_index <= server.last_index or not known.is_trusted():
+        is_known = self._knows_logs and known.is_trusted()
+        if server.commit_index <= server.last_index or not is_known:
             return None
         ends = f"its log ends at {server.last_index}"
         text = f"S{server.id} has commitIndex {server.commit_index}, but {ends}"

@@ -117,6 +117,7 @@ class Condition:
         self, view: ClusterView, extra: Mapping[str, Any], fields: Sequence[str]
     ) -> dict[str, Any]:
         values: dict[str, Any] = {}
+        view = view.confirmed()
         for name in self.variables:
             if name in extra:
                 values[name] = extra[name]

@@ -453,7 +453,7 @@ def _verdict(what: ev.Verdict, view: ClusterView) -> Statement | None:
         return None
     finding = "was violated" if what.violated else "is undecided"
     headline = f"{printable(what.promise, LONG)} {finding}"
-    return Statement(headline, printable(what.text, 2 * LONG), Weight.TURN, is_bad=what.violated)
+    return Statement(headline, printable(what.text, 3 * LONG), Weight.TURN, is_bad=what.violated)
 
 
 _OF_SERVER: dict[type, Callable[[Any, _Context], Statement | None]] = {

@@ -77,6 +77,7 @@ class RunSummary:
         violated = [name for name, (_, one) in self.view.verdicts.items() if one.violated]
         others = f" and {len(violated) - 1} more" if violated[1:] else ""
         guessed = " (guessed)" if has_guesses(self.view) else ""
+        knows_logs = not (guessed or self.view.has_guessed_logs)
         return {
             "leaders (their terms)": (", ".join(led[:MAX_LEADERS] + more) or "none") + guessed,
             "terms": f"{self.view.term}{guessed}",
@@ -84,7 +85,7 @@ class RunSummary:
             "writes acknowledged": str(self.writes[Outcome.OK]),
             "writes without effect": str(self.writes[Outcome.FAILED]),
             "writes of unknown outcome": str(self.writes[Outcome.UNKNOWN]),
-            "committed writes lost": "unknown" if guessed else str(len(self.lost)),
+            "committed writes lost": str(len(self.lost)) if knows_logs else "unknown",
             "invariants violated": violated[0] + others if violated else "none",
             "commands that failed": str(len(self.refused)),
             "ends at": clock_text(self.view.time),

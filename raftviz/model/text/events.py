@@ -42,6 +42,7 @@ from raftviz.model.text.messages import (
     position_text,
     servers_text,
 )
+from raftviz.model.text.programs import ProgramEvent, program_phrase
 from raftviz.model.view import ClusterView, OperationView, RequestFlight
 
 MAX_PRINTED = 1000
@@ -275,7 +276,7 @@ def _of_lab(
 
 def _of_verdict(what: ev.Verdict, at: _Context | None = None) -> Sentence:
     finding = f"{printable(what.promise, LONG)} is {'violated' if what.violated else 'undecided'}"
-    proof = printable(f"{what.text} ({what.section})", 2 * LONG - len(f"{finding}: "))
+    proof = printable(f"{what.text} ({what.section})", 3 * LONG - len(f"{finding}: "))
     return Sentence((), finding, proof)
 
 
@@ -498,14 +499,10 @@ def _of_observer(
     return at.says("reports its state", f"{role_name(what.role)} in term {what.term}, {log}")
 
 
-def _of_program(what: ev.Printed | ev.RoleGuessed | ev.VariablesChanged, at: _Context) -> Sentence:
-    if isinstance(what, ev.VariablesChanged):
-        pairs = (f"{one.name}={one.text}" for one in what.variables)
-        return at.says("sets", printable("  ".join(pairs), 4 * LONG))
+def _of_program(what: ev.Printed | ProgramEvent, at: _Context) -> Sentence:
     if isinstance(what, ev.Printed):
         return at.says("prints", printed_text(what))
-    guess = "lead" if what.role is core.Role.LEADER else f"be a {role_name(what.role)} in"
-    return at.says(f"appears to {guess} term {what.term} (a guess)")
+    return Sentence((getattr(what, "server", at.event.source),), *program_phrase(what))
 
 
 def _of_report(what: ev.Payload, at: _Context) -> Sentence | None:
@@ -650,6 +647,9 @@ KINDS: dict[type, EventKind] = {
     ev.Printed: EventKind(_of_program, DETAIL, Tone.PRINTED, None, SHOWN),
     ev.VariablesChanged: EventKind(_of_program, ROUTINE, Tone.PLAIN, None, SHOWN),
     ev.RoleGuessed: EventKind(_of_program, _role_weight, _role_tone, _role_mark, SHOWN),
+    ev.LogGuessed: EventKind(_of_program, DETAIL, Tone.CHANGED, None, SHOWN),
+    ev.ViolationReported: EventKind(_of_program, ROUTINE, Tone.BAD, None, SHOWN),
+    ev.AdviceOffered: EventKind(_of_program, ROUTINE, Tone.PLAIN, None, SHOWN),
     faults.DiskChanged: EventKind(_of_fault, NEWS, Tone.PLAIN, None, HIDDEN),
     faults.DiskDamaged: EventKind(_of_fault, NEWS, Tone.PLAIN, None, HIDDEN),
     faults.PowerCut: EventKind(_of_fault, NEWS, Tone.PLAIN, MarkKind.FAULT, SHOWN),

@@ -26,6 +26,7 @@ from raft.printable import printable
 from raft.wire.frames import FollowerProgress, JsonMessage, PeerMessage
 from raftviz.model.events import Event
 from raftviz.model.key_value import command_text
+from raftviz.model.maelstrom import shown_line
 
 HOST_FIELDS = frozenset({"pid", "in_process"})
 """The fields that can differ between two runs with the same seed."""
@@ -61,7 +62,7 @@ def event_json(
 def message_json(message: PeerMessage) -> str:
     """Return a message as JSON, with the readable command of each entry instead of its bytes."""
     if isinstance(message, JsonMessage):
-        return printable(message.line)
+        return printable(shown_line(message))
     plain = _parts(message)
     for entry in plain.get("entries", ()):
         del entry["kind"], entry["data"]

@@ -23,7 +23,7 @@ def log_table(view: ClusterView, newest: int, hidden: Collection[str] = ()) -> l
     last = max((one.last_index for one in servers), default=0)
     if not last or "logs" in hidden:
         return []
-    columns = {"server": [f"S{one.id}" for one in servers]}
+    columns = {"server": [f"S{one.id}{' (a guess)' * one.is_log_guessed}" for one in servers]}
     for index in range(max(last - newest, 0) + 1, last + 1):
         columns[f"index {index}"] = [_entry(one, index, hidden) for one in servers]
     if "commit" not in hidden:

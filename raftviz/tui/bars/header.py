@@ -149,6 +149,8 @@ class Header(Panel):
         servers = self.state.view.servers.values()
         if doubt_of(*servers):
             return self._texts("✓ linearizable", "✓ linearizable, Raft unchecked", ink="success")
+        if self.state.view.has_guessed_logs:
+            return self._texts("✓ election, logs?", "✓ election, logs unchecked", ink="success")
         if not (self.state.view.settings.supports.full_state or any(one.log for one in servers)):
             return self._texts("✓ safe, no logs", "✓ safe, no logs to check", ink="success")
         return self._texts("✓ safe", ink="success")

@@ -126,6 +126,8 @@ class ServerPanel(Panel):
             advice = wrap(NO_STATE, max(width, 1)) if server.alive else ()
             return [[(0, row, self.state.palette.dim)] for row in advice]
         rows = _beside(self._on_disk(server)[1:], self._in_memory(server)[1:] * server.alive, half)
+        if server.is_log_guessed:
+            rows.append([(0, "? log and indexes are guesses", self.state.palette.warn)])
         if server.is_armed:
             rows += self._labelled("timer", [self._timer(server, width - LABEL)], width)
         if server.votes:

@@ -19,7 +19,7 @@ from tests.raftviz.stages.test_check import (
 )
 
 LINK_FAULTS = "cut reset partition isolate delay loss reorder duplicate hold stall".split()  # noqa: SIM905
-NO_LOG = "the program does not report its log and commit index (level 2)"
+NO_LOG = "the program does not report its log and commit index (level 2), or only guesses them"
 
 
 @pytest.mark.parametrize("name", SCENARIOS)

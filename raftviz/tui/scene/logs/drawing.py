@@ -170,6 +170,7 @@ class _Painter:
         server, palette, view = row.server, self._palette, self._state.view
         known = view.servers[view.leader].progress.get(server.id) if view.leader else None
         commit = str(server.commit_index) if server.alive and not server.is_guessed else NO_NUMBER
+        commit += "?" * (server.is_log_guessed and server.alive)
         numbers = [(commit, palette.strong if server.progress else palette.text)]
         if known is not None:
             reached = self._pointed and known.match_index >= min(self._pointed)

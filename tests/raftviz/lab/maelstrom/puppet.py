@@ -1,7 +1,7 @@
 """A Maelstrom program that does what the key of a write names. It has no Raft in it.
 
 Its arguments choose its level (``plain`` reports no state, ``real-time`` declines lockstep) and
-its behaviour at the start.
+its behaviour at the start. A JSON object adds fields to its ``init_ok``.
 """
 
 import json
@@ -70,9 +70,10 @@ def start(message):
         log([stat.S_ISFIFO(os.fstat(stream).st_mode) for stream in (0, 1)])
     if "verbose" in FLAGS:
         log(json.dumps({**init, "files": os.listdir(init["data"]), "env": os.getenv("PUPPET")}))
-    send("c0", type="init_ok", in_reply_to=1, lockstep="real-time" not in FLAGS)
+    offers = next((json.loads(flag) for flag in FLAGS if flag.startswith("{")), {})
+    send("c0", type="init_ok", in_reply_to=1, lockstep="real-time" not in FLAGS, **offers)
     if "plain" not in FLAGS:
-        send("lab", type="state")
+        send("lab", type="state", **({"term": 0} if "forgets" in FLAGS else {}))
     if "leads" in FLAGS:
         send("n1" if me == "n2" else "n2", type="append_entries", term=1)
 
@@ -103,6 +104,8 @@ for line in sys.stdin:
             send(src, type="read_ok", in_reply_to=body["msg_id"], value=store[body["key"]])
         case "read":
             send(src, type="error", in_reply_to=body["msg_id"], code=20)
+        case "echo":
+            log(line.strip())
         case "again":
             pass
         case other:

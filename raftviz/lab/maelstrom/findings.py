@@ -1,0 +1,71 @@
+"""Turns what programs say about Raft's properties into events: violations, ops and advice."""
+
+from __future__ import annotations
+
+import json
+from collections import OrderedDict
+from collections.abc import Iterator
+
+from raft.core.messages import ServerId
+from raft.printable import abridged, printable
+from raftviz.lab.maelstrom.lines import OutputLine, is_count
+from raftviz.model.checkers.properties import PROPERTIES, SafetyProperty
+from raftviz.model.events import AdviceOffered, ViolationReported
+
+KEPT_INDEXES = 10_000
+"""The number of indexes whose applied op is kept."""
+MAX_OP, MAX_TEXT, MAX_ADVICE = 100, 300, 200
+"""The most characters that are kept of an op, of a violation's text and of a sentence of advice."""
+
+
+class Findings:
+    """Reads the findings of one cluster's programs. Its methods raise MisbehavedError."""
+
+    def __init__(self) -> None:
+        self._ops: OrderedDict[int, tuple[ServerId, int, str]] = OrderedDict()
+        """For each index, the first server that applied it, the op's hash, and the op as shown."""
+        self._violated: set[str] = set()
+        self._advised: set[AdviceOffered] = set()
+
+    def applied(self, server: ServerId, line: OutputLine) -> Iterator[ViolationReported]:
+        """Yield a violation if a process has applied another op at the index of this line."""
+        if not (is_count(index := line.body.get("index")) and "op" in line.body):
+            raise line.error("applied needs a whole number as its index, and an op")
+        op = json.dumps(line.body["op"], sort_keys=True, separators=(",", ":"), ensure_ascii=False)
+        shown = abridged(op, MAX_OP)
+        other, known, theirs = self._ops.setdefault(line.body["index"], (server, hash(op), shown))
+        if len(self._ops) > KEPT_INDEXES:
+            self._ops.popitem(last=False)
+        if known != hash(op):
+            earlier = f"S{other} {'had ' * (other == server)}applied {theirs}"
+            text = f"S{server} applied {shown} at index {index}, but {earlier}"
+            yield from self._first(SafetyProperty.STATE_MACHINE_SAFETY.value, text)
+
+    def violation(self, server: ServerId, line: OutputLine) -> Iterator[ViolationReported]:
+        """Yield the violation that a line reports, unless its property has one."""
+        name, text = line.body.get("property"), line.body.get("text")
+        return self._first(str(name), f"S{server} {_sentence(line, name, text, MAX_TEXT)}")
+
+    def advice(self, line: OutputLine) -> Iterator[AdviceOffered]:
+        """Yield the advice in an ``init_ok`` that no earlier one had."""
+        if type(advice := line.body.get("advice", {})) is not dict:
+            raise line.error("advice must map names of properties to sentences")
+        for name, text in advice.items():
+            one = AdviceOffered(name, _sentence(line, name, text, MAX_ADVICE))
+            if one not in self._advised:
+                self._advised.add(one)
+                yield one
+
+    def _first(self, name: str, text: str) -> Iterator[ViolationReported]:
+        if name not in self._violated:
+            self._violated.add(name)
+            yield ViolationReported(name, text)
+
+
+def _sentence(line: OutputLine, name: object, text: object, limit: int) -> str:
+    """Return a program's text about the property ``name``, safe to print."""
+    if type(name) is not str or name not in PROPERTIES:
+        raise line.error(f"the property must be one of {', '.join(PROPERTIES)}")
+    if type(text) is not str:
+        raise line.error(f"the text about {name} must be a string")
+    return printable(text, limit)
