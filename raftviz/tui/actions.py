@@ -20,27 +20,27 @@ from raftviz.commands import viewer as cmd
 from raftviz.commands.availability import refusal
 from raftviz.commands.begin import Fork
 from raftviz.commands.clients import ClientCommand
-from raftviz.commands.language import CommandText
+from raftviz.commands.language import CommandText, help_text
 from raftviz.commands.screen import ScreenCommand, Screenshot, SetAscii, SetLayout, SetTheme
 from raftviz.commands.scripts import ScriptCommand
 from raftviz.commands.syntax.reader import CommandError
 from raftviz.commands.targets import select
 from raftviz.model.conditions.condition import Condition
 from raftviz.model.explain.turns import earlier_answers, turn_of
-from raftviz.model.text.events import clock_text, settings_text
+from raftviz.model.text.events import clock_text
 from raftviz.model.text.messages import message_text
 from raftviz.model.view import Flight
 from raftviz.tui.file_actions import FileActions
 from raftviz.tui.panels import Panels
 from raftviz.tui.scene.wires.faults import has_fault
-from raftviz.tui.screens.help import HelpScreen, TopicScreen
+from raftviz.tui.screens.help import HelpScreen
 from raftviz.tui.screens.main import COPIED
 from raftviz.tui.screens.messages import MessagesScreen
 from raftviz.tui.screens.palette import PaletteActions, PaletteScreen, palette_entries
-from raftviz.tui.screens.text import AnswerScreen, CauseScreen, JsonScreen
+from raftviz.tui.screens.text import AnswerScreen, CauseScreen, JsonScreen, TextScreen
 from raftviz.tui.sharing import NO_LAB, Sharing
 from raftviz.tui.state.feed import Listing
-from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS, Key, offered
+from raftviz.tui.state.keys import KEYS, LESSON_KEYS, PROGRAM_KEYS, Key, next_in_cycle, offered
 from raftviz.tui.state.preferences.appearance import Appearance
 from raftviz.tui.state.screen import CommandStatus, PendingCut
 from raftviz.tui.state.time_travel import TimeTravel
@@ -251,9 +251,6 @@ class Actions:
         if self._panels.lesson is None:  # in a lesson, the key may be a letter of a command
             self._appearance.set_layout(self._state.layout)
 
-    def _press_light(self) -> None:
-        self._switch_theme("dark" if self._appearance.theme == "light" else "light")
-
     def _switch_theme(self, name: str) -> None:
         self._report(str(SetTheme(name)), Answer(True, ""))
         self._appearance.set_theme(name, save=self._panels.lesson is None)
@@ -390,8 +387,8 @@ class Actions:
 
     def _screen_keys(self) -> dict[str, Callable[[], object]]:
         """Return what each key without a command does, by the key's name."""
-        state, panels, travel = self._state, self._panels, self._travel
-        has_text_keys = state.view.settings.supports.text_keys
+        panels, travel, theme = self._panels, self._travel, self._appearance.theme
+        has_text_keys = self._state.view.settings.supports.text_keys
         sideways = panels.diagram.follow if panels.diagram.display else panels.logs.scroll
         return {
             "help": self.help,
@@ -432,7 +429,7 @@ class Actions:
             "layout": self._press_layout,
             "enlarge": panels.enlarge,
             "theme": lambda: self._switch_theme(self._appearance.next_theme),
-            "light": self._press_light,
+            "light": lambda: self._switch_theme("dark" if theme == "light" else "light"),
             "picture": lambda: self._screenshot(None),
         }
 
@@ -444,13 +441,11 @@ class Actions:
             keys[name]()
 
     def help(self, topic: str = "") -> None:
-        """Open the help screen, for one topic or for everything."""
+        """Open the help screen: for one command, for conditions, for rules, or for everything."""
         if topic:
-            self._app.push_screen(TopicScreen(topic))
-            return
-        state = self._state
-        settings = "" if state.starting else settings_text(state.view.settings)
-        self._app.push_screen(HelpScreen(self._offered, state, settings=settings))
+            self._app.push_screen(TextScreen("Help", help_text(topic)))
+        else:
+            self._app.push_screen(HelpScreen(self._offered, self._state))
 
     def _press_glossary(self) -> None:
         from raftviz.tui.screens.glossary import GlossaryScreen  # imports the lessons, slowly
@@ -484,10 +479,8 @@ class Actions:
 
     def _press_select(self) -> None:
         """Select the next server. Only a click on the footer's ``1-9`` leads here."""
-        servers = list(self._state.view.servers)
-        if servers:
-            here = servers.index(self._state.selected) if self._state.selected in servers else -1
-            self.point_at(servers[(here + 1) % len(servers)])
+        if servers := list(self._state.view.servers):
+            self.point_at(next_in_cycle(self._state.selected, servers))
 
     def _press_leader(self) -> None:
         self._state.chosen = None

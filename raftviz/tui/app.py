@@ -49,7 +49,6 @@ def run(
             start(options),
             lesson=lesson,
             overrides=overrides,
-            invite=lesson is None and first is None,
             in_class=in_class,
             first=first,
             simulation=options.simulation,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
 from textual.geometry import Region, Size
@@ -20,6 +20,7 @@ from raftviz.tui.output.cells import write
 from raftviz.tui.output.mirror import Part
 from raftviz.tui.scene.sides import groups_of
 from raftviz.tui.state.feed import Listing
+from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.messages import SLOW
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
@@ -107,7 +108,6 @@ class Panels:
         self.too_small = TooSmall(state, id="too-small")
         self._header = Header(state, id="header")
         self._keys = KeysLine(state, id="keys")
-        self._notes = NotesPanel(state, id="notes")
         self._votes = VotesPanel(state, id=layout.VOTES)
         self._invitation = InvitationPanel(state, id=layout.INVITATION)
         self._scenes_bar: Panel | None = None
@@ -124,7 +124,7 @@ class Panels:
             self._keys,
             Timeline(state, travel, id="timeline"),
             GraphsPanel(state, id=layout.GRAPHS),
-            self._notes,
+            NotesPanel(state, id="notes"),
             self._votes,
             self._invitation,
         ]
@@ -151,7 +151,7 @@ class Panels:
         self.lesson = None if lesson is None else self._panel_for(lesson)
         self._panels += self.guide_widgets
         self._keys.guide = self._header.guide = self.lesson
-        self._header.is_lesson = self.lesson is not None and self._scenes_bar is None
+        self.state.in_walkthrough = self._scenes_bar is not None
         self.tab = self.state.enlarged = None
         return self.lesson
 
@@ -262,7 +262,7 @@ class Panels:
         """Switch to the next layout, and name it in the status line."""
         state = self.state
         names = [name for name in layout.LAYOUTS if name != "lesson" or self.has_lesson]
-        state.layout = _after(state.layout, names)
+        state.layout = next_in_cycle(state.layout, names)
         state.notice = f"layout {state.layout}: {layout.LAYOUTS[state.layout]}"
         state.enlarged = self.tab = None
         self.arrange()
@@ -295,11 +295,11 @@ class Panels:
         """Show the next of the panels that share one region, or enlarge the next panel."""
         if self.state.enlarged is not None:
             self.tab = None
-            self._enlarge(_after(self.state.enlarged, self._enlargeable))
+            self._enlarge(next_in_cycle(self.state.enlarged, self._enlargeable))
         elif self.arrangement is not None:
             tabs = self.arrangement.tabs
             shown = self.tab if self.tab in (*tabs, WHY, DIAGRAM) else None
-            self.tab = _after(shown or tabs[0], tabs) if tabs else None
+            self.tab = next_in_cycle(shown or tabs[0], tabs) if tabs else None
             self.arrange()
 
     def show_feed(self) -> None:
@@ -354,7 +354,7 @@ class Panels:
             enlarged=None if state.enlarged == LESSON and not has_lesson else state.enlarged,
             has_lesson=has_lesson,
             is_class=state.in_class and self.lesson is not None,
-            is_walkthrough=self._scenes_bar is not None,
+            is_walkthrough=state.in_walkthrough,
             main_picture=CLUSTER if self.lesson is None else self.lesson.main_picture,
             is_past=state.past is not None,
             is_loaded=bool(state.view.load or state.live.view.load),
@@ -419,11 +419,6 @@ class Panels:
         _place(self.line, Region(2, y, size.width - 2, 1))
         _place(self.hint, Region(0, y - rows, size.width, rows))
         self.hint.display = self.line.display and rows > 0
-
-
-def _after(current: str, names: Sequence[str]) -> str:
-    """Return the name after ``current`` in a cycle, or the first if it is not among them."""
-    return names[(names.index(current) + 1) % len(names)] if current in names else names[0]
 
 
 def _place(widget: Widget, region: Region) -> None:

@@ -40,8 +40,6 @@ class Header(Panel):
 
     MOVES = True
     guide: Guide | None = None
-    is_lesson = False
-    """Whether ``guide`` is a lesson, in which only the ``PUBLIC`` properties may be named."""
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the items that fit, each in the longest form that the others leave room for."""
@@ -134,11 +132,9 @@ class Header(Panel):
     def _safety(self) -> Item:
         """Return "safe", or the first violated property with the number of the others."""
         verdicts = self.state.view.verdicts
-        names = [
-            name
-            for name, (_, one) in verdicts.items()
-            if one.violated and (name in PUBLIC or not self.is_lesson)
-        ]
+        names = [name for name, (_, one) in verdicts.items() if one.violated]
+        if self.guide is not None and not self.state.in_walkthrough:  # a lesson
+            names = [name for name in names if name in PUBLIC]
         if names:
             names.sort(key=lambda name: name not in PUBLIC)
             first, more = names[0], f" and {len(names) - 1} more" if names[1:] else ""

@@ -163,7 +163,7 @@ class Canvas:
         """Return whether the cells are on the canvas and are blank."""
         if not (0 <= y < self.height and x >= 0 and x + width <= self.width):
             return False
-        return all(char == " " for char in self.rows[y][0][x : x + width])
+        return self.read(y, x, x + width) == " " * width
 
     def strip(self, y: int) -> Strip:
         """Return row ``y`` as segments, one for each run of one style."""

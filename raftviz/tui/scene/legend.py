@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from rich.style import Style
@@ -96,22 +96,19 @@ def draw_legend(
 
 
 def draw_summary(canvas: Canvas, region: Region, faces: Sequence[Face], palette: Palette) -> None:
-    """Draw what the smallest cards cannot hold: the term of each colour, and the tallies."""
-    _draw_items(canvas, region, list(_summary(faces, palette)), [("…", palette.dim)])
-
-
-def _summary(faces: Sequence[Face], palette: Palette) -> Iterator[Pieces]:
-    """Yield the leaders, then the candidates by their votes, then the remaining terms."""
+    """Draw what the smallest cards cannot hold: leaders, candidates by their votes, other terms."""
+    items: list[Pieces] = []
     active = [face for face in faces if face.status is CardStatus.LEADER or face.tally]
     active.sort(key=lambda face: (bool(face.tally), -face.term, [-n.have for n in face.tally]))
     for face in active:
         votes = f": {fractions(face.tally)} votes" if face.tally else ""
         text = f"{face.status.sign} S{face.id} {face.terms[0]}{votes}"
-        yield [(text, palette.term(face.term, bold=True))]
+        items.append([(text, palette.term(face.term, bold=True))])
     terms = {face.term: face.terms[0] for face in faces if face.shows_term}
     for term in sorted(terms.keys() - {face.term for face in active}, reverse=True):
         colours = palette.colours(term)
-        yield [(f" {terms[term]} ", palette.style(colours.full, on=colours.tint))]
+        items.append([(f" {terms[term]} ", palette.style(colours.full, on=colours.tint))])
+    _draw_items(canvas, region, items, [("…", palette.dim)])
 
 
 def _draw_items(canvas: Canvas, region: Region, items: Sequence[Pieces], more: Pieces) -> None:

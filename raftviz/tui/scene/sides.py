@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection
+from typing import TypeVar
 
 from raft.core.events import ConfigurationChanged, Role
 from raft.core.messages import Index, ServerId
 from raft.core.value import value
-from raftviz.model.view import ClusterView, LinkView
+from raftviz.model.view import ClusterView
 from raftviz.tui.scene.seats import Groups
 
-Links = Mapping[tuple[ServerId, ServerId], LinkView]
+K = TypeVar("K")
+T = TypeVar("T")
 
 
 @value
@@ -124,29 +126,29 @@ def is_stale(view: ClusterView, term: int) -> bool:
     return any(half.voters - half.have < half.needed for half in halves)
 
 
-class _LastGroups:
-    """Finds connected components, and caches the last result: 101 servers have 10,100 links."""
+def cached_by_links(find: Callable[[ClusterView, K], T]) -> Callable[[ClusterView, K], T]:
+    """Keep the last result until the links or the key change: 101 servers have 10,100 links."""
+    last: tuple[K, object, T] | None = None
 
-    def __init__(self) -> None:
-        self._last: tuple[tuple[ServerId, ...], Links, Groups] = (), {}, ()
+    def cached(view: ClusterView, key: K) -> T:
+        nonlocal last
+        if last is None or last[:2] != (key, view.links):
+            last = key, dict(view.links), find(view, key)
+        return last[2]
 
-    def __call__(self, view: ClusterView) -> Groups:
-        servers, links, groups = self._last
-        if servers != tuple(view.servers) or links != view.links:
-            servers = tuple(view.servers)
-            groups = _components(servers, view.links)
-            self._last = servers, dict(view.links), groups
-        return groups
+    return cached
 
 
-def _components(servers: tuple[ServerId, ...], links: Links) -> Groups:
+@cached_by_links
+def _components(view: ClusterView, servers: tuple[ServerId, ...]) -> Groups:
     home = {server: {server} for server in servers}
-    for (src, dst), link in links.items():
+    for (src, dst), link in view.links.items():
         if not link.blocked and home[src] is not home[dst]:
             joined = home[src] | home[dst]
             home.update(dict.fromkeys(joined, joined))
     return tuple(sorted({tuple(sorted(group)) for group in home.values()}))
 
 
-groups_of = _LastGroups()
-"""Return a view's connected components. A link that works in either direction connects."""
+def groups_of(view: ClusterView) -> Groups:
+    """Return a view's connected components. A link that works in either direction connects."""
+    return _components(view, tuple(view.servers))

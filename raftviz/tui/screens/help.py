@@ -9,11 +9,11 @@ from itertools import zip_longest
 from rich.text import Text
 
 from raft.printable import printable
-from raftviz.commands import language
 from raftviz.commands.availability import available
 from raftviz.commands.groups import COMMAND_GROUPS
+from raftviz.model.text.events import settings_text
 from raftviz.tui.scene.legend import Symbol, symbols
-from raftviz.tui.screens.text import SearchScreen, TextScreen
+from raftviz.tui.screens.text import SearchScreen
 from raftviz.tui.state.keys import Key, by_topic
 from raftviz.tui.state.screen import ScreenState
 
@@ -39,19 +39,16 @@ FIRST_KEYS = {
 
 
 class HelpScreen(SearchScreen):
-    """Explains the symbols, keys and commands. Typing filters them.
-
-    ``settings`` describes the lab's cluster.
-    """
+    """Explains the symbols, keys and commands. Typing filters them."""
 
     SUBTITLE = "▼ all keys and commands · type to search · Esc closes"
 
-    def __init__(self, keys: Iterable[Key], state: ScreenState, *, settings: str = "") -> None:
+    def __init__(self, keys: Iterable[Key], state: ScreenState) -> None:
         lab = state.lab
         super().__init__(f"Help · lab {printable(lab)}" if lab else "Help", state)
         self._keys = tuple(keys)
         self._about = [f"from another terminal: raftviz do --lab {lab} COMMAND"] if lab else []
-        self._about += [settings] if settings else []
+        self._about += [] if state.starting else [settings_text(state.view.settings)]
 
     @property
     def _symbols(self) -> dict[str, list[Symbol]]:
@@ -114,17 +111,6 @@ class HelpScreen(SearchScreen):
         return Text.assemble(
             (f"  {left:<{column}}", self._palette.strong), (right, self._palette.text)
         )
-
-
-class TopicScreen(TextScreen):
-    """Shows the help for one command, for conditions or for rules."""
-
-    def __init__(self, topic: str) -> None:
-        super().__init__("Help")
-        self._topic = topic
-
-    def lines(self, width: int) -> Iterator[Text]:
-        return (Text(printable(line)) for line in language.help_text(self._topic).splitlines())
 
 
 def _contains(text: str, words: Iterable[str]) -> bool:

@@ -30,8 +30,10 @@ FRAME = 6
 
 
 class TextScreen(ModalScreen[None]):
-    """A dialog that shows the text from ``lines``. With ``fills_screen`` its height is fixed."""
+    """A dialog that shows a text."""
 
+    PERCENT = 90
+    """The share of the screen's width that the dialog takes."""
     SUBTITLE = "Esc closes"
     """The text in the bottom border."""
     AUTO_FOCUS = "VerticalScroll"
@@ -41,20 +43,17 @@ class TextScreen(ModalScreen[None]):
         Binding("down,j", "scroll(1)", show=False),
     ]
 
-    def __init__(self, title: str, *, fills_screen: bool = False) -> None:
+    def __init__(self, title: str, text: str = "") -> None:
         super().__init__()
-        self._title = title
+        self._title = printable(title)
+        self._lines = [printable(line) for line in text.splitlines()]
         self._text = Static(markup=False)
         self._body = VerticalScroll(self._text)
-        self._percent = 100 if fills_screen else 90
         self._width = WIDEST
-        if fills_screen:
-            styles = self._body.styles
-            styles.width = styles.height = styles.max_height = "100%"
 
     def lines(self, width: int) -> Iterable[Text]:
-        """Return the text, wrapped to ``width`` cells. Subclasses override this."""
-        return ()
+        """Return the text. A subclass may wrap it to ``width`` cells, or compose its own."""
+        return map(Text, self._lines)
 
     @cached_property
     def spoken_text(self) -> str:
@@ -69,7 +68,7 @@ class TextScreen(ModalScreen[None]):
 
     def on_resize(self, event: events.Resize) -> None:
         """Rewrap the text."""
-        self._width = max(min(event.size.width * self._percent // 100, WIDEST) - FRAME, 10)
+        self._width = max(min(event.size.width * self.PERCENT // 100, WIDEST) - FRAME, 10)
         self.fill()
 
     def fill(self) -> None:
@@ -88,11 +87,13 @@ class TextScreen(ModalScreen[None]):
 class SearchScreen(TextScreen):
     """A dialog that fills the screen, and in which typing starts a search."""
 
+    PERCENT = 100
     CLOSING = "q?"
     """The characters that close the dialog, unless a search has begun."""
 
     def __init__(self, title: str, state: ScreenState) -> None:
-        super().__init__(title, fills_screen=True)
+        super().__init__(title)
+        self._body.styles.width = self._body.styles.height = self._body.styles.max_height = "100%"
         self._state = state
         self._query: str | None = None
         """The search text, or None if the user is not searching."""
@@ -138,10 +139,6 @@ class SearchScreen(TextScreen):
 
 class AnswerScreen(TextScreen):
     """Shows a command's answer, or another text that is too long for the status line."""
-
-    def __init__(self, title: str, text: str) -> None:
-        super().__init__(printable(title))
-        self._lines = [printable(line) for line in text.splitlines()]
 
     def lines(self, width: int) -> Iterable[Text]:
         """Wrap the text, indenting continuation lines."""

@@ -7,8 +7,9 @@ shows that command, so pressing keys teaches the command language.
 from __future__ import annotations
 
 import unicodedata
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from typing import TypeVar
 
 from textual.keys import KEY_NAME_REPLACEMENTS
 
@@ -18,6 +19,8 @@ from raftviz.commands.syntax.reader import format_rate
 from raftviz.model.events import LabStarted
 from raftviz.model.pace import HOP, waiting_rate
 from raftviz.tui.state.screen import ScreenState
+
+T = TypeVar("T")
 
 RATES = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0, 10.0)
 
@@ -113,6 +116,12 @@ def by_topic(keys: Iterable[Key]) -> dict[str, list[Key]]:
         for topic, names in _TOPICS.items()
         if (group := [named[name] for name in names.split() if name in named])
     }
+
+
+def next_in_cycle(current: T | None, choices: Sequence[T]) -> T:
+    """Return the choice after ``current``, or the first if ``current`` is not among them."""
+    following = 0 if current is None or current not in choices else choices.index(current) + 1
+    return choices[following % len(choices)]
 
 
 def _selected(verb: str) -> Callable[[ScreenState], str | None]:

@@ -208,10 +208,6 @@ class Ended:
     afterglow: float
     """How long the message stays visible, in seconds of the lab's monotonic clock."""
 
-    def age(self, now: float) -> float:
-        """Return the fraction of the display time ``afterglow`` that has passed; may exceed 1."""
-        return (now - self.at) / self.afterglow
-
 
 @dataclass(slots=True)
 class MessageLooks:
@@ -270,7 +266,7 @@ class MessageLooks:
         """Discard the ended messages that are no longer visible at a rate, and update the rates."""
         latest: dict[object, Ended] = {}
         for one in reversed(self.ended):
-            if one.age(now) < 1 and not (one.dropped is None and 0 < rate <= SLOW):
+            if now - one.at < one.afterglow and not (one.dropped is None and 0 < rate <= SLOW):
                 message = one.flight.message
                 latest.setdefault((message.src, message.dst, one.look.name, one.dropped), one)
         self.ended = [*latest.values()][:MAX_ENDED][::-1]

@@ -12,6 +12,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import cache, partial
 from itertools import groupby, takewhile
 
 from raftviz.api.lab import Lab, LabError, Past
@@ -57,13 +58,8 @@ class _Chapter:
 
         It is cached because a seek to a nearby event starts from the same state.
         """
-        self._stops: dict[FeedFilter, list[int]] = {}
-
-    def stops(self, only: FeedFilter) -> list[int]:
-        """Return the numbers of the notable events that stepping through the past visits."""
-        if only not in self._stops:
-            self._stops[only] = _stops(self.events, only)
-        return self._stops[only]
+        self.stops = cache(partial(_stops, events))
+        """Returns the numbers of the notable events that stepping through the past visits."""
 
     @property
     def first(self) -> int:

@@ -29,8 +29,8 @@ ROOMY_HEIGHT = 13
 """The minimum height at which the lesson's title and some blank rows are added."""
 
 Rows = tuple[Row, ...]
-Target = tuple[Region, str]
-"""A clickable region, with the name of its button or the letter of its choice."""
+Targets = dict[Region, str]
+"""The clickable regions, each with the name of its button or the letter of its choice."""
 
 
 class BoxPage(NamedTuple):
@@ -169,7 +169,7 @@ def _flow(blocks: tuple[Block, ...], box: Box) -> Iterator[BoxPage]:
 
 def draw_page(
     canvas: Canvas, palette: Palette, sheet: LessonSheet, page: BoxPage, buttons: Sequence[Button]
-) -> list[Target]:
+) -> Targets:
     """Draw a page with its title and buttons, and return what can be clicked."""
     box = Box(canvas.width, canvas.height)
     for y in range(box.height):
@@ -183,34 +183,32 @@ def draw_page(
         columns.append((x, box.title_row + padding, box.width - x, page.right))
         for y in range(box.title_row, box.height):
             canvas.text(x - 2, y, "│", palette.style("rv-line", on=GROUND))
-    targets = []
+    targets: Targets = {}
     for x, top, width, rows in columns:
         for y, row in enumerate(rows, top):
             draw_runs(canvas, x, y, row.runs, palette, GROUND)
-            targets += [(Region(x, y, width, 1), row.letter)] if row.letter else []
+            if row.letter:
+                targets[Region(x, y, width, 1)] = row.letter
     if not box.has_buttons:
         return targets
     bottom = Region(MARGIN - 1, box.height - 1, page.left_width + 2, 1)
-    return targets + _draw_buttons(canvas, palette, buttons, bottom)
+    return targets | _draw_buttons(canvas, palette, buttons, bottom)
 
 
 def _draw_buttons(
     canvas: Canvas, palette: Palette, buttons: Sequence[Button], row: Region
-) -> list[Target]:
+) -> Targets:
     """Draw the buttons that fit into ``row``, from the left. A primary button is filled."""
-    targets, x = [], row.x
+    targets, x = {}, row.x
     for button in buttons:
         key, label = f" {button.key} ", f"{button.label} "
         if x + width_of(key + label) > row.right:
             continue
-        styles = (
-            palette.style("foreground", on=GROUND, bold=True),
-            palette.style("rv-dim", on=GROUND),
-        )
+        end = canvas.text(x, row.y, key, palette.style("foreground", on=GROUND, bold=True))
+        end = canvas.text(end, row.y, label, palette.style("rv-dim", on=GROUND))
         if button.is_primary:
-            styles = palette.fill_accent, palette.fill_accent
-        end = canvas.spans(x, row.y, zip((key, label), styles, strict=True))
-        targets.append((Region(x, row.y, end - x, 1), button.name))
+            canvas.paint(row.y, x, end, palette.fill_accent)
+        targets[Region(x, row.y, end - x, 1)] = button.name
         x = end + 1
     return targets
 

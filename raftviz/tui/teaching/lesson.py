@@ -26,8 +26,9 @@ from raftviz.share.poll import Poll
 from raftviz.tui.bars.guide import Button
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.layout import AUTO
+from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
-from raftviz.tui.teaching.box import Box, BoxPage, Pages, Target, draw_page, paginate, rows_needed
+from raftviz.tui.teaching.box import Box, BoxPage, Pages, draw_page, paginate, rows_needed
 from raftviz.tui.teaching.sheet import Kind, LessonSheet, next_button, short_title
 from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, closing, for_reader
 from raftviz.tui.teaching.steps import StepsScreen
@@ -99,7 +100,6 @@ class LessonPanel(Panel):
         """Whether the reader has advanced past the last step."""
         self._turned: tuple[Blocks, int] = (), 0
         """The first block of the premise, and the number of pages turned since it appeared."""
-        self._targets: list[Target] = []
         self._rows: dict[tuple[int, int], int] = {}
         """The results of ``rows_wanted``, by step index (-1 after the last step) and width."""
 
@@ -387,8 +387,7 @@ class LessonPanel(Panel):
             self.state.notice = "no hint helps now" if self._run.step.hints else "there is no hint"
             return
         self.state.notice = ""
-        index = helping.index(self._hint) + 1 if self._hint in helping else 0
-        self._hint = helping[index % len(helping)]
+        self._hint = next_in_cycle(self._hint, helping)
         self._turn_to(self._pages(self.sheet)[0].prompt)
 
     def answer(self, choice: int) -> None:
@@ -548,11 +547,11 @@ class LessonPanel(Panel):
         sheet = self.sheet
         pages, page = self._pages(sheet)
         buttons = self._page_buttons(sheet)
-        self._targets = draw_page(canvas, self.state.palette, sheet, pages.pages[page], buttons)
+        self._keys_at = draw_page(canvas, self.state.palette, sheet, pages.pages[page], buttons)
 
     def clicked(self, at: Offset) -> None:
         """Choose the answer or press the button that was clicked."""
-        name = next((name for region, name in self._targets if region.contains(*at)), None)
+        name = next((name for region, name in self._keys_at.items() if region.contains(*at)), None)
         if name is not None and name.isupper():
             self.answer(ascii_uppercase.index(name))
         elif name == EARLIER.name:

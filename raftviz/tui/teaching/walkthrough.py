@@ -87,12 +87,8 @@ class WalkthroughPanel(Panel):
             self._changed.clear()
             await self._changed.wait()
 
-    def on_mount(self) -> None:
-        self.state.in_walkthrough = True
-
     def on_unmount(self) -> None:
-        self.state.subject, self.state.in_walkthrough = NO_SUBJECT, False
-        self.state.is_setting_up = False
+        self.state.subject, self.state.is_setting_up = NO_SUBJECT, False
 
     @property
     def position(self) -> tuple[str, int]:

@@ -143,9 +143,8 @@ class Diagram(Panel):
         before = [*causes.ancestors(target.event)] if target else []
         after = [*causes.effects(target.event)] if target else []
         most = min((canvas.height + 1) // 2, MAX_DETAILS)
-        details = (
-            [*self._details(target, before, after, canvas.width, most)][:most] if target else []
-        )
+        lines = self._details(target, before, after, canvas.width, most) if target else ()
+        details = [*islice(lines, most)]
         settings = self.state.view.settings
         labelled = (step for step in causes.steps if labels_for(step, settings))
         steps = [step for step in labelled if self._matches(step.text, step.server)]

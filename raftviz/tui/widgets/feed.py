@@ -130,18 +130,12 @@ class Feed(Panel):
         self._row_lines = [line for line, _ in rows]
         for y, (line, part) in enumerate(rows):
             self._draw_row(canvas, indent, y, line, part)
+        style, search = self.state.palette.fill_key, self.state.search
         if bottom < newest:
-            draw_note(
-                canvas, canvas.height - 1, f"▼ {newest - bottom} newer", self.state.palette.fill_key
-            )
-
-        search, note = self.state.search, ""
-        if search and not lines:
-            note = f"nothing matches: {search}"
-        elif not lines and not self.state.feed_filter.has_events:
-            note = "no printed lines"
-        if note:
-            draw_note(canvas, 0, clip(note, canvas.width - 4), self.state.palette.fill_key)
+            draw_note(canvas, canvas.height - 1, f"▼ {newest - bottom} newer", style)
+        if not lines and (search or not self.state.feed_filter.has_events):
+            note = f"nothing matches: {search}" if search else "no printed lines"
+            draw_note(canvas, 0, clip(note, canvas.width - 4), style)
 
     def _draw_row(self, canvas: Canvas, x: int, y: int, line: FeedLine, part: _Part) -> None:
         palette = self.state.palette

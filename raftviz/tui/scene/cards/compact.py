@@ -38,8 +38,7 @@ def draw_two_rows(card: Canvas, face: Face, palette: Palette) -> Timer:
             [[(sign, styles.role), *tally] for sign in signs], card.width - 1
         )
     else:
-        roles = face.label, face.word, face.status.sign + face.doubt
-        line = [(f" {parts.fitting(roles, card.width - 1)}", styles.role)]
+        line = [(f" {parts.role_text(face, card.width - 1)}", styles.role)]
     end = card.spans(0, 1, line)
     timer = Region(max(end, card.width - 2), 1, 1, 1)
     if face.is_paused:

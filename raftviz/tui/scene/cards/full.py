@@ -62,7 +62,7 @@ def _draw_with_digits(card: Canvas, face: Face, styles: CardStyles) -> int:
         card.text(left, 1, term, styles.term)
         _draw_tally(card, face, styles, left, width)
     else:
-        card.text(left, 1, _role(face, width), styles.role)
+        card.text(left, 1, parts.role_text(face, width), styles.role)
         card.text(left, 2, term, styles.term)
     return left
 
@@ -79,12 +79,8 @@ def _draw_plain(card: Canvas, face: Face, styles: CardStyles) -> int:
     if face.tally:
         _draw_tally(card, face, styles, left, card.width - 2)
     else:
-        card.text(left, 2, _role(face, card.width - 1 - left), styles.role)
+        card.text(left, 2, parts.role_text(face, card.width - 1 - left), styles.role)
     return left
-
-
-def _role(face: Face, width: int) -> str:
-    return fitting((face.label, face.word, face.status.sign + face.doubt), width)
 
 
 def _draw_tally(card: Canvas, face: Face, styles: CardStyles, left: int, width: int) -> None:

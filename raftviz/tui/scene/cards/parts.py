@@ -89,6 +89,11 @@ def fitting(forms: Iterable[str], width: int) -> str:
     return clip(form, width)
 
 
+def role_text(face: Face, width: int) -> str:
+    """Return the longest form of a server's role that fits."""
+    return fitting((face.label, face.word, face.status.sign + face.doubt), width)
+
+
 def fitting_spans(forms: Sequence[Pieces], width: int) -> Pieces:
     """Return the first form that fits, or else the last one."""
     return next((form for form in forms if width_of_pieces(form) <= width), forms[-1])

@@ -99,6 +99,10 @@ class Logs:
         anchors = (*pointed[:1], self.conflict, self.newest, *pointed[1:][-1:])
         self.anchors = [index for index in dict.fromkeys(anchors) if index]
         """The indexes that stay in view, the most important first."""
+        self.anchored = range(min(self.anchors, default=1), self.newest + 1)
+        """The indexes from the first anchor to the newest entry."""
+        self.everything = range(self.oldest, self.newest + 1)
+        """All indexes that are worth a column."""
 
     def entries_at(self, index: int) -> frozenset[Entry]:
         """Return the different entries that the logs hold at ``index``."""
@@ -149,16 +153,6 @@ class Logs:
         marks = sum(index + 1 not in indexes for index in indexes) - 1
         cells = sum(widths[index in choice.shrunk] + gap for index in indexes) - gap
         return not indexes or cells + marks * (ELISION + gap) <= room
-
-    @property
-    def everything(self) -> range:
-        """All indexes that are worth a column."""
-        return range(self.oldest, self.newest + 1)
-
-    @property
-    def anchored(self) -> range:
-        """The indexes from the first anchor to the newest entry."""
-        return range(min(self.anchors, default=1), self.newest + 1)
 
     # --- Choosing ----------------------------------------------------------------------------
 

@@ -53,7 +53,7 @@ def _is_telling(remark: Remark, term: int) -> bool:
 
 def _draw_commands(canvas: Canvas, state: ScreenState, table: LogTable, section: Section) -> None:
     """Spell out the two newest entries of a side, or the subject, if their cells are shrunk."""
-    blank = [y for y in section.free if _is_blank(canvas, y, 0, canvas.width)]
+    blank = [y for y in section.free if canvas.is_free(0, y, canvas.width)]
     lines = section.above or blank[:1]
     if not lines or not section.rows or state.subject.labels:  # a figure shows only terms
         return
@@ -108,7 +108,7 @@ def _draw_remark(
     inks = {"committed": "success", "on a minority": "error"}
     ink = inks.get(remark.status, state.palette.colours(remark.term).full)
     style = state.palette.style(ink, bold=True)
-    lines = [y for y in section.free[:2] if _is_blank(canvas, y, 0, canvas.width)]
+    lines = [y for y in section.free[:2] if canvas.is_free(0, y, canvas.width)]
     if not section.free and section.free.stop in table.rows.boundaries and not table.machine_width:
         lines = [section.free.stop]
     if not lines:
@@ -137,13 +137,10 @@ def _draw_legend(canvas: Canvas, state: ScreenState, table: LogTable, free: Sequ
     for legend in ([both + terms], [both], [known, pending]):
         width = max(map(width_of_pieces, legend))
         x = canvas.width - width - 1 if table.head.kind != "name" else 1
-        lines = [y for y in free[:4] if _is_blank(canvas, y, max(x - 2, 0), canvas.width)]
+        left = max(x - 2, 0)
+        lines = [y for y in free[:4] if canvas.is_free(left, y, canvas.width - left)]
         lines = lines[len(lines) > len(legend) :]  # a gap after the rows, if there is room
         if 0 < x <= canvas.width - width and len(lines) >= len(legend):
             for y, pieces in zip(lines, legend, strict=False):
                 canvas.spans(x, y, pieces)
             return
-
-
-def _is_blank(canvas: Canvas, y: int, start: int, end: int) -> bool:
-    return not canvas.read(y, start, end).strip()

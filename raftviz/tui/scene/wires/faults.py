@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from itertools import combinations
 from typing import NamedTuple
 
@@ -10,7 +10,8 @@ from raft.core.messages import ServerId
 from raftviz.model.link_rules import LinkRules
 from raftviz.model.text.events import milliseconds
 from raftviz.model.view import ClusterView, LinkView
-from raftviz.tui.scene.wires.routes import Pair, Wiring
+from raftviz.tui.scene.sides import cached_by_links
+from raftviz.tui.scene.wires.routes import Wiring
 
 CUT = "× cut"
 
@@ -78,7 +79,9 @@ def _differences(link: LinkRules, usual: LinkRules) -> Iterator[tuple[str, str]]
         yield f"{link.bandwidth / 1000:g} kB/s" if link.bandwidth else "unlimited", "rate"
 
 
-def _find(view: ClusterView, wiring: Wiring) -> LinkFaults:
+@cached_by_links
+def faults_of(view: ClusterView, wiring: Wiring) -> LinkFaults:
+    """Return the faults of a view's links, except for the cuts that a boundary stands for."""
     usual = view.usual_link
     found: dict[object, LinkFault] = {}
     for one, two in combinations(view.servers, 2):
@@ -97,22 +100,3 @@ def _find(view: ClusterView, wiring: Wiring) -> LinkFaults:
         f"{kind} {text}" for kind, own in usual.kinds for text, _ in _differences(own, usual)
     ]
     return LinkFaults(tuple(found.values()), ", ".join(general))
-
-
-class _LastFaults:
-    """Finds the faults, and caches the last result: 101 servers have 10,100 links."""
-
-    def __init__(self) -> None:
-        self._wiring: Wiring | None = None
-        self._links: Mapping[Pair, LinkView] = {}
-        self._faults = LinkFaults((), "")
-
-    def __call__(self, view: ClusterView, wiring: Wiring) -> LinkFaults:
-        if wiring is not self._wiring or view.links != self._links:
-            self._wiring, self._links = wiring, dict(view.links)
-            self._faults = _find(view, wiring)
-        return self._faults
-
-
-faults_of = _LastFaults()
-"""Return the faults of a view's links, except for the cuts that a boundary stands for."""

@@ -9,6 +9,7 @@ from textual.app import App
 
 from raftviz.commands.screen import THEME_NAMES
 from raftviz.tui.draw.theme import THEMES
+from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.preferences.document import Preferences, Value
 from raftviz.tui.state.preferences.store import PreferenceStore
 from raftviz.tui.state.screen import ScreenState
@@ -59,8 +60,7 @@ class Appearance:
     @property
     def next_theme(self) -> str:
         """The theme after the current one; the first, after one of Textual's own themes."""
-        here = THEME_NAMES.index(self.theme) if self.theme in THEME_NAMES else -1
-        return THEME_NAMES[(here + 1) % len(THEME_NAMES)]
+        return next_in_cycle(self.theme, THEME_NAMES)
 
     def set_theme(self, name: str, *, save: bool = True) -> None:
         self._app.theme = THEME_PREFIX + name

@@ -225,6 +225,7 @@ async def test_a_question_is_answered_with_the_mouse() -> None:
         await press(pilot, "n")
         lines = text_of(pilot).splitlines()
         y = next(n for n, line in enumerate(lines) if "B  another" in line)
+        await pilot.click(offset=(lines[-1].index(" answer"), len(lines) - 1))  # names no choice
         await pilot.click(offset=(lines[y].index("another"), y))
         await settle(pilot)
         assert "✓ B another" in text_of(pilot)
