@@ -92,8 +92,8 @@ class Evidence:
             facts.append(log + " (guesses)" * server.is_log_guessed)
         if server.is_armed:
             facts.append(f"a timer is due in {duration_text(max(server.timer_deadline - now, 0))}")
-        elif not self._view.settings.real_time:  # a program with its own clock reports no timer
-            facts.append("no timer is set")
+        elif not self._view.settings.real_time:  # a program with its own clock reports none
+            facts.append("reports no timer")
         if server.clock != 1:
             facts.append(f"its clock runs at {server.clock:g} times the usual speed")
         return ", ".join(facts)

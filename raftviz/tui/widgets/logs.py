@@ -83,6 +83,9 @@ class LogsPanel(Panel):
 
     def draw(self, canvas: Canvas) -> None:
         """Draw the indexes, the logs and the notes on them."""
+        title = "Logs? (guessed)" if self.state.view.has_guessed_logs else self.BORDER_TITLE
+        if title != self.border_title:
+            self.border_title = title
         if self.state.is_guessed:
             self._drawn = None
             for y, row in enumerate(wrap(NO_STATE, max(canvas.width - 2, 1))):

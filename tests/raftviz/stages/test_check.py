@@ -259,7 +259,7 @@ def test_a_program_that_crashes_or_prints_garbage_fails_with_its_line(tmp_path, 
 @pytest.mark.parametrize(
     ("method", "fact"),
     [
-        ("reset_election_timer(self): pass", "commit index 0, no timer is set"),
+        ("reset_election_timer(self): pass", "commit index 0, reports no timer"),
         ("cancel_timer(self, name): pass", "went from leader straight to candidate"),
     ],
 )

@@ -20,6 +20,7 @@ from raft.core.messages import Granted
 from raft.wire.frames import JsonMessage
 from raftviz.api.frames import past_of
 from raftviz.model.events import (
+    LogGuessed,
     MessageHeld,
     MessageSent,
     Printed,
@@ -337,3 +338,15 @@ def test_only_what_the_lab_accepts_is_offered(real_time):
     assert state.completions("put 1 2 o") == []
     assert state.completions("disk 1 s") == state.completions("chaos on kinds di") == []
     assert state.completions("disk 1 w") == ["disk 1 wipe"]
+
+
+async def test_a_guessed_log_is_marked_and_not_called_safe():
+    lab = programs()
+    lab.feed(LogGuessed(1), (1, EntriesAppended(1, (reported_entry(1, "x"),))))
+    async with explorer(lab, WIDE) as pilot:
+        await pilot.press("1")
+        await show(pilot)
+        screen = text_of(pilot)
+    for mark in ("Logs? (guessed)", "? log and indexes are guesses", "logs unchecked"):
+        assert mark in screen
+    assert "✓ safe" not in screen

@@ -29,7 +29,7 @@ VIOLATIONS = [
     ({"dest": "n2", "body": {}}, '"type", unless you add --exact'),
     ("{", "each message on one line, without indentation: {"),
     ('{ "src": "n1",', "each message on one line"),
-    (to("lab", "hello"), "only the types state and idle"),
+    (to("lab", "hello"), "only the types state, idle, guessed"),
     (to("lab", "state", term="3"), '"term" of state is "3", expected a whole number from 0'),
     (to("lab", "idle", next=0), "next must be later than the tick's time"),
     (to("lab", "idle"), "it wrote a message after idle"),

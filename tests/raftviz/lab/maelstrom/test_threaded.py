@@ -1,5 +1,6 @@
 """What the protocol offers a threaded program: stalls, polling, guessed logs and own findings."""
 
+import io
 import json
 from pathlib import Path
 
@@ -22,6 +23,7 @@ from raftviz.model.text.events import describe, verdict_text
 from raftviz.model.text.json import message_json
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import read_script
+from raftviz.script.runner import Transcript
 from raftviz.seeds import run as seeds
 from tests.programs import python_program
 from tests.raftviz.lab.maelstrom.driver import options_for, play, puppet, say, to
@@ -221,3 +223,12 @@ async def test_other_members_of_a_line_are_delivered_but_not_shown():
     (sent,) = (one for one in played.events if isinstance(one.what, MessageSent))
     assert json.loads(message_json(sent.what.message)) == shown
     assert "AAEC" not in describe(sent)
+
+
+# --- The summary of a run ----------------------------------------------------------------------
+
+
+def test_a_run_claims_nothing_for_the_properties_of_guessed_logs():
+    output = io.StringIO()
+    seeds.play(options_for(threaded()), read_script(b"wait 1ms", 2), Transcript(output))
+    assert "✓ election ? append-only ? matching ? completeness ? machine" in output.getvalue()
