@@ -6,10 +6,11 @@ import argparse
 import datetime
 import re
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from raft.cli import arguments
 from raft.printable import printable
 
 if TYPE_CHECKING:
@@ -38,14 +39,17 @@ DONE, FAILED, TOO_LARGE = 0, 1, 2
 """The exit statuses of ``raft certs``: success, failure, and an input file that is too large."""
 
 
-def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) -> None:
-    """Define the options of ``raft certs``. ``path`` parses file names."""
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    """Define the options of ``raft certs``."""
     parser.epilog = EPILOG
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     actions = parser.add_subparsers(dest="action", required=True, metavar="ACTION")
     make = actions.add_parser("make", help="create certificates, and the cluster's CA if needed")
     make.add_argument(
-        "directory", type=path, metavar="DIR", help="holds the CA and the new files (mode 0700)"
+        "directory",
+        type=arguments.path,
+        metavar="DIR",
+        help="holds the CA and the new files (mode 0700)",
     )
     make.add_argument("--cluster", metavar="NAME", help="the cluster's name; required for a new CA")
     for holder, kind, metavar, what in (
@@ -57,10 +61,12 @@ def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) 
             f"--{holder}", type=kind, action="extend", default=[], metavar=metavar, help=what
         )
     renew = actions.add_parser("renew", help="replace certificates and their keys")
-    renew.add_argument("directory", type=path, metavar="DIR", help="the directory with the CA")
+    renew.add_argument(
+        "directory", type=arguments.path, metavar="DIR", help="the directory with the CA"
+    )
     renew.add_argument(
         "files",
-        type=path,
+        type=arguments.path,
         nargs="*",
         metavar="FILE",
         help="the files to renew (default: all that 'make' wrote in DIR)",
@@ -70,7 +76,9 @@ def add_arguments(parser: argparse.ArgumentParser, path: Callable[[str], Path]) 
             "--days", type=_days, default=365, help="the validity period (default: 365)"
         )
     show = actions.add_parser("show", help="print the subject and expiry of certificates")
-    show.add_argument("files", type=path, nargs="+", metavar="FILE", help="a certificate file")
+    show.add_argument(
+        "files", type=arguments.path, nargs="+", metavar="FILE", help="a certificate file"
+    )
 
 
 def main(options: argparse.Namespace) -> int:

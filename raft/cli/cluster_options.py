@@ -8,7 +8,6 @@ from __future__ import annotations
 import argparse
 import os
 from collections.abc import Iterable
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 from raft.cli import arguments
@@ -58,6 +57,9 @@ def credentials(options: argparse.Namespace) -> bytes | Certificate:
 
     Only if neither option is given, use RAFT_CERTIFICATE or RAFT_SECRET_FILE.
     """
+    from raft.security.certificate import Certificate
+    from raft.security.secret import read_secret
+
     certificate, secret = options.certificate, options.secret_file
     if certificate is None and secret is None:
         certificate = os.environ.get("RAFT_CERTIFICATE")
@@ -69,23 +71,11 @@ def credentials(options: argparse.Namespace) -> bytes | Certificate:
             "or set RAFT_SECRET_FILE or RAFT_CERTIFICATE",
         )
     try:
-        return _read_certificate(path) if certificate else _read_secret(path)
+        return Certificate(path) if certificate else read_secret(path)
     except OSError as error:
         usage_error(options, f"{path}: {error.strerror}")
     except ValueError as error:
         usage_error(options, str(error))
-
-
-def _read_certificate(path: Path | str) -> Certificate:
-    from raft.security.certificate import Certificate
-
-    return Certificate(path)
-
-
-def _read_secret(path: Path | str) -> bytes:
-    from raft.security.secret import read_secret
-
-    return read_secret(path)
 
 
 def servers(options: argparse.Namespace) -> dict[ServerId, str]:

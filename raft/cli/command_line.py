@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from typing import NoReturn
 
 from raft.cli import certs, client_options, new_cluster, secret, serve_options, sim
-from raft.cli.arguments import count, dial_address, directory, path
+from raft.cli.arguments import count, path
 from raft.cli.subcommand import FAILED, Commands, add_command, fail
 from raft.core.compat import keep_old_names
 from raft.printable import abridged
@@ -125,12 +125,10 @@ def _parser() -> argparse.ArgumentParser:
     serve_options.add_arguments(add("serve", serve_options.main, "run one server of a cluster"))
     client_options.add_commands(commands)
     secret.add_arguments(add("secret", secret.main, "create a cluster's shared secrets"))
-    certs.add_arguments(add("certs", certs.main, "create, renew and show TLS certificates"), path)
+    certs.add_arguments(add("certs", certs.main, "create, renew and show TLS certificates"))
     _add_inspect(commands)
     summary = "create a new cluster from one server's data after a majority is permanently lost"
-    new_cluster.add_arguments(
-        add("new-cluster", new_cluster.main, summary), directory=directory, address=dial_address
-    )
+    new_cluster.add_arguments(add("new-cluster", new_cluster.main, summary))
     sim.add_arguments(add("sim", sim.main, "test Raft in simulated clusters with random faults"))
     return parser
 
@@ -150,7 +148,7 @@ def _add_inspect(commands: Commands) -> None:
 def _inspect(options: argparse.Namespace) -> int:
     from raft.cli.inspect import inspect
 
-    return inspect(options.directory, options.first, options.last)
+    return inspect(options)
 
 
 keep_old_names(__name__)

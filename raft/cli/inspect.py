@@ -5,10 +5,11 @@ The server may be running. A file that is being written can look damaged, so dam
 
 from __future__ import annotations
 
-import sys
+from argparse import Namespace
 from collections.abc import Iterator
 from pathlib import Path
 
+from raft.cli.subcommand import fail
 from raft.core.disk_loss import FORGOTTEN
 from raft.core.log import Snapshot
 from raft.core.membership import Configuration, ConfigurationError
@@ -36,24 +37,20 @@ _KEYS = 10
 _ATTEMPTS = 5
 
 
-def inspect(directory: Path, first: int | None = None, last: int | None = None) -> int:
-    """Print a data directory, with entries ``first`` to ``last``. Return the exit status."""
+def inspect(options: Namespace) -> int:
+    """Run ``raft inspect`` and return the exit status."""
+    directory = options.directory
     try:
         reading = read_steadily(directory.absolute())
     except OSError as error:
-        return _fail(f"{error.filename or directory}: {error.strerror}")
+        return fail(options, f"{error.filename or directory}: {error.strerror}", NO_DATA)
     except StorageError as error:
-        return _fail(str(error))
+        return fail(options, error, NO_DATA)
     if reading.is_new:
-        return _fail(f"{directory}: not the data directory of a server")
-    for line in lines(reading, first, last):
+        return fail(options, f"{directory}: not the data directory of a server", NO_DATA)
+    for line in lines(reading, options.first, options.last):
         print(line)
     return DAMAGED if damages(reading) else FINE
-
-
-def _fail(reason: str) -> int:
-    print(f"raft inspect: {printable(reason)}", file=sys.stderr)
-    return NO_DATA
 
 
 def read_steadily(directory: Path) -> Reading:

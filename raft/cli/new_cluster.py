@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import argparse
-import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from raft.cli.arguments import dial_address, directory
+from raft.cli.subcommand import DONE, fail
 from raft.printable import printable
 
 if TYPE_CHECKING:
@@ -32,7 +33,7 @@ add). Clients need the new cluster name, and certificates must be issued for it
 cluster can connect to the new one.
 """
 
-DONE, FAILED, STORAGE_UNUSABLE = 0, 1, 3
+STORAGE_UNUSABLE = 3
 
 
 def main(options: argparse.Namespace) -> int:
@@ -42,29 +43,24 @@ def main(options: argparse.Namespace) -> int:
 
     if options.directory.resolve() in options.data.resolve().parents:
         reason = "--data must not be inside the old directory"
-        return _fail(f"{options.data}: {reason}", STORAGE_UNUSABLE)
+        return fail(options, f"{options.data}: {reason}", STORAGE_UNUSABLE)
     try:
         remains = read_remains(options.directory)
         for line in _describe(options.directory, remains):
             print(printable(line))
         if not options.accept_loss:
-            return _fail("nothing was done: --accept-loss is missing (see --help)", FAILED)
+            return fail(options, "nothing was done: --accept-loss is missing (see --help)")
         begin_cluster(remains, options.cluster, options.address, options.data)
     except StorageError as error:
-        return _fail(str(error), STORAGE_UNUSABLE)
+        return fail(options, error, STORAGE_UNUSABLE)
     made = f"{options.data}: server {remains.server} of cluster {options.cluster}, its only member"
     print(printable(made))
     return DONE
 
 
-def _fail(reason: str, status: int) -> int:
-    print(f"raft new-cluster: {printable(reason)}", file=sys.stderr)
-    return status
-
-
-def _describe(directory: Path, remains: Remains) -> Iterator[str]:
+def _describe(old: Path, remains: Remains) -> Iterator[str]:
     """Describe the surviving log, and what will be lost."""
-    yield f"{directory}: server {remains.server} of cluster {remains.cluster}"
+    yield f"{old}: server {remains.server} of cluster {remains.cluster}"
     yield (
         f"its log ends with entry {remains.last_index}, of term {remains.last_term}: all later "
         "entries are lost"
@@ -73,12 +69,8 @@ def _describe(directory: Path, remains: Remains) -> Iterator[str]:
         yield f"there were more entries, but they cannot be read: {remains.damage}"
 
 
-def add_arguments(
-    parser: argparse.ArgumentParser,
-    directory: Callable[[str], Path],
-    address: Callable[[str], str],
-) -> None:
-    """Define the options of ``raft new-cluster``. ``directory`` and ``address`` parse values."""
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    """Define the options of ``raft new-cluster``."""
     parser.epilog = EPILOG
     parser.formatter_class = argparse.RawDescriptionHelpFormatter
     add = parser.add_argument
@@ -93,7 +85,7 @@ def add_arguments(
     add("--data", type=directory, required=True, metavar="DIR", help="the data directory to create")
     add(
         "--address",
-        type=address,
+        type=dial_address,
         required=True,
         metavar="HOST:PORT",
         help="the address at which others will reach the server",

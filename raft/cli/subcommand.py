@@ -30,10 +30,10 @@ def add_command(
     return command
 
 
-def fail(options: argparse.Namespace, reason: object) -> int:
-    """Print why the subcommand failed, and return its exit status."""
+def fail(options: argparse.Namespace, reason: object, status: int = FAILED) -> int:
+    """Print why the subcommand failed, and return the exit ``status``."""
     print(f"raft {options.command}: {printable(str(reason))}", file=sys.stderr)
-    return FAILED
+    return status
 
 
 def usage_error(options: argparse.Namespace, reason: str) -> NoReturn:
