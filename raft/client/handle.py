@@ -163,20 +163,6 @@ class Raft:
         assert isinstance(reply, answer)
         return reply
 
-    async def _ask_server(
-        self,
-        answer: type[Answer],
-        request: Request,
-        timeout: Limit,  # noqa: ASYNC109
-        server: ServerId | None,
-    ) -> Answer:
-        """Send a request that any server can handle to ``server``, or to the leader if None."""
-        if server is not None:
-            return await self._ask(answer, request, timeout, server)
-        reply = await self._router.ask_leader(request, timeout)
-        assert isinstance(reply, answer)
-        return reply
-
     # --- The state machine -----------------------------------------------------------------------
 
     async def propose(
@@ -233,7 +219,7 @@ class Raft:
 
         Raises UnreachableError or AccessDeniedError, and NoLeaderError if no ``server`` was given.
         """
-        return await self._ask_server(Status, StatusQuery(), timeout, server)
+        return await self._ask(Status, StatusQuery(), timeout, server)
 
     async def wait(
         self,
@@ -316,7 +302,7 @@ class Raft:
 
         The snapshot replaces that server's log up to this index (§7).
         """
-        return (await self._ask_server(SnapshotTaken, TakeSnapshot(), timeout, server)).index
+        return (await self._ask(SnapshotTaken, TakeSnapshot(), timeout, server)).index
 
     async def forget_leader(
         self,

@@ -154,15 +154,18 @@ class Router:
     async def ask(self, body: Request, timeout: Limit, server: ServerId | None = None) -> Reply:  # noqa: ASYNC109 - its end decides the outcome
         """Return the answer to a request, from ``server`` (asked once) or from any that can answer.
 
-        The type of the answer matches the request (``_ANSWERS``). May raise any RaftError.
+        A request about the receiver's own state goes to the leader, unless ``server`` is given. The
+        type of the answer matches the request (``_ANSWERS``). May raise any RaftError.
         """
+        if server is None and isinstance(body, StatusQuery | TakeSnapshot):
+            return await self._ask_leader(body, timeout)
         request = PendingRequest(body)
         async with self.limited(request, timeout, server):
             if server is None:
                 return await self.search(request)
             return await self._ask_one(server, request)
 
-    async def ask_leader(self, body: Request, timeout: Limit) -> Reply:  # noqa: ASYNC109
+    async def _ask_leader(self, body: Request, timeout: Limit) -> Reply:  # noqa: ASYNC109
         """Find the leader, ask it once, and return its answer."""
         request = PendingRequest(MembersQuery())
         async with self.limited(request, timeout):
