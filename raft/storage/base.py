@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Protocol
 
-from raft.core.log import HardState, Snapshot
+from raft.core.log import HardState, InvariantViolation, Snapshot
 from raft.core.messages import Entry, Index
 from raft.core.value import value
 
@@ -79,3 +79,20 @@ class LogStore(Protocol):
 
     def close(self) -> None:
         """Release files and locks. A second call does nothing."""
+
+
+def check_save(
+    covered: int, last: int, first_index: Index, entries: Sequence[Entry], snapshot: Snapshot | None
+) -> None:
+    """Raise InvariantViolation if a save leaves a gap, or its snapshot is not the newest.
+
+    The stored snapshot ends at index ``covered``, and the stored log at index ``last``.
+    """
+    if snapshot is not None:
+        if snapshot.index <= covered:
+            raise InvariantViolation(
+                f"a snapshot up to {snapshot.index} cannot replace the one up to {covered}"
+            )
+        covered, last = snapshot.index, max(last, snapshot.index)
+    if (first_index or entries) and not covered <= first_index - 1 <= last:
+        raise InvariantViolation(f"entry {first_index} cannot follow entry {last}")

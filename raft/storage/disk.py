@@ -152,16 +152,16 @@ def write_all(disk: Disk, file: int, data: bytes, offset: int) -> None:
         offset += written
 
 
-def read_start(disk: Disk, path: Path, count: int) -> bytes:
-    """Return the first ``count`` bytes of a file. Raises OSError with ``filename`` set."""
+def read_file(disk: Disk, path: Path, count: int | None = None) -> bytes:
+    """Return a file, or its first ``count`` bytes. Raises OSError with ``filename`` set."""
     file = disk.open(path)
     try:
         # ``Disk`` reads only whole files, and a real one may not fit into memory.
-        if isinstance(disk, RealDisk):
+        if count is not None and isinstance(disk, RealDisk):
             return files.read_at(file, count, 0)
         return disk.read(file)[:count]
     except OSError as error:
-        error.filename = str(path)
+        error.filename = str(path)  # ``disk.read`` only knows the handle
         raise
     finally:
         disk.close(file)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from raft.core.log import HardState, InvariantViolation, Snapshot
+from raft.core.log import HardState, Snapshot
 from raft.core.messages import Entry, Index
-from raft.storage.base import Recovered
+from raft.storage.base import Recovered, check_save
 
 
 class MemoryStore:
@@ -38,24 +38,13 @@ class MemoryStore:
         Raises InvariantViolation, and changes nothing, if entries would leave a gap or a
         snapshot is not newer than the stored one.
         """
-        before = self._snapshot.index if self._snapshot else 0
-        kept = self._entries
+        covered = self._snapshot.index if self._snapshot else 0
+        check_save(covered, covered + len(self._entries), first_index, entries, snapshot)
         if snapshot is not None:
-            if snapshot.index <= before:
-                raise InvariantViolation(
-                    f"a snapshot up to {snapshot.index} cannot replace the one up to {before}"
-                )
-            kept = kept[snapshot.index - before :]
-            before = snapshot.index
-        if first_index or entries:
-            keep = first_index - 1 - before
-            if not 0 <= keep <= len(kept):
-                raise InvariantViolation(
-                    f"entry {first_index} cannot follow entry {before + len(kept)}"
-                )
-            kept[keep:] = entries
-        self._entries = kept
-        self._snapshot = snapshot or self._snapshot
+            del self._entries[: snapshot.index - covered]
+            self._snapshot, covered = snapshot, snapshot.index
+        if first_index:
+            self._entries[first_index - 1 - covered :] = entries
         self._hard_state = hard_state or self._hard_state
 
     def close(self) -> None:

@@ -11,7 +11,7 @@ import re
 from pathlib import Path
 
 from raft.storage.base import StorageError
-from raft.storage.disk import UNFINISHED, Disk, read_start
+from raft.storage.disk import UNFINISHED, Disk, read_file
 from raft.storage.formats import founders, known_disks, log_file, snapshot_file, vote_file
 from raft.storage.reading import (
     LOG_NAME,
@@ -43,7 +43,7 @@ def is_unfinished(name: str) -> bool:
 
 def is_own(disk: Disk, path: Path) -> bool:
     """Return whether a file is the segment or snapshot that its name claims. Raises OSError."""
-    start = read_start(disk, path, _SAMPLE_BYTES)
+    start = read_file(disk, path, _SAMPLE_BYTES)
     sequence, index = log_file.sequence_of(start), snapshot_file.index_of(start)
     return path.name in (f"{LOG_NAME}{sequence}", f"{SNAPSHOT_NAME}{index}")
 
@@ -62,7 +62,7 @@ def refuse_foreign_files(disk: Disk, reading: Reading) -> None:
     reserved = [f"{prefix}{n}" for prefix in _MAGICS for n in numbers(reading.names, prefix)]
     reserved += [name for name in (VOTE_NAME, known_disks.NAME) if name in reading.names]
     for path in (reading.directory / name for name in reserved if name not in verified):
-        is_text = _is_text(read_start(disk, path, _SAMPLE_BYTES))
+        is_text = _is_text(read_file(disk, path, _SAMPLE_BYTES))
         if is_text or not (reading.newest or _has_trace_of_format(disk, path)):
             raise StorageError(
                 f"{path}: no server wrote this file, but the server needs its name; move it away, "
@@ -86,4 +86,4 @@ def _has_trace_of_format(disk: Disk, path: Path) -> bool:
         data = read_small_file(disk, path)
         known = known_disks.decode(data)
         return len(data) <= known_disks.RECORD or bool(known.mine or known.others)
-    return read_start(disk, path, _SAMPLE_BYTES).startswith(tuple(_MAGICS.values()))
+    return read_file(disk, path, _SAMPLE_BYTES).startswith(tuple(_MAGICS.values()))

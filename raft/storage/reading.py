@@ -28,7 +28,7 @@ from pathlib import Path
 from raft.core.log import HardState, Snapshot
 from raft.core.messages import Entry, ServerId, Term
 from raft.storage.base import StorageError
-from raft.storage.disk import UNFINISHED, Disk, read_start
+from raft.storage.disk import UNFINISHED, Disk, read_file
 from raft.storage.formats.log_file import (
     VERSION,
     DamagedError,
@@ -341,22 +341,10 @@ def _decoded_entries(reading: Reading) -> list[Entry]:
 
 def read_small_file(disk: Disk, path: Path) -> bytes:
     """Read a file of at most MAX_SMALL_FILE_BYTES. Raises OSError, or StorageError if larger."""
-    data = read_start(disk, path, MAX_SMALL_FILE_BYTES + 1)
+    data = read_file(disk, path, MAX_SMALL_FILE_BYTES + 1)
     if len(data) > MAX_SMALL_FILE_BYTES:
         raise StorageError(
             f"{path}: too large for this file of a server; "
             f"the limit is {MAX_SMALL_FILE_BYTES >> 20} MiB"
         )
     return data
-
-
-def read_file(disk: Disk, path: Path) -> bytes:
-    """Read a whole file. Raises OSError with ``filename`` set."""
-    file = disk.open(path)
-    try:
-        return disk.read(file)
-    except OSError as error:
-        error.filename = str(path)  # ``disk.read`` only knows the handle
-        raise
-    finally:
-        disk.close(file)

@@ -33,11 +33,11 @@ from pathlib import Path
 from raft.core import log_damage
 from raft.core.bounds import highest
 from raft.core.disk_loss import FORGOTTEN
-from raft.core.log import HardState, InvariantViolation, Snapshot
+from raft.core.log import HardState, Snapshot
 from raft.core.membership import Configuration, ConfigurationError
 from raft.core.messages import Entry, EntryKind, Index, ServerId
 from raft.core.quorum import majority
-from raft.storage.base import Recovered, StorageDamaged, StorageError, StorageFull
+from raft.storage.base import Recovered, StorageDamaged, StorageError, StorageFull, check_save
 from raft.storage.disk import Disk, NoRoomError, RealDisk, anchored, put_file, write_all
 from raft.storage.formats.known_disks import NAME as KNOWN_NAME
 from raft.storage.formats.known_disks import KnownDisks
@@ -310,7 +310,7 @@ class Wal:
                 self._disk.sync(file)
             end += 0 if first else len(record)
 
-        self.disks = KnownDisks(known.mine, known.others, remember, complete=known.complete)
+        self.disks = replace(known, remember=remember)
 
     # --- Saving ------------------------------------------------------------------------------
 
@@ -331,7 +331,8 @@ class Wal:
             raise StorageError(f"{self.path}: {self._unusable}")
         if hard_state is None and not first_index and not entries and snapshot is None:
             return
-        self._check(first_index, entries, snapshot)
+        covered = self._mark.index if self._mark else 0
+        check_save(covered, self._last_index, first_index, entries, snapshot)
         with self._errors_are_final():
             mark = None if snapshot is None else self._put_snapshot(snapshot)
             body = encode_body(hard_state, mark, entries)
@@ -345,19 +346,6 @@ class Wal:
                 self._compact(mark)
             if self._replaced:
                 self._remove_some_replaced()
-
-    def _check(
-        self, first_index: Index, entries: Sequence[Entry], snapshot: Snapshot | None
-    ) -> None:
-        before, last = self._mark.index if self._mark else 0, self._last_index
-        if snapshot is not None:
-            if snapshot.index <= before:
-                raise InvariantViolation(
-                    f"a snapshot up to {snapshot.index} cannot replace the one up to {before}"
-                )
-            before, last = snapshot.index, max(last, snapshot.index)
-        if (first_index or entries) and not before <= first_index - 1 <= last:
-            raise InvariantViolation(f"entry {first_index} cannot follow entry {last}")
 
     def _put_snapshot(self, snapshot: Snapshot) -> SnapshotMark:
         """Write a snapshot to a new file."""

@@ -18,6 +18,7 @@ from __future__ import annotations
 import struct
 import zlib
 from collections.abc import Callable
+from dataclasses import dataclass, field
 
 from raft.core.messages import ServerId
 
@@ -29,6 +30,7 @@ _FIELDS = struct.Struct("<QQI")
 _CHECK = struct.Struct("<I")
 
 
+@dataclass(eq=False, slots=True)
 class KnownDisks:
     """The disk IDs that one server knows.
 
@@ -37,29 +39,21 @@ class KnownDisks:
     record replaces the first one in the file.
     """
 
-    def __init__(
-        self,
-        mine: int = 0,
-        others: dict[ServerId, int] | None = None,
-        remember: Callable[[bytes, bool], None] = lambda record, first: None,
-        *,
-        complete: bool = False,
-    ) -> None:
-        self.mine = mine
-        self.others = others if others is not None else {}
-        """The first disk ID that each peer reported, by the peer's server ID.
+    mine: int = 0
+    others: dict[ServerId, int] = field(default_factory=dict)
+    """The first disk ID that each peer reported, by the peer's server ID.
 
-        It is sent back to the peer, which can then detect that its disk was replaced.
-        """
-        self.complete = complete
-        """Whether the server has recovered onto this disk whatever it lost with an earlier disk."""
-        self._remember = remember
+    It is sent back to the peer, which can then detect that its disk was replaced.
+    """
+    complete: bool = False
+    """Whether the server has recovered onto this disk whatever it lost with an earlier disk."""
+    remember: Callable[[bytes, bool], None] = field(default=lambda record, first: None, repr=False)
 
     def meet(self, server: ServerId, number: int) -> None:
         """Record a peer's disk ID, unless one is already known."""
         if number and server not in self.others:
             self.others[server] = number
-            self._remember(_encode(server, number), False)
+            self.remember(_encode(server, number), False)
 
     def has_lost(self, number: int) -> bool:
         """Return whether ID ``number`` is that of a lost disk whose data is not yet recovered."""
@@ -68,7 +62,7 @@ class KnownDisks:
     def complete_it(self) -> None:
         """Record that this server has recovered from the loss of its earlier disk."""
         self.complete = True
-        self._remember(_encode(_ME, self.mine, complete=True), True)
+        self.remember(_encode(_ME, self.mine, complete=True), True)
 
     def encode(self) -> bytes:
         """Return the bytes of the file."""

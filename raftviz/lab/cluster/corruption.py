@@ -6,8 +6,8 @@ import shutil
 from contextlib import suppress
 from pathlib import Path
 
-from raft.storage.disk import Disk, put_file
-from raft.storage.reading import LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, numbers, read_file
+from raft.storage.disk import Disk, put_file, read_file
+from raft.storage.reading import LOG_NAME, SNAPSHOT_NAME, VOTE_NAME, numbers
 from raftviz.commands.targets import CommandRefused
 
 _PREFIXES = {"log": LOG_NAME, "vote": VOTE_NAME, "snapshot": SNAPSHOT_NAME}
