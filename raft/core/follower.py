@@ -7,7 +7,7 @@ term, so their receiver is a follower.
 from __future__ import annotations
 
 from raft.core.events import PreVoteCast, Role, VoteCast
-from raft.core.log import LogSlice, Snapshot
+from raft.core.log import Snapshot, fault_in
 from raft.core.log_damage import READ_CONTEXT
 from raft.core.membership import Configuration, ConfigurationError
 from raft.core.messages import (
@@ -30,7 +30,6 @@ from raft.core.messages import (
     VoteOutcome,
 )
 from raft.core.state import State
-from raft.core.value import value
 
 # --- Votes ---------------------------------------------------------------------------------------
 
@@ -94,10 +93,7 @@ def on_request_pre_vote(state: State, request: RequestPreVote, now: float) -> No
 
 def on_append_entries(state: State, request: AppendEntries) -> None:
     """Handle an AppendEntries of the current term (Figure 2, receiver steps 2 to 5)."""
-    fault = LogSlice(request.prev_log_index, request.prev_log_term, request.entries).fault(
-        request.term
-    )
-    if fault is not None:
+    if (fault := fault_in(request)) is not None:
         state.ignore(request, fault)
         return
     if request.match_index > state.log.last_index:
@@ -190,25 +186,16 @@ def refuse_append(state: State, request: AppendEntries, now: float) -> None:
 # --- InstallSnapshot -----------------------------------------------------------------------------
 
 
-@value
-class _SnapshotKey:
-    """The identity of a snapshot that is being received in chunks.
-
-    Chunks with the same key belong to the same snapshot, even if two different leaders sent them.
-    """
-
-    index: Index
-    term: Term
-    size: int
-    checksum: int
-
-
 class SnapshotReceiver:
     """The part of a follower that assembles a snapshot from the leader's InstallSnapshot chunks."""
 
     def __init__(self, state: State) -> None:
         self._state = state
-        self._key: _SnapshotKey | None = None
+        self._key: tuple[Index, Term, int, int] | None = None
+        """The last index, last term, size and checksum of the snapshot that is being received.
+
+        Chunks with the same key belong to the same snapshot, even if different leaders sent them.
+        """
         self._data = bytearray()
 
     def receive(self, request: InstallSnapshot) -> None:
@@ -222,7 +209,7 @@ class SnapshotReceiver:
             self._reset()
             self._reply(request, request.size, installed=True)
             return
-        key = _SnapshotKey(request.last_index, request.last_term, request.size, request.checksum)
+        key = request.last_index, request.last_term, request.size, request.checksum
         if key != self._key:
             # 2. Create a new snapshot file at the first chunk to arrive, whatever its offset,
             #    because chunks may be reordered. A chunk that arrives early is requested again.

@@ -6,6 +6,7 @@ A ``Leadership`` exists while its server is the leader, and holds the volatile s
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 
 from raft.core.events import (
@@ -34,7 +35,7 @@ from raft.core.messages import (
     TimeoutNow,
 )
 from raft.core.progress import Progress, Window
-from raft.core.readonly import PendingRead, ReadQueue, ReadRequest, ReadState
+from raft.core.readonly import PendingRead, ReadRequest, ReadState
 from raft.core.ready import Declined, Refusal
 from raft.core.silence import refuse_if_silent
 from raft.core.state import State
@@ -55,7 +56,10 @@ class Leadership:
         self._state = state
         self._transfer_deadline = 0.0
         self._sent_timeout_now = False
-        self._reads = ReadQueue()
+        self._early_reads: list[ReadRequest] = []
+        """The reads that wait until an entry of this term is committed."""
+        self._reads: deque[PendingRead] = deque()
+        """The reads that wait for a majority to acknowledge their heartbeat round, oldest first."""
         self._round = 0
         self._confirmed_round = 0
         self._rounds_sent_at: dict[int, float] = {}
@@ -273,8 +277,9 @@ class Leadership:
             return False
         self._uncommitted_bytes -= size_of(state.log.entries(state.commit_index + 1, index))
         state.commit_to(index)
-        for request in self._reads.take_early():
+        for request in self._early_reads:
             self._begin_read(request)
+        self._early_reads.clear()
         self._leave_joint(now)
         return True
 
@@ -416,25 +421,25 @@ class Leadership:
         if state.rules.may_read(state.log.term_at(state.commit_index), state.term):
             self._begin_read(request)
         else:
-            self._reads.wait_for_commit(request)
+            self._early_reads.append(request)
             self._noop_due = True
 
     def _begin_read(self, request: ReadRequest) -> None:
         """Record commitIndex for a read, and queue it until the next heartbeats reach a quorum."""
-        self._reads.wait_for_round(PendingRead(request, self._round + 1, self._state.commit_index))
+        self._reads.append(PendingRead(request, self._round + 1, self._state.commit_index))
         self._broadcast_due = True
 
     def _confirm_round(self, now: float) -> None:
         """Release the reads whose heartbeat round a majority acknowledged; extend the lease."""
-        if not self._reads.waiting and not self._rounds_sent_at:
+        if not self._reads and not self._rounds_sent_at:
             return
         state = self._state
         rounds = {peer: progress.round for peer, progress in self._counted()}
         rounds[state.me] = self._round
         confirmed = state.rules.confirmed_round(state.configuration, rounds)
         self._confirmed_round = confirmed
-        for read in self._reads.take_confirmed(confirmed):
-            self._release_read(read)
+        while self._reads and self._reads[0].round <= confirmed:
+            self._release_read(self._reads.popleft())
         if any(round_ <= confirmed for round_ in self._rounds_sent_at):
             lease = self._patience(confirmed) * (1 - state.config.clock_drift)
             for round_ in [r for r in self._rounds_sent_at if r <= confirmed]:

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from raft.core.membership import Configuration, ConfigurationError
-from raft.core.messages import Entry, EntryKind, Index, ServerId, Term
+from raft.core.messages import AppendEntries, Entry, EntryKind, Index, ServerId, Term
 from raft.core.value import value
 
 _CONFIGURATION: Final = EntryKind.CONFIGURATION  # slow to look up (Python 3.11)
@@ -41,44 +41,26 @@ class HardState:
     recovering: Term = Term(0)
 
 
-@value
-class LogSlice:
-    """Consecutive entries that follow the entry at ``prev_index``, whose term is ``prev_term``.
+def fault_in(request: AppendEntries) -> str | None:
+    """Return why no leader can have sent this request's entries, or None.
 
-    Invariants: terms never decrease, starting from ``prev_term`` (§5.3), and every configuration
-    entry can be decoded.
+    Terms must not decrease (§5.3) or exceed the leader's, and configurations must be decodable.
     """
-
-    prev_index: Index
-    prev_term: Term
-    entries: tuple[Entry, ...]
-
-    @property
-    def last_index(self) -> Index:
-        """Index of the last entry, or ``prev_index`` when there is none."""
-        return Index(self.prev_index + len(self.entries))
-
-    def fault(self, leader_term: Term) -> str | None:
-        """Return why a leader of ``leader_term`` cannot have sent these entries, or None.
-
-        Terms must not decrease or exceed ``leader_term``, and configurations must be decodable.
-        """
-        term = self.prev_term
-        if (self.prev_index == 0) != (self.prev_term == 0):
-            return f"entry {self.prev_index} cannot have term {self.prev_term}"
-        for offset, entry in enumerate(self.entries):
-            if entry.term < term:
-                index = self.prev_index + 1 + offset
-                return f"terms decrease from {term} to {entry.term} at index {index}"
-            term = entry.term
-            if entry.kind is _CONFIGURATION:
-                try:
-                    Configuration.decode(entry.data)
-                except ConfigurationError as error:
-                    return f"entry {self.prev_index + 1 + offset}: {error}"
-        if term > leader_term:
-            return f"an entry of term {term} is newer than its leader's term {leader_term}"
-        return None
+    term = request.prev_log_term
+    if (request.prev_log_index == 0) != (term == 0):
+        return f"entry {request.prev_log_index} cannot have term {term}"
+    for index, entry in enumerate(request.entries, request.prev_log_index + 1):
+        if entry.term < term:
+            return f"terms decrease from {term} to {entry.term} at index {index}"
+        term = entry.term
+        if entry.kind is _CONFIGURATION:
+            try:
+                Configuration.decode(entry.data)
+            except ConfigurationError as error:
+                return f"entry {index}: {error}"
+    if term > request.term:
+        return f"an entry of term {term} is newer than its leader's term {request.term}"
+    return None
 
 
 @value

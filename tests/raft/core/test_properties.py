@@ -9,7 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
-from raft.core.log import HardState, Log, LogSlice
+from raft.core.log import HardState, Log, fault_in
 from raft.core.membership import (
     AddLearner,
     AddVoter,
@@ -20,7 +20,7 @@ from raft.core.membership import (
     Demote,
     Remove,
 )
-from raft.core.messages import AppendEntriesReply, Mismatch
+from raft.core.messages import AppendEntries, AppendEntriesReply, Mismatch
 from raft.core.progress import Progress, ProgressState, Window
 from raft.core.quorum import is_quorum, majority, quorum_value
 from raft.core.rules import Rules
@@ -245,9 +245,8 @@ def test_a_slice_is_sound_if_terms_never_fall_and_no_entry_is_newer_than_its_lea
         and (prev_index == 0) == (prev_term == 0)
         and max([prev_term, *terms]) <= leader_term
     )
-    piece = LogSlice(prev_index, prev_term, entries_of(terms))
-    assert (piece.fault(leader_term) is None) == sound
-    assert piece.last_index == prev_index + len(terms)
+    request = AppendEntries(1, 2, leader_term, prev_index, prev_term, entries_of(terms), 0)
+    assert (fault_in(request) is None) == sound
 
 
 # --- Saves -------------------------------------------------------------------------------------
