@@ -236,8 +236,7 @@ def decode_request(command: bytes) -> SessionRequest:
 
 
 def _encode_answer(answer: SessionAnswer) -> bytes:
-    if isinstance(answer, Performed):
-        return PERFORMED_MARK + answer.answer
+    """Encode any answer but Performed, whose bytes ``Sessions._perform`` builds directly."""
     if isinstance(answer, SessionOpened):
         return bytes([_OPENED]) + _NUMBER.pack(answer.session)
     return bytes([_PLAIN_ANSWERS[answer]])

@@ -13,6 +13,8 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from raft.system.signals import interrupt_main_thread
+
 
 async def start(
     command: Sequence[str], instead: Callable[[], object] | None = None
@@ -68,14 +70,7 @@ def on_end_of_input(callback: Callable[[], object]) -> None:
 
 def terminate_with_parent() -> None:
     """Raise SIGTERM in the main thread once the parent closes this process's standard input."""
-
-    def terminate() -> None:
-        if sys.platform == "win32":
-            signal.raise_signal(signal.SIGTERM)
-        else:
-            signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGTERM)
-
-    on_end_of_input(terminate)
+    on_end_of_input(lambda: interrupt_main_thread(signal.SIGTERM))
 
 
 def temporary_folder() -> Path:

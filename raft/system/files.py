@@ -21,8 +21,6 @@ from pathlib import Path
 if sys.platform == "win32":
     from raft.system import win32
 
-BINARY: int = getattr(os, "O_BINARY", 0)
-"""The flag for ``os.open`` without which Windows translates line ends and stops at Ctrl-Z."""
 
 BUSY_SECONDS = 2.0
 """How long Windows may refuse to replace or remove a file that another program has open."""

@@ -90,12 +90,12 @@ def interruptible() -> None:
             signal.signal(number, signal.default_int_handler)
 
 
-def interrupt_main_thread() -> None:
-    """Send SIGINT to the main thread. Except on Windows, that also ends a blocking call."""
+def interrupt_main_thread(number: signal.Signals = signal.SIGINT) -> None:
+    """Send a signal to the main thread. Except on Windows, that also ends a blocking call."""
     if sys.platform == "win32":
-        signal.raise_signal(signal.SIGINT)
+        signal.raise_signal(number)
     else:
-        signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
+        signal.pthread_kill(threading.main_thread().ident or 0, number)
 
 
 @contextmanager

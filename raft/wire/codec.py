@@ -301,14 +301,10 @@ def _kind(hint: Any, field: Any) -> _Kind:
     if hint in _PLAIN:
         _expect(field, hint, _PLAIN[hint])
         return _Kind()
-    if hint is float:
+    if hint in (float, Unbounded):
         _expect(field, hint, {"float64"})
-        return _Kind(_finite, lambda builder, value: builder._set_by_field(field, _finite(value)))
-    if hint == Unbounded:
-        _expect(field, hint, {"float64"})
-        return _Kind(
-            _unbounded, lambda builder, value: builder._set_by_field(field, _unbounded(value))
-        )
+        check = _finite if hint is float else _unbounded
+        return _Kind(check, lambda builder, value: builder._set_by_field(field, check(value)))
     if isinstance(hint, type) and issubclass(hint, enum.IntEnum):
         return _enum_kind(hint, field)
     if typing.get_origin(hint) is tuple:

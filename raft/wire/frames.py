@@ -615,11 +615,6 @@ Frame = (
     | Queries
     | Results
     | Observation
-    | SetClock
-    | FireTimer
-    | EndSync
-    | Campaign
-    | SetDisk
-    | CutPower
+    | Control
     | Holding
 )
