@@ -123,7 +123,8 @@ class Configuration:
         ``quorum`` maps a number of voters to the number that must agree.
         """
         agreed = set(agreeing)
-        return all(is_quorum(half, agreed, quorum(len(half))) for half in self._halves())
+        halves = (self.voters, self.outgoing) if self.outgoing else (self.voters,)
+        return all(is_quorum(half, agreed, quorum(len(half))) for half in halves)
 
     def quorum_value(
         self, values: Mapping[ServerId, Number], quorum: Callable[[int], int], missing: Number
@@ -141,9 +142,6 @@ class Configuration:
             old = [values.get(v, missing) for v in self.outgoing]
             reached = min(reached, quorum_value(old, quorum(len(self.outgoing))))
         return reached
-
-    def _halves(self) -> tuple[tuple[ServerId, ...], ...]:
-        return (self.voters, self.outgoing) if self.outgoing else (self.voters,)
 
     def address(self, server: ServerId) -> str:
         """Return a server's address, empty if none is known."""

@@ -64,11 +64,8 @@ class Reads:
 
     def __len__(self) -> int:
         confirmed = sum(read.count for _, read in self._confirmed)
-        return _count(self._new) + confirmed + self._requested
-
-    @property
-    def _requested(self) -> int:
-        return sum(_count(request.reads) for request in self._requests.values())
+        requested = sum(_count(request.reads) for request in self._requests.values())
+        return _count(self._new) + confirmed + requested
 
     def begin(self, read: WaitingRead) -> None:
         """Queue a linearizable read. The next ``ask`` requests its read index."""

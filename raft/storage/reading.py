@@ -328,7 +328,7 @@ def _decoded_entries(reading: Reading) -> list[Entry]:
     gc.disable()
     try:
         for first, piece in reading.replay.pieces():
-            skip, take = first - piece.origin, piece.last - first + 1
+            skip, take = first - piece.first, piece.last - first + 1
             entries += decode_entries(piece.data, piece.batch, skip, take)
     except DamagedError as error:
         path = reading.directory / f"{LOG_NAME}{piece.segment}"

@@ -19,13 +19,11 @@ from raft.storage.formats.log_file import Batch, DamagedError, SnapshotMark
 class Piece:
     """The location of the consecutive log entries ``first`` to ``last`` within a segment file.
 
-    They are all stored in ``batch`` (the record of one save), whose first entry has index
-    ``origin``.
+    They are all stored in ``batch`` (the record of one save), which starts with entry ``first``.
     """
 
     first: int
     last: int
-    origin: int
     batch: Batch
     data: bytes
     segment: int
@@ -96,7 +94,7 @@ class Replay:
             self.lowest = first
         self.last_index = before + batch.entry_count
         if batch.entry_count:
-            pieces.append(Piece(first, self.last_index, first, batch, self._data, self._segment))
+            pieces.append(Piece(first, self.last_index, batch, self._data, self._segment))
 
     # --- The result ------------------------------------------------------------------------------
 

@@ -75,11 +75,7 @@ def broken(names: Iterable[str]) -> Broken:
 def _combined(base: type[_T], names: list[str], mutants: dict[str, type[_T]]) -> type[_T]:
     taken: dict[str, str] = {}
     for name in names:
-        for member in _overridden(mutants[name]):
-            if (other := taken.setdefault(member, name)) != name:
+        for member in vars(mutants[name]):
+            if not member.startswith("__") and (other := taken.setdefault(member, name)) != name:
                 raise ValueError(f"{other} and {name} break the same rule; mend one first")
     return type("Broken", (*(mutants[name] for name in names), base), {})
-
-
-def _overridden(mutant: type) -> list[str]:
-    return [member for member in vars(mutant) if not member.startswith("__")]

@@ -212,19 +212,17 @@ def plan(scenario: Scenario, kinds: Collection[str] | None = None) -> tuple[Faul
     slots = max(1, int(scenario.seconds / scenario.pace))
     usual = [kind for kind in KINDS if not KINDS[kind].extra]
     extra = [kind for kind in KINDS if KINDS[kind].extra]
-    if kinds is not None:
-        first = _drawn(streams, scenario, [k for k in usual if k in kinds], range(slots))
-        second = _drawn(
-            streams, scenario, [k for k in extra if k in kinds], range(slots, 2 * slots)
-        )
-    else:
+    extra_slots = slots
+    if kinds is None:
         draw = streams.stream("plan")
         chosen = [kind for kind in usual if draw.random() < 0.4] or usual
-        first = _drawn(streams, scenario, chosen, range(slots))
         draw = streams.stream("extra plan")
         likely = draw.choice((0.0, 0.3))
-        chosen = [kind for kind in extra if draw.random() < likely]
-        second = _drawn(streams, scenario, chosen, range(slots, slots + -(-slots // 2)))
+        kinds = chosen + [kind for kind in extra if draw.random() < likely]
+        extra_slots = -(-slots // 2)
+    usual, extra = ([kind for kind in group if kind in kinds] for group in (usual, extra))
+    first = _drawn(streams, scenario, usual, range(slots))
+    second = _drawn(streams, scenario, extra, range(slots, slots + extra_slots))
     faults = [fault for fault in first + second if not _is_calm(fault.at, scenario)]
     return tuple(sorted(faults, key=lambda fault: (fault.at, fault.number)))
 

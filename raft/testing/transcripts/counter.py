@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from raft.core.core import Core
 from raft.core.messages import EntryKind
+from raft.machine.base import StateMachine
 from raft.machine.sessions import (
     AnswerForgotten,
     OpenSession,
@@ -29,15 +30,11 @@ from raft.printable import printable
 MOST_SESSIONS = 2
 
 
-class Tally:
-    """A ``StateMachine`` that counts how often each command was applied."""
+class Tally(StateMachine):
+    """A state machine that counts how often each command was applied."""
 
     def __init__(self) -> None:
         self._times = Counter[bytes]()
-
-    def check(self, command: bytes) -> str | None:
-        """Accept every command."""
-        return None
 
     def apply(self, index: int, command: bytes) -> bytes:
         """Increment a command's count and return the new count."""

@@ -51,6 +51,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import get_args
 
 from raft.core.events import Role
@@ -314,12 +315,11 @@ class Script:
 
         return self._all(self._chosen(choice), keep_a_copy)
 
-    def _hold(self, choice: str) -> list[str]:
-        return self._all(self._chosen(choice), lambda flight: _set_held(flight, True))
+    def _hold(self, choice: str, held: bool = True) -> list[str]:
+        def mark(flight: Packet) -> None:
+            flight.held = held
 
-    def _release(self, choice: str) -> list[str]:
-        chosen = self._chosen(choice, held=True)
-        return self._all(chosen, lambda flight: _set_held(flight, False))
+        return self._all(self._chosen(choice, held=not held), mark)
 
     def _damage(self, src: str, dst: str) -> list[str]:
         return self._all(self._chosen(f" {src}->{dst} InstallSnapshot"), _flip_a_bit)
@@ -447,10 +447,6 @@ def _refused(server: str | ServerId, refused: Declined) -> list[str]:
     return [f"S{server} refuses: {refused.detail}"]
 
 
-def _set_held(flight: Packet, held: bool) -> None:
-    flight.held = held
-
-
 def _flip_a_bit(flight: Packet) -> None:
     message = flight.message
     assert isinstance(message, InstallSnapshot)
@@ -505,7 +501,7 @@ _COMMANDS = (
     _Command("drop [one] [N->M] [KIND]", r"drop(.*)", Script._drop),
     _Command("duplicate [one] [N->M] [KIND]", r"duplicate(.*)", Script._duplicate),
     _Command("hold [one] [N->M] [KIND]", r"hold(.*)", Script._hold),
-    _Command("release [one] [N->M] [KIND]", r"release(.*)", Script._release),
+    _Command("release [one] [N->M] [KIND]", r"release(.*)", partial(Script._hold, held=False)),
     _Command("damage N->M", r"damage (\d)->(\d)", Script._damage),
     _Command("settle [N M]", r"settle(?: (\d) (\d))?", Script._settle),
     _Command("cut N [M …]", r"cut((?: \d)+)", Script._cut),

@@ -24,6 +24,7 @@ import io
 import sys
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from itertools import zip_longest
 from pathlib import Path
 
 from raft.core.log import InvariantViolation
@@ -134,12 +135,8 @@ def _execute(path: Path, script: Script, block: Block) -> list[str]:
 
 
 def _difference(path: Path, block: Block, happened: list[str]) -> str:
-    same = 0
-    for expected, got in zip(block.expected, happened, strict=False):
-        if expected != got:
-            break
-        same += 1
-    line = block.line + 1 + same
+    pairs = enumerate(zip_longest(block.expected, happened), block.line + 1)
+    line = next(number for number, (expected, got) in pairs if expected != got)
     diff = difflib.ndiff(block.expected, happened)
     return (
         f"{path}:{line}: `{block.command}` went another way "
