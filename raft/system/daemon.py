@@ -11,6 +11,7 @@ import tempfile
 import threading
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 from raft.system.signals import interrupt_main_thread
@@ -25,20 +26,12 @@ async def start(
     Raises OSError.
     """
     pipe = asyncio.subprocess.PIPE
+    spawn = partial(asyncio.create_subprocess_exec, *command, stdin=pipe, stdout=pipe, stderr=pipe)
     if sys.platform == "win32":
         flags = subprocess.CREATE_NEW_PROCESS_GROUP | subprocess.CREATE_NO_WINDOW
-        return await asyncio.create_subprocess_exec(
-            *command, stdin=pipe, stdout=pipe, stderr=pipe, creationflags=flags
-        )
-    return await asyncio.create_subprocess_exec(
-        *command,
-        stdin=pipe,
-        stdout=pipe,
-        stderr=pipe,
-        process_group=0,
-        preexec_fn=instead,
-        restore_signals=False,  # SIGPIPE stays ignored, or a client's exit would kill it
-    )
+        return await spawn(creationflags=flags)
+    # SIGPIPE stays ignored, or a client's exit would kill the process.
+    return await spawn(process_group=0, preexec_fn=instead, restore_signals=False)
 
 
 def kill(process: asyncio.subprocess.Process) -> None:

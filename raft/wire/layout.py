@@ -8,7 +8,6 @@ layout using only the schema.
 from __future__ import annotations
 
 import struct
-from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
@@ -31,22 +30,19 @@ class Word:
 
 def words_of(frame: bytes) -> list[Word]:
     """Explain a frame word by word. It must be one that ``decode`` has accepted."""
-    return list(_Layout(frame).words())
+    meanings = enumerate(_Layout(frame).meanings)
+    return [Word(frame[at * WORD : (at + 1) * WORD], ", ".join(parts)) for at, parts in meanings]
 
 
 class _Layout:
     def __init__(self, frame: bytes) -> None:
         self._frame = frame
-        self._meanings: list[list[str]] = [[] for _ in range(len(frame) // WORD)]
-        self._annotate(0, f"the frame: {_count(len(self._meanings) - 1, 'word')} follow")
+        self.meanings: list[list[str]] = [[] for _ in range(len(frame) // WORD)]
+        self._annotate(0, f"the frame: {_count(len(self.meanings) - 1, 'word')} follow")
         self._struct(1, "Envelope", load_schema("raft").Envelope.schema)
 
-    def words(self) -> Iterator[Word]:
-        for at, meanings in enumerate(self._meanings):
-            yield Word(self._frame[at * WORD : (at + 1) * WORD], ", ".join(meanings))
-
     def _annotate(self, at: int, meaning: str) -> None:
-        self._meanings[at].append(meaning)
+        self.meanings[at].append(meaning)
 
     def _read(self, form: str, place: int) -> Any:
         return struct.unpack_from(f"<{form}", self._frame, place)
