@@ -7,8 +7,8 @@ step that claims to demonstrate a rule but ends the same when that rule is broke
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Iterator
-from contextlib import asynccontextmanager
+from collections.abc import Awaitable, Callable, Iterator
+from typing import Any, NamedTuple, Self, TypeVar
 
 from raft.printable import printable
 from raftviz.api.lab import Lab
@@ -22,7 +22,7 @@ from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.run import GoalMissedError, SceneError
 from raftviz.model.checkers.properties import SafetyProperty
 from raftviz.model.conditions.condition import Condition
-from raftviz.model.events import CommandGiven
+from raftviz.model.events import CommandGiven, Event, LabStarted
 from raftviz.model.view import ClusterView
 
 BROKEN_RULE_TIMEOUT = 2.0
@@ -31,110 +31,114 @@ BROKEN_RULE_TIMEOUT = 2.0
 With the rule intact, a step needs less.
 """
 
+_Result = TypeVar("_Result")
 
-class _Rehearsal:
-    """Plays the steps of one lesson on one lab."""
 
-    def __init__(self, lesson: Lesson, lab: Lab, rules: int) -> None:
-        self._rules = rules
-        self._broke_rule = False
-        """Whether a ``break`` command has succeeded in the current step."""
-        self._goal_errors: list[SceneError] = []
-        """The errors from evaluating the current step's goal."""
-        self.lesson = lesson
-        self.lab = lab
-        self.view = ClusterView()
-        self.run = ChallengeRun(lesson, lab, self.view)
+class LessonLab(NamedTuple):
+    """A lab on which the steps of a lesson are played one after another."""
 
-    @asynccontextmanager
-    async def following(self) -> AsyncIterator[None]:
-        """Apply the lab's events to the view while the context is active."""
-        following = asyncio.create_task(self._follow())
-        try:
-            yield
-        finally:
-            following.cancel()
-            self.run.stop()
+    lesson: Lesson
+    lab: Lab
+    view: ClusterView
+    usual: LabStarted
+    """The lab's initial settings."""
 
-    async def _follow(self) -> None:
-        while events := await self.lab.next_events():
+
+def on_new_lab(
+    lesson: Lesson, main: Callable[[LessonLab], Awaitable[_Result]], *, in_process: bool = True
+) -> _Result:
+    """Start a lab for a lesson, and run ``main`` in its simulated time. Raises LabError."""
+
+    async def start(lab: Lab) -> _Result:
+        view = ClusterView()
+        for event in await lab.next_events():
+            view.apply(event)
+        return await main(LessonLab(lesson, lab, view, view.settings))
+
+    options = LabOptions(servers=lesson.servers, seed=lesson.seed, in_process=in_process)
+    return asyncio.run(run_batch(options, start))
+
+
+class HeadlessRun(ChallengeRun):
+    """A run without the explorer. Inside ``async with``, it applies the lab's events itself."""
+
+    def __init__(self, on: LessonLab, **options: Any) -> None:
+        super().__init__(on.lesson, on.lab, on.view, usual=on.usual, **options)
+        self.problems: list[str] = []
+        """What went wrong without ending the run, such as a goal that cannot be evaluated."""
+
+    async def __aenter__(self) -> Self:
+        self._reading = asyncio.create_task(self._read_events())
+        return self
+
+    async def __aexit__(self, *error: object) -> None:
+        self._reading.cancel()
+        self.stop()
+
+    async def _read_events(self) -> None:
+        while events := await self._lab.next_events():
             for event in events:
-                self.view.apply(event)
-                if isinstance(event.what, CommandGiven) and event.what.ok:
-                    self._broke_rule |= isinstance(try_parse(event.what.text), Break)
+                self._view.apply(event)
+                self._observe(event)
             try:
-                self.run.view_changed(events)
-            except SceneError as error:  # keep following, or the next step would wait for ever
-                self._goal_errors.append(error)
+                self.view_changed(events)
+            except SceneError as error:  # keep reading, or the next command would wait for ever
+                self.problems.append(error.problem)
+
+    def _observe(self, event: Event) -> None:
+        """Take note of an event that was applied to the view."""
+
+
+class _Rehearsal(HeadlessRun):
+    """One pass through one step, by its solution."""
+
+    _broke_rule = False
+    """Whether a ``break`` command has succeeded."""
+
+    def _observe(self, event: Event) -> None:
+        if isinstance(event.what, CommandGiven) and event.what.ok:
+            self._broke_rule |= isinstance(try_parse(event.what.text), Break)
 
     async def play(self, index: int) -> str | None:
         """Play a step to its end. Return its problem, or None if it has none."""
-        step = self.lesson.steps[index]
-        self._goal_errors.clear()
         try:
-            await self.run.go(index)
-            self._answer(step)
-            if self.run.goal_met:
+            await self.go(index)
+            self.answer(0)
+            if self.goal_met:
                 return "its goal holds before the reader has done anything"
-            if (lost := self.run.lost) is not None:
-                return f"its goal is lost before the reader has done anything: {lost}"
-            if rest := await self.run.solve():
+            if self.lost is not None:
+                return f"its goal is lost before the reader has done anything: {self.lost}"
+            if rest := await self.solve():
                 return f"its goal is reached too early, before `{rest[0]}` of its solution"
         except SceneError as error:
-            return self._diagnose(error)
-        if self._goal_errors:
-            return self._goal_errors[0].problem
-        if not step.rule or self._rules == 0:
-            return None
-        self._rules -= 1
-        return await self._play_with_broken_rule(step, index)
+            self.problems.append(self._diagnose(error))
+        return self.problems[0] if self.problems else None
 
     def _diagnose(self, error: SceneError) -> str:
-        """Return why the current step failed, which need not be its goal."""
-        run, step = self.run, self.run.step
-        if self._goal_errors:
-            return self._goal_errors[0].problem
-        if self.lesson.format == 1 or not run.ready or not isinstance(error, GoalMissedError):
+        """Return why the step failed, which need not be its goal."""
+        if self.lesson.format == 1 or self.problems or not isinstance(error, GoalMissedError):
             return error.problem
         symptoms = NoticeKind.OVERDUE, NoticeKind.MISSED
-        if (notice := run.notice) is not None and notice.kind not in symptoms:
+        if (notice := self.notice) is not None and notice.kind not in symptoms:
             return f"its solution causes a notice: {notice.problem}"
-        if run.pending_moves:
-            return f"its solution does not make the move `{run.pending_moves[0]}`"
-        if step.holds is not None:
-            return f"its goal and `holds` are never true together: {self._values(step.holds)}"
+        if self.pending_moves:
+            return f"its solution does not make the move `{self.pending_moves[0]}`"
+        if self.step.holds is not None:
+            values = Condition(self.step.holds).explain(self._view, {"start": {}})
+            return f"its goal and `holds` are never true together: in the end, {values}"
         return error.problem
 
-    def _values(self, condition: str) -> str:
-        return f"in the end, {Condition(condition).explain(self.view, {'start': {}})}"
-
-    def _answer(self, step: Step) -> None:
-        """Submit each choice of the question, the correct one last."""
-        if (question := step.question) is not None:
-            wrong = [choice for choice in range(len(question.choices)) if choice != question.answer]
-            for choice in (*wrong, question.answer):
-                self.run.ask_again()
-                self.run.answer(choice)
-
-    async def _play_with_broken_rule(self, step: Step, index: int) -> str | None:
+    async def play_with_broken_rule(self, index: int) -> str | None:
         """Play a step with its rule broken. It must fail or violate a safety property."""
-        self._broke_rule = False
-        self.run.stop()
-        self.run = ChallengeRun(
-            self.lesson, self.lab, self.view, patience=BROKEN_RULE_TIMEOUT, without=step.rule
-        )
         try:
-            await self.run.go(index)
-            await self.run.solve()
+            await self.go(index)
+            await self.solve()
         except SceneError as error:
             # The step is expected to fail, but only after the rule was really broken.
             return None if self._broke_rule else error.problem
-        finally:
-            self.run.stop()
-            self.run = ChallengeRun(self.lesson, self.lab, self.view)
-        if any(one.value in self.view.verdicts for one in SafetyProperty):
+        if any(one.value in self._view.verdicts for one in SafetyProperty):
             return None
-        return f"it ends the same without the rule that it shows, `break {step.rule}`"
+        return f"it ends the same without the rule that it shows, `break {self.step.rule}`"
 
 
 def unsupported_markup(step: Step) -> Iterator[str]:
@@ -150,29 +154,23 @@ def unsupported_markup(step: Step) -> Iterator[str]:
 
 
 def rehearse(
-    lesson: Lesson,
-    report: Callable[[Step, str | None], object],
-    *,
-    in_process: bool = True,
-    rules: int = -1,
-    backwards: bool = False,
+    lesson: Lesson, report: Callable[[Step, str | None], object], *, in_process: bool = True
 ) -> bool:
     """Play all steps and return whether none has a problem. Raises LabError.
 
-    ``report`` receives each step with its problem, or None. The first ``rules`` steps that
-    demonstrate a rule (all of them if -1) are also played with that rule broken. With
-    ``backwards``, the steps are played from last to first.
+    ``report`` receives each step with its problem, or None.
     """
 
-    async def main(lab: Lab) -> bool:
-        rehearsal, failures = _Rehearsal(lesson, lab, rules), 0
-        async with rehearsal.following():
-            indexes = range(len(lesson.steps))
-            for index in reversed(indexes) if backwards else indexes:
-                problem = await rehearsal.play(index)
-                failures += problem is not None
-                report(lesson.steps[index], problem)
+    async def main(on: LessonLab) -> bool:
+        failures = 0
+        for index, step in enumerate(lesson.steps):
+            async with _Rehearsal(on) as run:
+                problem = await run.play(index)
+            if problem is None and step.rule:
+                async with _Rehearsal(on, patience=BROKEN_RULE_TIMEOUT, without=step.rule) as run:
+                    problem = await run.play_with_broken_rule(index)
+            failures += problem is not None
+            report(step, problem)
         return not failures
 
-    options = LabOptions(servers=lesson.servers, seed=lesson.seed, in_process=in_process)
-    return asyncio.run(run_batch(options, main))
+    return on_new_lab(lesson, main, in_process=in_process)

@@ -2,30 +2,25 @@
 
 from __future__ import annotations
 
-import asyncio
 import enum
-from collections.abc import AsyncIterator, Callable, Iterator, Sequence
-from contextlib import asynccontextmanager, suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from random import Random
 
 from raft.core.messages import ServerId
-from raftviz.api.lab import Lab
-from raftviz.api.options import LabOptions
 from raftviz.commands import language as cmd
 from raftviz.commands.begin import Begin
 from raftviz.commands.scripts import Expect, Wait
 from raftviz.commands.time import Advance, RunUntil, StepCommand, StepUntil, Thaw
-from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson.lesson import Lesson, Step
 from raftviz.lesson.mistakes import oracle, plans
 from raftviz.lesson.mistakes.plans import Approach, Hesitation
-from raftviz.lesson.notices import Notice, NoticeKind
 from raftviz.lesson.referee.effects import parse_action
-from raftviz.lesson.run import LessonRun, SceneError
+from raftviz.lesson.rehearsal import HeadlessRun, LessonLab, on_new_lab
+from raftviz.lesson.run import SceneError
 from raftviz.model.conditions.variables import variables
-from raftviz.model.events import CommandBegun, CommandGiven, LabStarted
-from raftviz.model.view import ClusterView
+from raftviz.model.events import CommandBegun, CommandGiven, Event
 
 LONGEST_PAUSE = 4.0
 """The most simulated seconds that one pause lasts."""
@@ -58,83 +53,70 @@ class Finding:
     moves: tuple[str, ...]
 
 
-class _Attempt:
-    """One pass through one step."""
+class _Attempt(HeadlessRun):
+    """One pass through one step. Its ``problems`` include the notices that the student saw."""
 
-    def __init__(self, lesson: Lesson, lab: Lab, view: ClusterView, usual: LabStarted) -> None:
-        self.run = LessonRun(lesson, lab, view, usual=usual)
-        self.start: oracle.Variables = {}
+    def __init__(self, on: LessonLab) -> None:
+        super().__init__(on)
         self.moves: list[str] = []
         """Everything that the student did, for the report."""
-        self.accepted: dict[int, str] = {}
+        self._accepted: dict[int, str] = {}
         """The commands since the scene that the lab did not refuse, by number."""
-        self.first_notice: Notice | None = None
-        self._lab, self._view = lab, view
-        self._applied = asyncio.Event()
 
-    async def follow(self) -> None:
-        """Apply the lab's events to the view, as the explorer does."""
-        while events := await self._lab.next_events():
-            for event in events:
-                self._view.apply(event)
-                match event.what:
-                    case CommandBegun(number, text) if self.run.ready:
-                        self.accepted[number] = text
-                    case CommandGiven(ok=False, number=number):
-                        self.accepted.pop(number, None)
-            try:
-                self.run.view_changed(events)
-            except SceneError as error:
-                self.first_notice = self.first_notice or Notice(NoticeKind.LOST, error.problem)
-            self._applied.set()
+    def _observe(self, event: Event) -> None:
+        match event.what:
+            case CommandBegun(number, text) if self.ready:
+                self._accepted[number] = text
+            case CommandGiven(ok=False, number=number):
+                self._accepted.pop(number, None)
 
-    async def begin(self, index: int) -> None:
+    async def go(self, index: int) -> None:
         """Set the scene and answer the question. Raises SceneError."""
-        await self.run.go(index)
-        self.run.answer(0)
-        self.start = variables(self._view)
+        await super().go(index)
+        self.answer(0)
+        self._scene_end = variables(self._view)
 
     async def play(self, plan: Approach) -> None:
         """Follow a plan until the goal is reached, then give each refused move a second try."""
         refused = []
         for line in plan.lines:
-            if self.run.goal_met:
+            if self.goal_met:
                 break
             if isinstance(line, Hesitation):
                 await self.wait(min(line.seconds * self._view.clock.rate, LONGEST_PAUSE))
-            elif not await self.give(line) and line in self.run.step.solution:
+            elif not await self.give(line) and line in self.step.solution:
                 refused.append(line)
         for line in filter(parse_action, refused):
-            if not self.run.goal_met:
+            if not self.goal_met:
                 await self.give(line)
-        if not self.run.goal_met and self._view.clock.rate == 0 and not plan.is_correct:
+        if not self.goal_met and self._view.clock.rate == 0 and not plan.is_correct:
             await self.give("thaw")
         await self.wait(SILENCE_LIMIT)
 
     async def give(self, line: str) -> bool:
         """Give a command, and return whether the lab accepted it."""
         command, is_frozen = cmd.parse(line), self._view.clock.rate == 0
-        if self.run.refusal(command):
+        if self.refusal(command):
             return False
         if isinstance(command, Thaw) and not is_frozen:
             return True
         if isinstance(command, StepCommand | StepUntil | Advance) and not is_frozen:
             await self.give("freeze")
         self.moves.append(line)
-        if self.run.notice is not None:  # a student who has been warned does not wait for long
+        if self.notice is not None:  # a student who has been warned does not wait for long
             if isinstance(command, Expect | RunUntil):
                 line = str(replace(command, within=min(command.within, 2 * POLL_SECONDS)))
             elif isinstance(command, StepUntil):
                 line = "step 20"
         if isinstance(command, Begin):  # the lab does not number it
-            self.accepted[0] = line
+            self._accepted[0] = line
         return await self._send(line)
 
     async def wait(self, seconds: float) -> None:
         """Watch for some simulated seconds, or until time freezes or the player reacts."""
         began = self._view.time
         while self._view.clock.rate > 0 and self._view.time < began + seconds:
-            if self.run.goal_met or (self._view.time > began and self.run.notice is not None):
+            if self.goal_met or (self._view.time > began and self.notice is not None):
                 break
             await self._send(str(Wait(POLL_SECONDS)))
         if (waited := self._view.time - began) > 0:
@@ -142,83 +124,60 @@ class _Attempt:
 
     async def _send(self, line: str) -> bool:
         answer = await self._lab.command(f"{line}\n")
-        while self._view.sequence < answer.sequence:
-            self._applied.clear()
-            await self._applied.wait()
-        await self.run.settle()
-        self.first_notice = self.first_notice or self.run.notice
+        await self._catch_up(answer)
+        await self.settle()
+        if (notice := self.notice) is not None:
+            self.problems.append(notice.problem)
         return answer.ok
 
-
-class _Student:
-    """Makes attempts at the steps of one lesson on one lab."""
-
-    def __init__(self, lesson: Lesson, lab: Lab, view: ClusterView) -> None:
-        self._lesson, self._lab, self._view = lesson, lab, view
-        self._usual = view.settings
-
-    @asynccontextmanager
-    async def _attempt(self, index: int) -> AsyncIterator[_Attempt]:
-        attempt = _Attempt(self._lesson, self._lab, self._view, self._usual)
-        following = asyncio.create_task(attempt.follow())
-        try:
-            await attempt.begin(index)
-            yield attempt
-        finally:
-            following.cancel()
-            attempt.run.stop()
-
-    async def examine(self, index: int, seeds: int | None) -> list[Finding]:
-        """Return the first finding of each flaw in a step. Raises SceneError."""
-        step = self._lesson.steps[index]
-        async with self._attempt(index) as attempt:
-            servers = list(self._view.servers)
-            await attempt.run.solve()
-            reference = variables(self._view)
-            found = list(self._after_solution(attempt))
-            found += await self._move_on(attempt)
-        for plan in _plans(step, servers, seeds):
-            async with self._attempt(index) as attempt:
-                await attempt.play(plan)
-                for flaw, problem in self._flaws(attempt, plan, reference):
-                    found.append(Finding(step, flaw, problem, tuple(attempt.moves)))
-        return list({one.flaw: one for one in reversed(found)}.values())[::-1]
-
-    def _after_solution(self, attempt: _Attempt) -> Iterator[Finding]:
-        step = attempt.run.step
-        if (notice := attempt.run.notice) is not None:
-            problem = f'the solution itself ends with the notice "{notice.problem}"'
-            yield Finding(step, Flaw.OVERSHOOT, problem, step.solution)
-
-    async def _move_on(self, attempt: _Attempt) -> list[Finding]:
+    async def move_on(self) -> list[Finding]:
         """Disturb the cluster after the goal. The player must flag an explanation turned false."""
-        step = attempt.run.step
         for line in ("kill leader", "thaw", "wait 50ms"):
-            await attempt.give(line)
-            values = oracle.false_claim(step, self._view, attempt.start)
-            if values is not None and attempt.run.explanation_is_current:
+            await self.give(line)
+            values = oracle.false_claim(self.step, self._view, self._scene_end)
+            if values is not None and self.explanation_is_current:
                 problem = f"the explanation stands although `holds` is false: {values}"
-                moves = (*step.solution, *attempt.moves)
-                return [Finding(step, Flaw.CONTRADICTION, problem, moves)]
+                moves = (*self.step.solution, *self.moves)
+                return [Finding(self.step, Flaw.CONTRADICTION, problem, moves)]
         return []
 
-    def _flaws(
-        self, attempt: _Attempt, plan: Approach, reference: oracle.Variables
-    ) -> Iterator[tuple[Flaw, str]]:
-        run, step = attempt.run, attempt.run.step
-        if plan.is_correct and (notice := attempt.first_notice) is not None:
-            yield Flaw.FALSE_ALARM, f'a correct but slow student sees "{notice.problem}"'
-        if not run.goal_met:
+    def flaws(self, plan: Approach, reference: oracle.Variables) -> Iterator[tuple[Flaw, str]]:
+        """Yield the flaws that a plan has shown. ``reference`` is the state after the solution."""
+        step = self.step
+        if plan.is_correct and self.problems:
+            yield Flaw.FALSE_ALARM, f'a correct but slow student sees "{self.problems[0]}"'
+        if not self.goal_met:
             # In an open task, a mistake is the student's to repair.
-            if run.notice is None and (plan.is_correct or "*" not in step.allow):
+            if self.notice is None and (plan.is_correct or "*" not in step.allow):
                 yield Flaw.DEAD_END, "the goal is not reached, and no notice appears"
             return
-        if (move := oracle.missing_move(step, list(attempt.accepted.values()))) is not None:
+        if (move := oracle.missing_move(step, list(self._accepted.values()))) is not None:
             yield Flaw.UNEARNED_GOAL, f"the goal is reached without `{move}`"
-        elif run.explanation_is_current:
+        elif self.explanation_is_current:
             facts = oracle.contradictions(step.explanation, reference, variables(self._view))
-            if fact := oracle.false_claim(step, self._view, attempt.start) or next(facts, None):
+            if fact := oracle.false_claim(step, self._view, self._scene_end) or next(facts, None):
                 yield Flaw.CONTRADICTION, f"the explanation appears although {fact}"
+
+
+async def _examine(on: LessonLab, index: int, seeds: int | None) -> list[Finding]:
+    """Return the first finding of each flaw in a step. Raises SceneError."""
+    step, found = on.lesson.steps[index], []
+    async with _Attempt(on) as attempt:
+        await attempt.go(index)
+        servers = list(on.view.servers)
+        await attempt.solve()
+        reference = variables(on.view)
+        if (notice := attempt.notice) is not None:
+            problem = f'the solution itself ends with the notice "{notice.problem}"'
+            found.append(Finding(step, Flaw.OVERSHOOT, problem, step.solution))
+        found += await attempt.move_on()
+    for plan in _plans(step, servers, seeds):
+        async with _Attempt(on) as attempt:
+            await attempt.go(index)
+            await attempt.play(plan)
+            for flaw, problem in attempt.flaws(plan, reference):
+                found.append(Finding(step, flaw, problem, tuple(attempt.moves)))
+    return list({one.flaw: one for one in reversed(found)}.values())[::-1]
 
 
 def _plans(step: Step, servers: Sequence[ServerId], seeds: int | None) -> Iterator[Approach]:
@@ -232,29 +191,20 @@ def _plans(step: Step, servers: Sequence[ServerId], seeds: int | None) -> Iterat
 
 
 def make_mistakes(
-    lesson: Lesson,
-    report: Callable[[Finding], object],
-    *,
-    seeds: int | None = None,
-    steps: Sequence[int] | None = None,
+    lesson: Lesson, report: Callable[[Finding], object], *, seeds: int | None = None
 ) -> None:
     """Play the steps that have a goal, slowly and with mistakes. Raises LabError.
 
     ``seeds`` is the number of random choices of mistakes; None plays only a sample of the first.
-    The cluster keeps the lesson's seed, for which its scenes were written. ``steps`` selects steps
-    by index. A step whose solution fails is left out: ``rehearse`` reports it.
+    The cluster keeps the lesson's seed, for which its scenes were written. A step whose solution
+    fails is left out: ``rehearse`` reports it.
     """
 
-    async def main(lab: Lab) -> None:
-        view = ClusterView()
-        for event in await lab.next_events():
-            view.apply(event)
-        student = _Student(lesson, lab, view)
-        for index in range(len(lesson.steps)) if steps is None else steps:
-            if lesson.steps[index].goal is not None:
+    async def main(on: LessonLab) -> None:
+        for index, step in enumerate(lesson.steps):
+            if step.goal is not None:
                 with suppress(SceneError):
-                    for finding in await student.examine(index, seeds):
+                    for finding in await _examine(on, index, seeds):
                         report(finding)
 
-    options = LabOptions(servers=lesson.servers, seed=lesson.seed, in_process=True)
-    asyncio.run(run_batch(options, main))
+    on_new_lab(lesson, main)

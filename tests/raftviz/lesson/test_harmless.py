@@ -1,19 +1,16 @@
 """Reads, commands that change nothing and inspection never block a goal."""
 
-import asyncio
-
 import pytest
 
-from raftviz.api.options import LabOptions
 from raftviz.commands.language import parse
-from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import load, names
 from raftviz.lesson.mistakes.plans import Approach
-from raftviz.lesson.mistakes.student import _Student
+from raftviz.lesson.mistakes.student import _Attempt
 from raftviz.lesson.notices import NoticeKind
 from raftviz.lesson.referee.effects import parse_action
+from raftviz.lesson.rehearsal import on_new_lab
 from raftviz.model.events import Event, Verdict
-from raftviz.model.view import ClusterView, LinkView
+from raftviz.model.view import LinkView
 from tests.raftviz.lesson.test_referee import CRASH, VOTE, play
 
 EXTRA_STEPS = 12
@@ -35,35 +32,32 @@ def harmless_moves(view):
 def blocked_goals(lesson, indexes):
     """Return each harmless move, before or after a step's first move, that blocks its goal."""
 
-    async def attempt_with(student, view, index, at, kind):
+    async def attempt_with(on, index, at, kind):
         solution = lesson.steps[index].solution
-        async with student._attempt(index) as attempt:
+        async with _Attempt(on) as attempt:
+            await attempt.go(index)
             for line in solution[:at]:
                 await attempt.give(line)
-            lines = list(harmless_moves(view))[kind]
+            lines = list(harmless_moves(on.view))[kind]
             for line in lines:
                 await attempt.give(line)
             # A read adds messages, so a student who steps may need a few more steps.
             more = ["step"] * EXTRA_STEPS if solution[-1].startswith("step") else []
             await attempt.play(Approach((*solution[at:], *more), is_correct=True))
-            notice = attempt.run.notice
+            notice = attempt.notice
             problem = f"{lesson.steps[index].id}: {lines} at {at}: {notice and notice.problem}"
-            return None if attempt.run.goal_met else problem
+            return None if attempt.goal_met else problem
 
-    async def main(lab):
-        view = ClusterView()
-        for event in await lab.next_events():
-            view.apply(event)
-        student, found = _Student(lesson, lab, view), []
+    async def main(on):
+        found = []
         for index in indexes:
             step = lesson.steps[index]
             first = next((n for n, line in enumerate(step.solution) if parse_action(line)), 0)
             for at in (0, first + 1) if step.goal and not step.par else ():
-                found += [await attempt_with(student, view, index, at, kind) for kind in range(3)]
+                found += [await attempt_with(on, index, at, kind) for kind in range(3)]
         return list(filter(None, found))
 
-    options = LabOptions(servers=lesson.servers, seed=lesson.seed, in_process=True)
-    return asyncio.run(run_batch(options, main))
+    return on_new_lab(lesson, main)
 
 
 @pytest.mark.parametrize(

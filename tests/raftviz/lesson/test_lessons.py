@@ -1,4 +1,4 @@
-"""Every lesson is played to its end, with every wrong answer once.
+"""Every lesson is played to its end.
 
 Each rule that a step shows is needed for that.
 """
@@ -15,7 +15,10 @@ from raftviz.lesson.rehearsal import rehearse
 from tests import sample
 
 
-def wrong_with(name: str, *, seed: int | None = None, **how: Any) -> list[str]:
+def wrong_with(
+    name: str, *, seed: int | None = None, rules: int | None = None, backwards=False, **how: Any
+) -> list[str]:
+    """Rehearse a lesson. Only the first ``rules`` steps that show a rule are played without it."""
     found: list[str] = []
 
     def hear(step: lesson.Step, problem: str | None) -> None:
@@ -24,7 +27,10 @@ def wrong_with(name: str, *, seed: int | None = None, **how: Any) -> list[str]:
 
     read = lesson.load(name)
     read = read if seed is None else replace(read, seed=seed)
-    assert rehearse(read, hear, **how) == (not found)
+    steps = read.steps[::-1] if backwards else read.steps
+    kept = [step for step in steps if step.rule][:rules]
+    steps = tuple(step if step in kept else replace(step, rule="") for step in steps)
+    assert rehearse(replace(read, steps=steps), hear, **how) == (not found)
     return found
 
 

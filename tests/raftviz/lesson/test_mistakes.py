@@ -60,7 +60,8 @@ def test_check_warns_without_failing(tmp_path):
 
 @pytest.mark.parametrize(("name", "step"), [("figure-8", 1), ("elections", 3)])
 def test_a_sample_of_the_shipped_steps_withstands_mistakes(name, step):
-    assert findings(load(name), seeds=1, steps=[step]) == []
+    lesson = load(name)
+    assert findings(replace(lesson, steps=(lesson.steps[step],)), seeds=1) == []
 
 
 @pytest.mark.slow

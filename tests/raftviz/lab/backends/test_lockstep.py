@@ -173,8 +173,9 @@ def test_a_lesson_gives_one_trace_on_processes_and_without(name, monkeypatch):
             return judged(judge, event, view)
 
         monkeypatch.setattr(Checker, "apply", apply)  # it sees each event once
-        assert rehearse(lesson.load(name), lambda step, problem: None, rules=0, **how)
+        assert rehearse(intact, lambda step, problem: None, **how)
         return lines
 
-    judged = Checker.apply
+    judged, read = Checker.apply, lesson.load(name)
+    intact = replace(read, steps=tuple(replace(step, rule="") for step in read.steps))
     assert first_difference(told(in_process=False), told()) is None
