@@ -8,15 +8,12 @@ from __future__ import annotations
 import asyncio
 from time import process_time
 
-from raftviz.api.lab import Lab
-from raftviz.api.options import LabOptions
 from raftviz.commands import language as cmd
 from raftviz.exam.homework import HomeworkError, Solution
-from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson.challenge.attempt import ChallengeRun
 from raftviz.lesson.lesson import Lesson
+from raftviz.lesson.rehearsal import LessonLab, on_new_lab
 from raftviz.lesson.run import SceneError
-from raftviz.model.view import ClusterView
 
 MAX_CPU_SECONDS = 60
 """The limit for a replay whose events are unusually expensive, as those of a heavy load are."""
@@ -27,8 +24,8 @@ def replay(lesson: Lesson, index: int, solution: Solution) -> int:
     if solution.revision != (revision := lesson.steps[index].revision):
         raise HomeworkError(f"solved for revision {solution.revision}, but this is {revision}")
 
-    async def main(lab: Lab) -> int:
-        run = _Replay(lesson, lab, ClusterView())
+    async def main(on: LessonLab) -> int:
+        run = _Replay(lesson, on.lab, on.view)
         tasks = asyncio.create_task(run.follow()), asyncio.create_task(run.repeat(index, solution))
         done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
         for task in tasks:
@@ -40,9 +37,8 @@ def replay(lesson: Lesson, index: int, solution: Solution) -> int:
             raise HomeworkError(run.void or "the commands do not reach the goal")
         return run.used
 
-    options = LabOptions(lesson.servers, seed=lesson.seed, in_process=True)
     try:
-        return asyncio.run(run_batch(options, main))
+        return on_new_lab(lesson, main)
     except SceneError as error:
         raise HomeworkError(error.problem) from None
 
