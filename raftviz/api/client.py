@@ -74,8 +74,7 @@ class _LabProcess:
     async def exit_reason(self) -> str:
         """Wait for a lab that has disconnected to exit, and describe why it did."""
         try:
-            async with asyncio.timeout(STOP_SECONDS):
-                await self.process.wait()
+            await asyncio.wait_for(self.process.wait(), STOP_SECONDS)
         except TimeoutError:
             return "the lab does not answer"
         reason = await self.stderr_tail.reason() if self.process.returncode else ""
@@ -86,8 +85,7 @@ class _LabProcess:
         assert self.process.stdin is not None
         self.process.stdin.close()
         try:
-            async with asyncio.timeout(STOP_SECONDS):
-                await self.process.wait()
+            await asyncio.wait_for(self.process.wait(), STOP_SECONDS)
         except TimeoutError:
             # The servers exit too, because their standard input closes with the lab.
             daemon.kill(self.process)
@@ -108,7 +106,7 @@ class _Connection(asyncio.Protocol):
     ``Event.monotonic_time``."""
     forking: float = NOT_FORKING
     ended: bool = False
-    transport: asyncio.Transport | None = None
+    transport: asyncio.Transport = field(init=False)
     splitter: FrameSplitter = field(default_factory=lambda: FrameSplitter(MAX_OBSERVATION))
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
@@ -120,7 +118,6 @@ class _Connection(asyncio.Protocol):
             for raw in self.splitter.feed(data):
                 self._dispatch(decode_frame(raw))
         except DecodeError:  # the peer is not a lab of this version
-            assert self.transport is not None
             self.transport.abort()
         self.arrived.set()
         self.update_flow_control()
@@ -149,13 +146,21 @@ class _Connection(asyncio.Protocol):
         if waiting is not None and not waiting.done():  # done if the caller was cancelled
             waiting.set_result(answer)
 
-    def send(self, frame: ViewerFrame) -> None:
-        assert self.transport is not None
+    async def request(self, frame: CommandRequest | Recall) -> Answer | Recalled | None:
+        """Send a request and return its answer, or None if the lab ends first."""
+        if self.ended:
+            return None
+        self.pending[frame.id] = asyncio.get_running_loop().create_future()
+        self.update_flow_control()
         self.transport.write(encode_frame(frame))
+        try:
+            return await self.pending[frame.id]
+        finally:
+            self.pending.pop(frame.id, None)
 
     def update_flow_control(self) -> None:
         """Pause reading while too many events are unread, unless a request awaits its answer."""
-        if self.transport is None or self.ended:
+        if self.ended:
             return
         if len(self.events) < MAX_UNREAD_EVENTS or self.pending:
             self.transport.resume_reading()
@@ -171,16 +176,11 @@ class LabClient:
     recorded = False
 
     def __init__(
-        self,
-        socket: Path,
-        connection: _Connection,
-        process: _LabProcess | None,
-        *,
-        watching: bool = False,
+        self, socket: Path, connection: _Connection, process: _LabProcess | None, attach: Attach
     ) -> None:
         self.socket = socket
         """The path of the lab's socket, to which other clients can also connect."""
-        self.watching = watching
+        self.watching = attach.watching
         self._connection = connection
         self._process = process
         self._ids = itertools.count(1)
@@ -234,8 +234,8 @@ class LabClient:
         except OSError as error:
             reason = error.strerror or "it does not respond"
             raise LabError(f"no lab answers at {socket}: {reason}") from error
-        connection.send(attach)
-        return cls(socket, connection, lab, watching=attach.watching)
+        connection.transport.write(encode_frame(attach))
+        return cls(socket, connection, lab, attach)
 
     @property
     def name(self) -> str:
@@ -249,9 +249,6 @@ class LabClient:
 
     async def command(self, text: str) -> Answer:
         """Execute a command. Return after its effect and its events have arrived."""
-        connection = self._connection
-        if connection.ended:
-            return await self._no_answer()
         # One character over the limit is enough for the lab to refuse the command.
         text = text[: (MAX_SCRIPT if "\n" in text else MAX_LENGTH) + 1]
         try:
@@ -259,27 +256,12 @@ class LabClient:
         except UnicodeEncodeError as error:
             reason = "this is not UTF-8; in quotes such a byte can be written, as '\\xff'"
             return Answer(False, f"column {error.start + 1}: {reason}")
-        answer = await self._request(lambda number: CommandRequest(number, text))
+        answer = await self._connection.request(CommandRequest(next(self._ids), text))
         return answer if isinstance(answer, Answer) else await self._no_answer()
-
-    async def _request(self, make: Callable[[int], ViewerFrame]) -> Answer | Recalled | None:
-        """Send ``make(id)`` and return the answer, or None if the lab ends first."""
-        connection, number = self._connection, next(self._ids)
-        waiting: asyncio.Future[Answer | Recalled | None]
-        waiting = asyncio.get_running_loop().create_future()
-        connection.pending[number] = waiting
-        connection.update_flow_control()
-        connection.send(make(number))
-        try:
-            return await waiting
-        finally:
-            connection.pending.pop(number, None)
 
     async def recall(self, event: int) -> Past:
         """Return the chapter of the recording that contains an event. Raises LabError."""
-        answer = None
-        if not self._connection.ended:
-            answer = await self._request(lambda number: Recall(number, event))
+        answer = await self._connection.request(Recall(next(self._ids), event))
         if not isinstance(answer, Recalled):
             raise LabError((await self._no_answer()).text)
         try:
@@ -307,8 +289,7 @@ class LabClient:
 
     async def close(self) -> None:
         """Disconnect. If this client spawned the lab, wait until it and its servers have exited."""
-        if self._connection.transport is not None:
-            self._connection.transport.close()
+        self._connection.transport.close()
         if self._process is not None:
             process, self._process = self._process, None
             await process.stop()
