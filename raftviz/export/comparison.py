@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+from collections import deque
 from collections.abc import Iterable, Iterator
 from dataclasses import fields
 from itertools import chain, islice, zip_longest
@@ -39,16 +40,14 @@ _NOT_CHOSEN = {"cluster", "rate", "auto_rate", "in_process", "version", "simulat
 
 
 class ComparedRun:
-    """One of two runs being compared: a cursor over its events, and a summary of those passed."""
+    """One of two runs being compared: its events, and a summary of those passed."""
 
     def __init__(self, name: str, events: Iterable[ev.Event]) -> None:
         self.name = name
         self.summary = RunSummary()
-        self.commands: list[str] = []
+        self.last_command = "none"
         self.began: ev.LabStarted | None = None
         """The event that started the run, which holds its settings; None until it has been read."""
-        self.event: ev.Event | None = None
-        """The event at the cursor, which is being compared. ``summary`` does not include it yet."""
         events = iter(events)
         opening = list(islice(events, 2))
         self.skip_until = max((event.sequence for event in opening[:1]), default=0)
@@ -64,43 +63,28 @@ class ComparedRun:
         is the case when different releases recorded the two runs."""
         self._events = chain(opening, events)
 
-    def next(self) -> ev.Event | None:
-        """Advance to the next event that is compared and return it, or None at the end."""
-        self._summarize_current()
+    def compared(self) -> Iterator[ev.Event]:
+        """Yield the events that are compared. Each enters ``summary`` when the next is taken."""
         for event in self._events:
             if isinstance(event.what, ev.CommandGiven):
-                self.commands.append(describe(event))
+                self.last_command = describe(event)
             elif isinstance(event.what, ev.LabStarted):
                 self.began = event.what
             if event.sequence > self.skip_until and self._is_compared(event):
-                self.event = event
-                return event
+                yield event
             self.summary.apply(event)
-        return None
 
     def _is_compared(self, event: ev.Event) -> bool:
         if self.trace_only:
             return change_of(event) is not None
         return not isinstance(event.what, _ASIDE)
 
-    def format_current(self) -> str:
-        assert self.event is not None
-        text = describe(self.event, self.summary.view)
-        return f"  {self.name}: {clock_text(self.event.virtual_time)}  {text}"
-
-    def _summarize_current(self) -> None:
-        if self.event is not None:
-            self.summary.apply(self.event)
-            self.event = None
-
-    def finish(self) -> None:
-        """Add all remaining events to the summary."""
-        self._summarize_current()
-        for event in self._events:
-            self.summary.apply(event)
+    def format(self, event: ev.Event) -> str:
+        text = describe(event, self.summary.view)
+        return f"  {self.name}: {clock_text(event.virtual_time)}  {text}"
 
 
-def compare(one: ComparedRun, other: ComparedRun) -> tuple[bool, Iterator[str]]:
+def compare(one: ComparedRun, other: ComparedRun) -> tuple[bool, list[str]]:
     """Return whether two runs match until one of them ends, and the lines of a report.
 
     Releases may differ in the events that they emit, so only the traces of their runs are compared.
@@ -109,19 +93,16 @@ def compare(one: ComparedRun, other: ComparedRun) -> tuple[bool, Iterator[str]]:
     same = _same_change if one.trace_only else _same
     if one.starts_late or other.starts_late:
         one.skip_until = other.skip_until = max(one.skip_until, other.skip_until)
-    count = 0
-    while True:
-        here, there = one.next(), other.next()
-        if here is None or there is None or not same(here, there):
-            break
+    count, pairs = 0, zip_longest(one.compared(), other.compared())
+    here, there = next(pairs, (None, None))
+    while here and there and same(here, there):
         count += 1
-    diverged = here is not None and there is not None
-    verdict = list(_divergence(one, other, count))
-    one.finish()
-    other.finish()
+        here, there = next(pairs, (None, None))
+    verdict = list(_divergence(one, here, other, there, count))
+    deque(pairs, maxlen=0)  # completes the summaries
     table = *_table(one, other), *_failures(one, other), *_failures(other, one)
     lines = [*_releases(one, other), *_settings(one, other), *verdict, "", *table]
-    return not diverged, iter(lines)
+    return here is None or there is None, lines
 
 
 def _releases(one: ComparedRun, other: ComparedRun) -> Iterator[str]:
@@ -139,21 +120,22 @@ def _failures(run: ComparedRun, other: ComparedRun) -> Iterator[str]:
         yield f"{run.name}: `{printable(text, 40)}` failed"
 
 
-def _divergence(one: ComparedRun, other: ComparedRun, count: int) -> Iterator[str]:
-    if one.event is None and other.event is None:
+def _divergence(
+    one: ComparedRun, here: ev.Event | None, other: ComparedRun, there: ev.Event | None, count: int
+) -> Iterator[str]:
+    """Yield the verdict on the events that follow ``count`` equal ones. None is a run's end."""
+    if here is None and there is None:
         yield f"both runs match: {count:,} events"
-        return
-    if one.event is None or other.event is None:
+    elif here is None or there is None:
         yield f"both runs match for {count:,} events; then only one continues:"
-        yield (other if one.event is None else one).format_current()
-        return
-    yield f"the first {count:,} events are the same, and then:" if count else "they differ at once:"
-    yield one.format_current()
-    yield other.format_current()
-    if one.commands[-1:] != other.commands[-1:]:
+    elif count:
+        yield f"the first {count:,} events are the same, and then:"
+    else:
+        yield "they differ at once:"
+    yield from (run.format(event) for run, event in ((one, here), (other, there)) if event)
+    if here and there and one.last_command != other.last_command:
         yield "the last command before that:"
-        for run in (one, other):
-            yield f"  {run.name}: {run.commands[-1] if run.commands else 'none'}"
+        yield from (f"  {run.name}: {run.last_command}" for run in (one, other))
 
 
 def _settings(one: ComparedRun, other: ComparedRun) -> Iterator[str]:

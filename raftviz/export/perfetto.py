@@ -52,7 +52,8 @@ class _Trace:
         for event in events:
             yield from self._messages(event)
             if isinstance(event.what, ev.CommandGiven):
-                yield self._command(event)
+                name, at = describe(event, self._view), _microseconds(event.virtual_time)
+                yield {"name": name, "ph": "i", "s": "g", "ts": at, "pid": 0, "tid": 0}
             self._view.apply(event)
             yield from self._role_change(event)
         for server in list(self._roles):
@@ -77,10 +78,6 @@ class _Trace:
             flow: True,
             "args": {"message": message_text(message)},
         }
-
-    def _command(self, event: ev.Event) -> Record:
-        name, at = describe(event, self._view), _microseconds(event.virtual_time)
-        return {"name": name, "ph": "i", "s": "g", "ts": at, "pid": 0, "tid": 0}
 
     def _role_change(self, event: ev.Event) -> Iterator[Record]:
         concerned = event.source or getattr(event.what, "server", event.source)
