@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import random
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from importlib.resources import files
 from pathlib import Path
@@ -158,12 +158,13 @@ def parse(name: str, text: str, folder: Path = Path()) -> Experiment:
     for line in table.tables("lines"):
         if len(series) + len(xs) > MAX_SERIES:
             raise table.error("x", f"more than {MAX_SERIES} points", "use fewer values or lines")
-        found = _Line(common, line)
-        if any(one.line == found.name for one in series):
-            raise line.error("name", f"two lines are called {found.name}", "give each its own")
-        series += [found.series(x) for x in xs or (None,)]
-        if xs and found.formula is not None:
-            curve = reference[found.name] = _curve(found.formula, xs)
+        label = printable(line.needed_text("name"))
+        if any(one.line == label for one in series):
+            raise line.error("name", f"two lines are called {label}", "give each its own")
+        formula = _formula(line, 100 if common.counts.text else 1)
+        series += common.series(label, line, xs, formula)
+        if xs and formula is not None:
+            curve = reference[label] = _curve(formula, xs)
             if not all(0 <= y < math.inf for _, y in curve):
                 wrong = f"`{line.text('formula')}` is negative or infinite"
                 raise line.error("formula", wrong, "write one that fits all of x")
@@ -231,40 +232,31 @@ class _Common:
         self.until = _Row(table, "until", table.text("until") or "", "wait ")
         self.counts = _Row(table, "counts", table.text("counts") or "", "expect ")
 
-
-class _Line:
-    """One ``[[lines]]`` table of an experiment's TOML file, defining one curve of the chart."""
-
-    def __init__(self, common: _Common, table: Table) -> None:
-        self.name = printable(table.needed_text("name"))
-        self.formula = _formula(table, 100 if common.counts.text else 1)
-        self._common = common
-        self._settings = _Row(table, "settings", table.text("settings") or "", "begin ")
-        self._scene = [*common.scene, *(_Row(table, "scene", one) for one in table.texts("scene"))]
-        self._pause = _duration(table, "pause", "0s")
-        self._limit = _duration(table, "limit", "60s")
-
-    def series(self, x: float | None) -> Series:
-        """Validate the commands for this value of x, and return the series."""
-        common = self._common
-        begins = [common.settings, self._settings]
-        _check(begins, x, 1)
-        settings = " ".join(row.filled(x) for row in begins).strip()
-        begin = language.parse_settings(settings)
-        ends = [row for row in (common.until, common.counts) if row.text]
-        _check([*self._scene, common.action, *ends], x, begin.servers or LabOptions().servers)
-        return Series(
-            self.name,
-            x,
-            settings,
-            tuple(row.filled(x) for row in self._scene),
-            common.action.filled(x),
-            common.until.filled(x),
-            common.counts.filled(x),
-            self._pause,
-            self._limit,
-            None if x is None or self.formula is None else self.formula(x),
-        )
+    def series(
+        self, name: str, line: Table, xs: Sequence[float], formula: Callable[[float], float] | None
+    ) -> Iterator[Series]:
+        """Validate the commands of a ``[[lines]]`` table, and yield its series for each x."""
+        begins = [self.settings, _Row(line, "settings", line.text("settings") or "", "begin ")]
+        scene = [*self.scene, *(_Row(line, "scene", one) for one in line.texts("scene"))]
+        ends = [row for row in (self.until, self.counts) if row.text]
+        pause, limit = _duration(line, "pause", "0s"), _duration(line, "limit", "60s")
+        for x in xs or (None,):
+            _check(begins, x, 1)
+            settings = " ".join(row.filled(x) for row in begins).strip()
+            servers = language.parse_settings(settings).servers or LabOptions().servers
+            _check([*scene, self.action, *ends], x, servers)
+            yield Series(
+                name,
+                x,
+                settings,
+                tuple(row.filled(x) for row in scene),
+                self.action.filled(x),
+                self.until.filled(x),
+                self.counts.filled(x),
+                pause,
+                limit,
+                None if x is None or formula is None else formula(x),
+            )
 
 
 def _duration(table: Table, key: str, default: str) -> float:

@@ -47,10 +47,9 @@ class TrialJob:
         """Run the trial that ``seed`` selects. Raises LabError if a setup command fails."""
         all_series = self.experiment.series
         series, number = all_series[seed % len(all_series)], seed // len(all_series) + 1
-        if (value := self.known.get((series.name, number))) is not None:
-            return Trial(series.name, number, value)
-        options = LabOptions(seed=number, in_process=self.in_process)
-        value = asyncio.run(run_batch(options, lambda lab: _measure(lab, series, number)))
+        if (value := self.known.get((series.name, number))) is None:
+            options = LabOptions(seed=number, in_process=self.in_process)
+            value = asyncio.run(run_batch(options, lambda lab: _measure(lab, series, number)))
         return Trial(series.name, number, value)
 
     def summary(self) -> Results:
