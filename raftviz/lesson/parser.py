@@ -116,22 +116,30 @@ def parse(name: str, text: str, file: str) -> Lesson:
     title = visible(front.needed_text("title"))
     servers = front.number("servers", 5, 1, MAX_SERVERS)
     rate = _rate(front, version)
-    settings = _settings(front, "")
-    topic = front.prose("topic") or ""
-    minutes = front.number("minutes", 0, 1, MAX_MINUTES)
-    place = front.number("place", 0, 1, MAX_PLACE)
-    seed = front.number("seed", 1, 0, MAX_SEED)
-    simulation = front.number("simulation", UNSTATED_VERSION, 1, MAX_SIMULATION_VERSION)
+    settings = f"servers {servers} {_settings(front, '')}".rstrip()
+    lesson = Lesson(
+        name,
+        title,
+        servers,
+        steps=(),
+        topic=front.prose("topic") or "",
+        minutes=front.number("minutes", 0, 1, MAX_MINUTES),
+        place=front.number("place", 0, 1, MAX_PLACE),
+        seed=front.number("seed", 1, 0, MAX_SEED),
+        simulation=front.number("simulation", UNSTATED_VERSION, 1, MAX_SIMULATION_VERSION),
+        format=version,
+        **rate_fields(rate),
+        summary=_summary(front),
+        reading=_reading(front),
+    )
     layout = front.choice("layout", LAYOUTS, LAYOUTS[0])
     scenes = _scenes(front.table("scenes"), servers)
-    summary, reading = _summary(front), _reading(front)
     hidden = _parts(front, "hide")
     front.finish()
     sections = _sections(source, end)
     if not 1 <= len(sections) <= MAX_STEPS:
         right = f"write 1 to {MAX_STEPS}, each under a line `## its title`"
         raise source.error(end, f"{len(sections)} steps", right)
-    settings = f"servers {servers} {settings}".rstrip()
     steps = []
     for section, step_id in zip(sections, _ids(source, sections, version), strict=True):
         inherited = Step("", "", settings=settings, layout=layout, id=step_id, hidden=hidden)
@@ -139,21 +147,7 @@ def parse(name: str, text: str, file: str) -> Lesson:
         hidden = steps[-1].hidden
     if any(step.plays for step in steps):
         steps = list(_chained(source, steps))
-    return Lesson(
-        name,
-        title,
-        servers,
-        steps=tuple(steps),
-        topic=topic,
-        minutes=minutes,
-        place=place,
-        seed=seed,
-        simulation=simulation,
-        format=version,
-        **rate_fields(rate),
-        summary=summary,
-        reading=reading,
-    )
+    return replace(lesson, steps=tuple(steps))
 
 
 # --- The front matter ------------------------------------------------------------------------
@@ -185,8 +179,7 @@ def _parts(table: Table, key: str) -> frozenset[str]:
 
 def _summary(front: Table) -> tuple[str, ...]:
     lines = tuple(visible(line).strip() for line in front.texts("summary"))
-    if len(lines) > MAX_SUMMARY:
-        raise front.error("summary", f"{len(lines)} lines", f"write at most {MAX_SUMMARY}")
+    front.limit("summary", lines, MAX_SUMMARY, "lines")
     for line in lines:
         if not 1 <= len(line) <= MAX_SUMMARY_TEXT:
             wrong = f"a line of {len(line)} characters"
@@ -196,9 +189,7 @@ def _summary(front: Table) -> tuple[str, ...]:
 
 def _reading(front: Table) -> str:
     reading = front.prose("reading") or ""
-    if len(reading) > MAX_SUMMARY_TEXT:
-        right = f"write at most {MAX_SUMMARY_TEXT}"
-        raise front.error("reading", f"{len(reading)} characters", right)
+    front.limit("reading", reading, MAX_SUMMARY_TEXT, "characters")
     return reading
 
 
@@ -340,7 +331,7 @@ def _step(
         revision=table.number("revision", 1, 1, MAX_FORMAT),
     )
     table.finish()
-    _refuse_incomplete(source, section, table, step)
+    _refuse_incomplete(source, table, step)
     return step
 
 
@@ -359,13 +350,13 @@ def _chained(source: Source, steps: list[Step]) -> Iterator[Step]:
         played = (*scene, *step.solution)
 
 
-def _refuse_incomplete(source: Source, section: _Section, table: Table, step: Step) -> None:
+def _refuse_incomplete(source: Source, table: Table, step: Step) -> None:
     """Raise LessonError if a part of the step lacks the part that it depends on."""
     if step.goal is not None and not step.solution:
         raise table.error("goal", "has no solution", "add solution = […]: commands that reach it")
     if step.explanation and step.goal is None and step.question is None:
         right = "ask a question or set a goal, or leave the line out"
-        raise source.error(section.line, f"nothing leads to what stands below {RULE}", right)
+        raise source.error(step.line, f"nothing leads to what stands below {RULE}", right)
     if step.goal is not None and step.task is None:
         raise table.error("goal", "has no task", 'add task = "…": what the reader should do')
     for key, value in (("moves", step.moves), ("conceal", step.conceal), ("par", step.par)):
@@ -434,8 +425,7 @@ def _subject(table: Table, known: set[ServerId]) -> str:
 
 def _patterns(table: Table, key: str) -> tuple[str, ...]:
     patterns = table.texts(key)
-    if len(patterns) > MAX_COMMANDS:
-        raise table.error(key, f"{len(patterns)} patterns", f"write at most {MAX_COMMANDS}")
+    table.limit(key, patterns, MAX_COMMANDS, "patterns")
     for pattern in patterns:
         try:
             Pattern.parse(pattern)
@@ -531,8 +521,7 @@ def _commands(
     If logs are ``given``, the commands that lead to them replace the first one.
     """
     texts = tuple(_with_shared(table, key, scenes))[1 if given else 0 :]
-    if len(texts) > MAX_COMMANDS:
-        raise table.error(key, f"{len(texts)} commands", f"write at most {MAX_COMMANDS}")
+    table.limit(key, texts, MAX_COMMANDS, "commands")
     for text in texts:
         command = _command(table, key, text, near=text)
         if isinstance(command, OpenLogs):

@@ -109,15 +109,13 @@ class _Document:
                 raw = stream.read(MAX_BYTES + 1)
         except FileNotFoundError:
             return cls()
-        document = cls()
-        if raw:
-            content = None
-            if len(raw) <= MAX_BYTES:
-                with suppress(ValueError, RecursionError):
-                    content = json.loads(raw, object_pairs_hook=document._object)
-            if not isinstance(content, dict):
-                return cls(lossy=True)
-            document.content = content
+        document, content = cls(), None
+        if len(raw) <= MAX_BYTES:
+            with suppress(ValueError, RecursionError):
+                content = json.loads(raw, object_pairs_hook=document._object)
+        if not isinstance(content, dict):
+            return cls(lossy=bool(raw))
+        document.content = content
         return document
 
     @property

@@ -7,7 +7,7 @@ import re
 import reprlib
 import tomllib
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Iterator, Sized
 from dataclasses import dataclass
 from itertools import zip_longest
 from typing import Any
@@ -78,10 +78,8 @@ class Source:
         """Return whether parsing these lines fails on a size limit instead of a syntax error."""
         try:
             _loads(self._text(first, last))
-        except tomllib.TOMLDecodeError:
-            return False
-        except (ValueError, RecursionError):
-            return True
+        except (ValueError, RecursionError) as error:
+            return not isinstance(error, tomllib.TOMLDecodeError)
         return False
 
 
@@ -139,6 +137,11 @@ class Table:
         column = found + place + 1 if found >= 0 else 0
         return self._source.error(line, f"{key}: {wrong}", right, column)
 
+    def limit(self, key: str, value: Sized, most: int, unit: str) -> None:
+        """Raise LessonError if the value of ``key`` is longer than ``most``."""
+        if len(value) > most:
+            raise self.error(key, f"{len(value)} {unit}", f"write at most {most}")
+
     def _line_of(self, key: str, near: str) -> int:
         """Return the line that holds ``near``, or else the one that begins with the key."""
         lines = range(self._first, self._last + 1)
@@ -151,10 +154,10 @@ class Table:
     def _spelling(self, key: str) -> str:
         return next((name for name in self._values if name.lower() == key), key)
 
-    def _take(self, key: str, kinds: tuple[type, ...], right: str) -> Any:
+    def _take(self, key: str, kinds: tuple[type, ...], right: str, default: object = None) -> Any:
         spelled = key if key in self._values else self._spelling(key)
         self._requested.append(spelled)
-        value = self._values.get(spelled)
+        value = self._values.get(spelled, default)
         if value is not None and type(value) not in kinds:
             raise self.error(key, f"{_shown(value)} is of the wrong kind", f"write {right}")
         return value
@@ -173,8 +176,7 @@ class Table:
 
     def flag(self, key: str, *, default: bool) -> bool:
         """Return a boolean."""
-        value: bool | None = self._take(key, (bool,), "true or false, without quotes")
-        return default if value is None else value
+        return bool(self._take(key, (bool,), "true or false, without quotes", default))
 
     def has(self, key: str) -> bool:
         """Return whether the table has this key."""
@@ -183,10 +185,10 @@ class Table:
     def choice(self, key: str, choices: tuple[str, ...], default: str) -> str:
         """Return one of ``choices``, in lower case."""
         right = " or ".join(f'"{choice}"' for choice in choices)
-        value: str | None = self._take(key, (str,), right)
-        if value is not None and value.lower() not in choices:
+        value: str = self._take(key, (str,), right, default)
+        if value.lower() not in choices:
             raise self.error(key, f"{_shown(value)} is unknown", f"write {right}")
-        return default if value is None else value.lower()
+        return value.lower()
 
     def needed_text(self, key: str) -> str:
         """Return a required string."""
@@ -195,14 +197,16 @@ class Table:
             raise self._source.error(self._first, f"{key} is missing", f'write {key} = "…"')
         return value
 
+    def _list(self, key: str, kinds: tuple[type, ...], noun: str, right: str) -> list[Any]:
+        values: list[Any] = self._take(key, (list,), right) or []
+        for value in values:
+            if type(value) not in kinds:
+                raise self.error(key, f"{_shown(value)} is not {noun}", f"write {right}")
+        return values
+
     def texts(self, key: str) -> tuple[str, ...]:
         """Return a list of strings."""
-        right = f'a list of texts: {key} = ["…", "…"]'
-        values = self._take(key, (list,), right) or []
-        for value in values:
-            if not isinstance(value, str):
-                raise self.error(key, f"{_shown(value)} is not a text", f"write {right}")
-        return tuple(values)
+        return tuple(self._list(key, (str,), "a text", f'a list of texts: {key} = ["…", "…"]'))
 
     def texts_or_tables(self, key: str) -> Iterator[str | Table]:
         """Yield each string, and each table such as ``{ when = "…", text = "…" }``, of a list."""
@@ -231,20 +235,14 @@ class Table:
 
     def numbers(self, key: str) -> tuple[float, ...]:
         right = f"a list of numbers: {key} = [1, 2, 5]"
-        values = self._take(key, (list,), right) or []
-        for value in values:
-            if isinstance(value, bool) or not isinstance(value, int | float):
-                raise self.error(key, f"{_shown(value)} is not a number", f"write {right}")
         try:
-            return tuple(map(float, values))
+            return tuple(map(float, self._list(key, (int, float), "a number", right)))
         except OverflowError:
             raise self.error(key, "a number is too large", f"write {right}") from None
 
     def scalar(self, key: str, default: str) -> str:
         """Return a number or a string, as a string."""
-        value = self._take(key, (int, float, str), "a number, or a text in quotes")
-        if value is None:
-            return default
+        value = self._take(key, (int, float, str), "a number, or a text in quotes", default)
         return value if isinstance(value, str) else _shown(value)
 
     def table(self, key: str) -> Table | None:
@@ -261,16 +259,13 @@ class Table:
 
     def tables(self, key: str) -> Iterator[Table]:
         """Yield the tables of the array ``[[key]]``."""
-        right = f"tables, each under a line [[{key}]]"
-        values = self._take(key, (list,), right) or []
         head = f"[[{key}]]"
+        values = self._list(key, (dict,), "a table", f"tables, each under a line {head}")
         lines = range(self._first, self._last + 1)
         heads = [n for n in lines if self._source.lines[n - 1].lstrip().startswith(head)]
         if len(heads) != len(values):  # written in one line, or with spaces
             heads = [self._first] * len(values)
         for value, first, following in zip_longest(values, heads, heads[1:]):
-            if not isinstance(value, dict):
-                raise self.error(key, f"{_shown(value)} is not a table", f"write {right}")
             last = following - 1 if following and following > first else self._last
             yield Table(self._source, value, first, last)
 
