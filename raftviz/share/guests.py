@@ -10,10 +10,12 @@ from collections import OrderedDict
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from ssl import SSLContext
-from typing import Any, Protocol, cast
+from typing import Any, cast
 
 from websockets.asyncio.server import ServerConnection, broadcast
 
+MAX_CONNECTIONS = 1000
+"""The most open connections, including those that have not yet presented the URL's secret."""
 MAX_RECEIVED = 32 * 1024
 """The most bytes that a browser may send over the lifetime of one connection. This is enough for
 hours of keepalive replies."""
@@ -51,14 +53,27 @@ class ConnectionLimiter:
         return is_allowed
 
 
-class ConnectionRegistry(Protocol):
-    """Tracks the open connections and limits their number."""
+class ConnectionRegistry:
+    """Tracks the open connections, and limits their rate and their number."""
+
+    def __init__(self) -> None:
+        self._limiter = ConnectionLimiter()
+        self.open: dict[GuestConnection, None] = {}
+        """All open connections, including plain HTTP ones, oldest first."""
 
     def enter(self, connection: GuestConnection) -> bool:
-        """Register a new connection. Return False if it must be refused."""
+        """Register a new connection. Return False if its address exceeds the rate limit.
 
-    def leave(self, connection: GuestConnection) -> None:
-        """Unregister a closed connection."""
+        Beyond ``MAX_CONNECTIONS``, the oldest unauthenticated connection is aborted.
+        """
+        if not connection.remote_address or not self._limiter.allow(connection.remote_address[0]):
+            return False
+        self.open[connection] = None
+        if len(self.open) > MAX_CONNECTIONS:
+            oldest = next(one for one in self.open if not one.is_authenticated)
+            del self.open[oldest]
+            oldest.transport.abort()
+        return True
 
 
 class GuestConnection(ServerConnection):
@@ -70,6 +85,8 @@ class GuestConnection(ServerConnection):
     guest = ""
     """The id of the browser, taken from a cookie. It survives a reconnect, so that each browser has
     only one vote."""
+    is_authenticated = False
+    """Whether the browser has presented the secret of the URL."""
     wants_events = False
     """Whether the browser runs its own copy of the explorer, and so needs the cluster's events
     instead of the teacher's screen."""
@@ -132,7 +149,7 @@ class GuestConnection(ServerConnection):
         if self._early is None:
             super().connection_lost(exc)
         self.set_deadline(None)
-        self._registry.leave(self)
+        self._registry.open.pop(self, None)
 
     def eof_received(self) -> None:
         if self._early is None:

@@ -36,11 +36,9 @@ from raft.transport.addresses import format_address
 from raftviz.share.commands import MAX_COMMAND, GuestCommands
 from raftviz.share.endpoint import ShareEndpoint
 from raftviz.share.files import PageFiles
-from raftviz.share.guests import Audience, ConnectionLimiter, GuestConnection
+from raftviz.share.guests import Audience, ConnectionRegistry, GuestConnection
 from raftviz.share.poll import MAX_GUESTS, Ballot
 
-MAX_CONNECTIONS = 1000
-"""The most open connections, including those that have not yet presented the URL's secret."""
 MAX_ANSWER = 500
 """The most characters of the lab's answer that are sent to a browser that issued a command."""
 CLASS_ENDED = 4000
@@ -78,11 +76,7 @@ class ShareServer:
         """The number of open connections of each browser, by the id in its cookie."""
         self._files = files
         self._server: Server
-        self._limiter = ConnectionLimiter()
-        self._unauthenticated: dict[GuestConnection, None] = {}
-        """The connections that have not yet presented the secret of the URL, oldest first."""
-        self._authenticated: set[GuestConnection] = set()
-        """The connections that have presented the secret of the URL, including plain HTTP ones."""
+        self._connections = ConnectionRegistry()
 
     @classmethod
     async def open(cls, endpoint: ShareEndpoint, files: PageFiles | None = None) -> ShareServer:
@@ -90,7 +84,7 @@ class ShareServer:
         raise_open_file_limit()
         server = cls(endpoint, files)
         # websockets declares this argument as a class, but only calls it.
-        factory = cast("type[ServerConnection]", partial(GuestConnection, server, endpoint.tls))
+        factory: Any = partial(GuestConnection, server._connections, endpoint.tls)
         (listener,) = endpoint.sockets
         server._server = await serve(
             server._serve_guest,
@@ -113,7 +107,7 @@ class ShareServer:
         with suppress(TimeoutError):
             async with asyncio.timeout(CLOSE_TIMEOUT):
                 await asyncio.gather(*(guest.close(CLASS_ENDED) for guest in guests))
-        for connection in (*self._unauthenticated, *self._authenticated):
+        for connection in list(self._connections.open):
             connection.transport.abort()
         for task in self._command_tasks.values():
             task.cancel()
@@ -146,24 +140,6 @@ class ShareServer:
 
     # --- Guests ------------------------------------------------------------------------------
 
-    def enter(self, connection: GuestConnection) -> bool:
-        """Register a new connection. Return False if its address exceeds the rate limit.
-
-        At ``MAX_CONNECTIONS``, the oldest unauthenticated connection is aborted.
-        """
-        if not connection.remote_address or not self._limiter.allow(connection.remote_address[0]):
-            return False
-        self._unauthenticated[connection] = None
-        if len(self._unauthenticated) + len(self._authenticated) > MAX_CONNECTIONS:
-            oldest = next(iter(self._unauthenticated))
-            del self._unauthenticated[oldest]
-            oldest.transport.abort()
-        return True
-
-    def leave(self, connection: GuestConnection) -> None:
-        self._unauthenticated.pop(connection, None)
-        self._authenticated.discard(connection)
-
     async def _handle_request(
         self, connection: ServerConnection, request: Request
     ) -> Response | None:
@@ -178,16 +154,16 @@ class ShareServer:
         if not has_secret or (name and not is_file):
             return connection.respond(404, "There is nothing here. Is the link complete?\n")
         connection = cast(GuestConnection, connection)
-        if connection in self._unauthenticated:
-            del self._unauthenticated[connection]
-            self._authenticated.add(connection)
+        connection.is_authenticated = True
         cookie = _COOKIE.search(_only(request, "Cookie") or "")
         guest = cookie[1] if cookie else secrets.token_hex(8)
         if "Upgrade" not in request.headers:
-            if is_file:
-                file = name.removeprefix(EXPLORER_PATH) or "index.html"
-                return await self._file(file, connection)
-            return self._page(connection, host, guest)
+            if not is_file:
+                return self._page(connection, host, guest)
+            file = name.removeprefix(EXPLORER_PATH) or "index.html"
+            if self._files is not None and file in self._files:
+                await self._files.send(file, connection)
+            return connection.respond(404, "There is no such file.\n")
         if _only(request, "Origin") != f"{self.endpoint.scheme}://{host}":
             return connection.respond(403, "Only this server's own page may connect.\n")
         if self.guests >= MAX_GUESTS:
@@ -195,12 +171,6 @@ class ShareServer:
         connection.guest, connection.wants_events = guest, is_file
         connection.set_deadline(None)
         return None
-
-    async def _file(self, name: str, connection: GuestConnection) -> Response:
-        assert self._files is not None
-        if name in self._files:
-            await self._files.send(name, connection)
-        return connection.respond(404, "There is no such file.\n")
 
     def _page(self, connection: ServerConnection, host: str, guest: str) -> Response:
         text, script = _read_page()

@@ -15,7 +15,7 @@ LIMITS = {
         ("Unread events; the viewer is dropped", "raftviz.lab.launch.viewers.MAX_UNSENT", BYTES),
         ("`load`", "raftviz.commands.load.MAX_LOAD", "operations a second"),
         ("Guests of a shared screen", "raftviz.share.poll.MAX_GUESTS", ""),
-        ("Connections to a shared screen", "raftviz.share.server.MAX_CONNECTIONS", ""),
+        ("Connections to a shared screen", "raftviz.share.guests.MAX_CONNECTIONS", ""),
     ],
     "Maelstrom program": [
         ("Line of standard output", f"{_LINES}.MAX_LINE_BYTES", BYTES),

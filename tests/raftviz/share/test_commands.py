@@ -10,7 +10,6 @@ from websockets.exceptions import ConnectionClosed
 from raftviz.api.trust import Trusted
 from raftviz.commands.language import CommandText
 from raftviz.share import commands, tls
-from raftviz.share import server as room_module
 from raftviz.share.endpoint import ShareError, listen
 from raftviz.share.server import ShareServer
 from tests.fake_lab import FakeLab, cluster
@@ -77,7 +76,7 @@ async def test_a_room_gives_one_command_at_a_time(encrypted, monkeypatch):
 
 
 async def test_handshakes_that_never_end_make_room_for_guests(encrypted, monkeypatch):
-    monkeypatch.setattr(room_module, "MAX_CONNECTIONS", 2)
+    monkeypatch.setattr("raftviz.share.guests.MAX_CONNECTIONS", 2)
     where = encrypted.endpoint.sockets[0].getsockname()
     strangers = [await asyncio.open_connection(*where) for _ in range(3)]
     strangers[2][1].write(b"GET / HTTP/1.1\r\n\r\n")

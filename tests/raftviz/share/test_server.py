@@ -147,7 +147,7 @@ async def test_a_slow_guest_skips_frames_and_delays_no_other(room: ShareServer) 
 async def test_an_idle_connection_is_evicted_for_a_guest(
     room: ShareServer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("raftviz.share.server.MAX_CONNECTIONS", 10)
+    monkeypatch.setattr("raftviz.share.guests.MAX_CONNECTIONS", 10)
     async with guest(room.endpoint):
         silent = [
             await asyncio.open_connection(*parse_address(room.endpoint.address)) for _ in "x" * 30
