@@ -253,13 +253,32 @@ def _is_known(name: str) -> bool:
 
 
 def _resolve(query: dict[str, str]) -> tuple[LabOptions, Lesson | Walkthrough | None]:
+    """Return the lab's options from a link's parameters, and the lesson or walkthrough, if any.
+
+    The parameters are parsed as command-line flags. Raises AddressError.
+    """
     if "logs" in query:
         return _logs(query["logs"])
     lesson, scenario = query.pop("lesson", None), query.pop("play", None)
     if not query and scenario is None:  # the common case, which must not import click
         options = LabOptions(in_process=True, **rate_fields(AUTO))
         return (options, None) if lesson is None else _lesson(options, lesson)
-    return _with_options(query, lesson, scenario)
+    import click
+
+    from raftviz.api.flags import EffectError, SettingsError, read_settings, resolve_options
+
+    words = [f"--{name}={value}" if value else f"--{name}" for name, value in query.items()]
+    try:
+        settings = read_settings(words) | {"in_process": True}
+        if scenario is not None:
+            return _walkthrough(scenario, settings)
+        options = resolve_options(settings, on_screen=True)
+    except EffectError as error:
+        reason = f"{error.flag} needs a computer of your own: this is a web page"
+        raise AddressError(reason) from None
+    except (SettingsError, click.UsageError) as error:
+        raise AddressError(printable(str(error), MAX_SHOWN)) from None
+    return (options, None) if lesson is None else _lesson(options, lesson, settings.get("rate"))
 
 
 def _logs(text: str) -> tuple[LabOptions, Walkthrough]:
@@ -294,31 +313,6 @@ def _lesson(
         return with_lesson(options, _listed(name), rate)
     except LessonError as error:
         raise AddressError(printable(str(error), MAX_SHOWN)) from None
-
-
-def _with_options(
-    query: dict[str, str], lesson: str | None, scenario: str | None
-) -> tuple[LabOptions, Lesson | Walkthrough | None]:
-    """Return the lab's options from a link's parameters, and the lesson or walkthrough, if any.
-
-    The parameters are parsed as command-line flags. Raises AddressError.
-    """
-    import click
-
-    from raftviz.api.flags import EffectError, SettingsError, read_settings, resolve_options
-
-    words = [f"--{name}={value}" if value else f"--{name}" for name, value in query.items()]
-    try:
-        settings = read_settings(words) | {"in_process": True}
-        if scenario is not None:
-            return _walkthrough(scenario, settings)
-        options = resolve_options(settings, on_screen=True)
-    except EffectError as error:
-        reason = f"{error.flag} needs a computer of your own: this is a web page"
-        raise AddressError(reason) from None
-    except (SettingsError, click.UsageError) as error:
-        raise AddressError(printable(str(error), MAX_SHOWN)) from None
-    return (options, None) if lesson is None else _lesson(options, lesson, settings.get("rate"))
 
 
 def _walkthrough(name: str, settings: dict[str, Any]) -> tuple[LabOptions, Walkthrough]:

@@ -15,7 +15,7 @@ import re
 import shutil
 import sys
 import tempfile
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from importlib.metadata import Distribution, distribution
 from importlib.resources import as_file, files
 from importlib.util import find_spec
@@ -28,8 +28,7 @@ from raft.system.signals import interruptible
 from raftviz.web.more import ARCHIVE
 from raftviz.web.output_folder import foreign_files, install
 
-PYODIDE, XTERM = "314.0.8", "6.0.0"
-PACKAGES = {"pyodide": PYODIDE, "@xterm/xterm": XTERM}
+PACKAGES = {"pyodide": "314.0.8", "@xterm/xterm": "6.0.0"}
 """The npm packages and their versions. Pyodide's version determines the page's Python version."""
 
 PARTS = (
@@ -193,9 +192,10 @@ def gather(folder: Path) -> None:
     if not (folder / "raftviz" / "lessons").is_dir():  # In a checkout they are beside the packages.
         _copy(beside / "lessons", folder / "raftviz" / "lessons")
     for name in _with_dependencies(IMPORTED):
-        for source, target in _files_of(name):
-            (folder / target).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(source, folder / target)
+        for file in distribution(name).files or ():
+            if file.suffix == ".py" and ".." not in file.parts:
+                (folder / file).parent.mkdir(parents=True, exist_ok=True)
+                shutil.copyfile(file.locate(), folder / file)
 
 
 def _copy(source: Path, target: Path) -> None:
@@ -222,10 +222,3 @@ def _with_dependencies(wanted: Iterable[str]) -> set[str]:
 def _is_installed(name: str) -> bool:
     """Return whether a package is installed. Dependencies for other platforms are not."""
     return any(True for _ in Distribution.discover(name=name.partition("[")[0]))
-
-
-def _files_of(name: str) -> Iterator[tuple[str, str]]:
-    """Yield the absolute and the relative path of each module of an installed package."""
-    for file in distribution(name).files or ():
-        if file.suffix == ".py" and ".." not in file.parts:
-            yield str(file.locate()), str(file)

@@ -18,7 +18,6 @@ from raftviz.api.lab import Lab, LabError, RecordingError
 from raftviz.lesson.progress import LEGACY_FILE, ProgressStore
 from raftviz.model.explain.narrator import WORDS_PER_SECOND
 from raftviz.model.presentation import Weight
-from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
 from raftviz.tui.output.page import PageDriver, PageTerminal
@@ -79,8 +78,8 @@ class Page:
     ) -> None:
         self.loop = PageLoop(wake)
         self.screen = PageTerminal(draw, columns, rows)
-        self._say, self._download, self._address = say, download, address
-        self._show, self._is_picture_only = show, False
+        self.say, self.download, self.show = say, download, show
+        self._address, self._is_picture_only = address, False
         stored = json.loads(kept)
         self._keep, self._stored = keep, stored
         self._progress = _Progress(
@@ -90,8 +89,10 @@ class Page:
         self.explorer: _Explorer | None = None
         self._lab: PageLab | None = None
         self._quiz_link = ""
-        self._followed: int | None = None
+        self.followed: int | None = None
         self._watched = _watched() if address == WATCH else None
+        self.first_frame = asyncio.Event()
+        """Set once the explorer has drawn its first frame."""
         self._main = self.loop.create_task(self._run(address))
 
     def turn(self) -> float:
@@ -125,9 +126,7 @@ class Page:
 
         ``step`` is the tour's step on screen, 0 outside the tour, and None after the opening.
         """
-        self._followed = step
-        if self.explorer is not None:
-            self.explorer.followed = step
+        self.followed = step
 
     def heard(self, events: Iterable[int]) -> bool:
         """Buffer the teacher's encoded events. False means overflow: the caller must reconnect."""
@@ -145,40 +144,32 @@ class Page:
 
     async def _run(self, address: str) -> None:
         """Run the explorer until the user quits. An invalid link opens the default cluster."""
-        request, problem, shown = None, "", asyncio.Event()
-        if self._watched is None:
-            try:
-                request = parse_link(address)
-                if request.homework is not None:
-                    self._resume(request.homework)
-                elif request.quiz is not None:
-                    self._quiz_link = f"?quiz={request.quiz}"
-            except AddressError as error:
-                request, problem, self._address = parse_link(""), str(error), ""
-            lab = self._start(request, shown)
-        else:
-            lab = _present(self._watched)
+        is_guest, problem = self._watched is not None, ""
+        try:
+            request = parse_link("" if is_guest else address)
+            if request.homework is not None:
+                self._resume(request.homework)
+            elif request.quiz is not None:
+                self._quiz_link = f"?quiz={request.quiz}"
+        except AddressError as error:
+            request, problem, self._address = parse_link(""), str(error), ""
         self.explorer = explorer = _Explorer(
-            lab,
-            None if request is None else request.guide,
+            self._start(request),
+            request.guide,
             progress=self._progress,
             preferences=self._preferences,
-            in_class=request is not None and request.in_class,
-            invite=request is not None
-            and not (request.guide or request.recording or request.commands),
-            simulation=SIMULATION_VERSION if request is None else request.options.simulation,
+            in_class=request.in_class,
+            invite=not (is_guest or request.guide or request.recording or request.commands),
+            simulation=request.options.simulation,
             pace=FrameRate(cost=lambda: self.loop.busy, busy=PAGE_CPU_USAGE),
             driver=cast(type[Driver], partial(PageDriver, self.screen)),
         )
-        explorer.say, explorer.download, explorer.shown = self._say, self._download, shown
-        explorer.show, explorer.followed = self._show, self._followed
-        explorer.controls = Controls(explorer, self._progress, self._show)
+        explorer.page, explorer.controls = self, Controls(explorer, self._progress, self.show)
         explorer.panels.picture_only = self._is_picture_only
-        if request is not None:
-            explorer.open_at(request)
-            suggestion = corrected_link(address) if problem or request.unknown else None
-            if problem or suggestion:
-                explorer.controls.list_lessons(problem or _unknown(request), suggestion)
+        explorer.open_at(request)
+        suggestion = corrected_link(address) if problem or request.unknown else None
+        if problem or suggestion:
+            explorer.controls.list_lessons(problem or _unknown(request), suggestion)
         await explorer.run_async()
         if self._lab is not None:
             await self._lab.close()
@@ -197,24 +188,23 @@ class Page:
             raise AddressError(str(error)) from None
         self._quiz_link = without_student(self._address)
 
-    async def _start(self, request: PageRequest, shown: asyncio.Event) -> Lab:
-        """Start the lab once the first frame is ``shown``, so that loading it delays no drawing."""
-        await shown.wait()
+    async def _start(self, request: PageRequest) -> Lab:
+        """Start the lab after the first frame, so that loading it delays no drawing."""
+        if self._watched is not None:
+            return self._watched
+        await self.first_frame.wait()
         await asyncio.sleep(SLICE)  # the browser gets the frame when this turn ends
         try:
-            return await self._open(request)
+            if request.recording:
+                return _recorded(request.recording)
+            from raftviz.web.lab import PageLab
+
+            self._lab = PageLab()
+            return await self._lab.open(request.options, request.commands)
         except LabError as error:
             assert self.explorer is not None
             self.explorer.controls.list_lessons(printable(str(error), MAX_SHOWN))
             raise
-
-    async def _open(self, request: PageRequest) -> Lab:
-        if request.recording:
-            return _recorded(request.recording)
-        from raftviz.web.lab import PageLab
-
-        self._lab = PageLab()
-        return await self._lab.open(request.options, request.commands)
 
     def address(self) -> str | None:
         """Return a query string for the moment on screen, or None if no link can reach it."""
@@ -264,10 +254,6 @@ def _watched() -> WatchedLab:
     return WatchedLab()
 
 
-async def _present(lab: Lab) -> Lab:
-    return lab
-
-
 def _recorded(name: str) -> Lab:
     """Open a recording from the page's folder. Raises LabError."""
     from raftviz.lab.launch.playback import RecordedLab
@@ -289,14 +275,8 @@ def _unknown(request: PageRequest) -> str:
 class _Explorer(Explorer):
     """An explorer that also reports its text to screen readers, and updates the HTML controls."""
 
-    say: Callable[[str], object]
-    download: Callable[[str, str], object]
-    show: Callable[[str], object]
+    page: Page
     controls: Controls
-    followed: int | None = None
-    """See ``Page.follow``."""
-    shown: asyncio.Event
-    """An asyncio event that is set once the first frame has been drawn."""
     _spoken_headline = ""
     _speaks_until = 0.0
     """The real time at which a screen reader finishes the last caption."""
@@ -326,13 +306,13 @@ class _Explorer(Explorer):
 
     def deliver_file(self, path: Path) -> Path:
         """Offer a file as a download, because the user cannot reach the page's file system."""
-        self.download(path.name, path.read_text(encoding="utf-8"))
+        self.page.download(path.name, path.read_text(encoding="utf-8"))
         path.unlink()
         return Path("Downloads", path.name)
 
     def on_ready(self) -> None:
         """Signal the first frame, which allows the lab to start."""
-        self.call_after_refresh(self.shown.set)
+        self.call_after_refresh(self.page.first_frame.set)
 
     @property
     def is_ready(self) -> bool:
@@ -347,7 +327,7 @@ class _Explorer(Explorer):
 
     def _follow(self) -> None:
         """Play the tour up to the opening's step without animation, and report readiness."""
-        lesson, step = self.panels.lesson, self.followed
+        lesson, step = self.panels.lesson, self.page.followed
         self.state.animates_steps = self.state.animated and not step
         if step is None:
             return
@@ -357,7 +337,7 @@ class _Explorer(Explorer):
             if step and lesson is not None and (here := lesson.position[1]) != step:
                 self.actions.press("next" if here < step else "back")
                 return
-        self.call_after_refresh(lambda: self.show(json.dumps({"ready": step})))
+        self.call_after_refresh(lambda: self.page.show(json.dumps({"ready": step})))
 
     def draw(self) -> None:
         """Draw, and speak each new caption, lesson text, error and notice."""
@@ -376,7 +356,7 @@ class _Explorer(Explorer):
             texts.append(self.screen.spoken_text)
         for text in texts:
             if text not in self._spoken:
-                self.say(text)
+                self.page.say(text)
         self._spoken = texts
         self._speak_caption(time.monotonic())
 
@@ -388,4 +368,4 @@ class _Explorer(Explorer):
         if now >= self._speaks_until or line.weight is Weight.TURN:
             self._spoken_headline = line.headline
             self._speaks_until = now + len(line.text.split()) / WORDS_PER_SECOND
-            self.say(line.text)
+            self.page.say(line.text)
