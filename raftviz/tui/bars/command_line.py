@@ -99,15 +99,9 @@ class CommandLine(Input):
 
     async def on_key(self, event: events.Key) -> None:
         """Browse the history with the up and down keys."""
-        match event.key:
-            case "up":
-                self._browse(-1)
-            case "down":
-                self._browse(1)
-            case _:
-                return
-        event.stop()
-        event.prevent_default()
+        if event.key in ("up", "down"):
+            self._browse(-1 if event.key == "up" else 1)
+            event.prevent_default().stop()
 
     def _browse(self, by: int) -> None:
         if self._history_index == len(self._history):

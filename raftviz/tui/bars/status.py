@@ -133,14 +133,10 @@ class Status(Panel):
         kind = OperationKind[type(command).__name__.upper()]
         recent = reversed(self.state.view.operations)
         outcomes = (one.outcome for one in recent if (one.kind, one.key) == (kind, command.key))
-        match next(outcomes, None):
-            case Outcome.OK:
-                return "✓", palette.good
-            case Outcome.FAILED:
-                return "×", palette.bad
-            case Outcome.UNKNOWN:
-                return "?", palette.warn
-        return "…", palette.dim
+        if (outcome := next(outcomes, None)) is None:
+            return "…", palette.dim
+        failures = {Outcome.FAILED: ("×", palette.bad), Outcome.UNKNOWN: ("?", palette.warn)}
+        return failures.get(outcome, ("✓", palette.good))
 
     def _next_due(self) -> list[Piece]:
         """Describe the message or timer that the next step will process."""
