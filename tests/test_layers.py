@@ -23,7 +23,7 @@ LAYERS = {
         "lab",
         "recording script share",
         "api exam kits scenarios",
-        "commands",
+        "commands golab",
         "model",
     ],
     "raftviz.lab": [

@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import click
 
 from raft.core.messages import ServerId
 from raft.printable import printable
 from raft.system import shell
+from raftviz.api.exit_status import UNUSABLE
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.commands.settings import SETTINGS, Setting, ValueSyntax
@@ -19,6 +20,9 @@ from raftviz.commands.syntax.reader import read_count
 from raftviz.model.events import Program
 from raftviz.model.pace import AUTO, rate_fields
 from raftviz.model.simulation import UNSTATED_VERSION
+
+if TYPE_CHECKING:
+    from raftviz.golab.build import BuiltLab
 
 MAX_SERVER_NUMBER = 9999
 
@@ -108,6 +112,20 @@ maelstrom_option = partial(
 )
 """A factory for the click option ``--maelstrom``."""
 
+go_lab_option = partial(
+    click.option,
+    "--go-lab",
+    type=click.Path(exists=True, file_okay=False, path_type=Path),
+    callback=_trust_path,
+    metavar="DIR",
+    help="Build the Raft of an MIT 6.5840 lab in DIR, unchanged, and run it as every server. See "
+    "docs/go-lab.md.",
+)
+"""A factory for the click option ``--go-lab``."""
+
+GO_LAB = "raftviz.go_lab"
+"""The key of the ``StudyFindings`` about a ``--go-lab`` in a click context's ``meta``."""
+
 _EFFECTS = {
     "--record": click.option(
         "--record",
@@ -123,6 +141,7 @@ _EFFECTS = {
         "--maelstrom, the protocol is that of schemas/README.md.",
     ),
     "--maelstrom": maelstrom_option(cls=LabFlag),
+    "--go-lab": go_lab_option(cls=LabFlag),
     "--real-time": click.option(
         "--real-time",
         cls=LabFlag,
@@ -193,8 +212,44 @@ def _typed(params: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def on_command_line(context: click.Context, given: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the lab options typed on the command line. Those after a subcommand's name win."""
-    return _typed(context.parent.params if context.parent else {}) | _typed(given)
+    """Return the lab options typed on the command line. Those after a subcommand's name win.
+
+    A ``--go-lab`` is built, and becomes a program. Its timeouts are under the key ``measured``.
+    """
+    typed = _typed(context.parent.params if context.parent else {}) | _typed(given)
+    if (folder := typed.pop("go_lab", None)) is None:
+        return typed
+    for name in sorted(typed.keys() & {"programs", "exact", "real_time", "in_process", "broken"}):
+        flag = {"programs": "program", "broken": "break"}.get(name, name.replace("_", "-"))
+        raise click.UsageError(f"--go-lab cannot be combined with --{flag}")
+    built = build_go_lab(folder.value)
+    context.meta[GO_LAB] = built.findings
+    return typed | {
+        "programs": Trusted((Program(ServerId(0), shell.join([str(built.binary)])),)),
+        "maelstrom": True,
+        "program_flags": ("--go-lab", str(folder.value)),
+        "measured": built.findings.settings,
+    }
+
+
+def build_go_lab(folder: Path) -> BuiltLab:
+    """Build a lab, with progress on standard error. Exit with status 2 if that fails."""
+    from raftviz.golab.build import build_lab
+    from raftviz.golab.skeleton import GoLabError
+
+    try:
+        return build_lab(folder, lambda step: click.echo(printable(step), err=True))
+    except GoLabError as error:
+        lines = (printable(line.expandtabs(4)) for line in str(error).split("\n"))
+        click.echo("Error: " + "\n".join(lines), err=True)
+        raise click.exceptions.Exit(UNUSABLE) from None
+
+
+def with_measured(settings: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the settings with a program's ``measured`` timeouts, unless they state any."""
+    stated = dict(settings)
+    measured: dict[str, Any] = stated.pop("measured", {})
+    return stated if stated.keys() & measured.keys() else stated | measured
 
 
 def resolve_options(settings: Mapping[str, Any], *, on_screen: bool = False) -> LabOptions:
@@ -203,6 +258,6 @@ def resolve_options(settings: Mapping[str, Any], *, on_screen: bool = False) -> 
     rate = rate_fields(settings.get("rate", AUTO if is_watched else 1.0))
     rate["auto_rate"] |= is_watched and not rate["rate"]  # a frozen start thaws to the default
     try:
-        return LabOptions(**{**settings, **rate})
+        return LabOptions(**with_measured(settings) | rate)
     except ValueError as error:
         raise click.UsageError(str(error)) from None

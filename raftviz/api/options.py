@@ -89,6 +89,8 @@ class LabOptions:
     """Whether the servers follow Figure 2 without optimizations; see ``Config.textbook``."""
     exact: bool = False
     """Whether Maelstrom programs get exactly what Maelstrom would give them, and nothing more."""
+    program_flags: tuple[str, ...] = ()
+    """The words of the command line that gave the ``programs``, if those were not ``--program``."""
 
     def __post_init__(self) -> None:
         for name in _EFFECTS:
@@ -187,7 +189,7 @@ class LabOptions:
                 plain[name] = None if plain[name] is None else Trusted(Path(plain[name]))
             programs = tuple(Program(**program) for program in plain["programs"])
             plain["programs"] = Trusted(programs) if programs else None
-            for name in ("election_timeout", "broken"):
+            for name in ("election_timeout", "broken", "program_flags"):
                 plain[name] = tuple(plain[name])
             return cls(**plain)
         except (KeyError, TypeError, AttributeError) as error:

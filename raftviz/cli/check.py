@@ -8,7 +8,7 @@ import click
 
 from raft.system.signals import interruptible
 from raftviz.api.exit_status import FAILED, INCOMPLETE, PASSED
-from raftviz.api.flags import maelstrom_option, on_command_line, program_option
+from raftviz.api.flags import go_lab_option, maelstrom_option, on_command_line, program_option
 from raftviz.cli.explorer import remove_stale_labs
 from raftviz.cli.seeds import NOT_DETERMINISTIC
 from raftviz.cli.time_limit import limited_to, time_limit_option
@@ -23,11 +23,13 @@ from raftviz.stages.course import STAGES
     epilog=examples(
         ("raftviz check --program all=./raft --maelstrom", "run all stages"),
         ("raftviz check --program all=./raft --maelstrom election", "run one"),
+        ("raftviz check --go-lab 6.5840/src/raft1", "check an MIT 6.5840 lab"),
     ),
 )
 @click.argument("stages", nargs=-1, type=click.Choice(list(STAGES)), metavar="[STAGE]...")
 @program_option(help="The program to check, as all=COMMAND.")
 @maelstrom_option()
+@go_lab_option()
 @click.option("--exact", is_flag=True, default=None, help=EXACT_HELP)
 @click.option(
     "--real-time",
@@ -62,7 +64,7 @@ def check(
     from raftviz.stages.run import check_stages
 
     settings = on_command_line(context, given)
-    for name in sorted(settings.keys() - given.keys()):
+    for name in sorted(settings.keys() - given.keys() - {"measured", "program_flags"}):
         raise click.UsageError(
             f"check takes no {name.replace('_', '-')}: its scenarios set up the lab"
         )

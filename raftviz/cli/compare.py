@@ -14,7 +14,7 @@ import click
 from raft.printable import printable
 from raft.system.signals import interruptible
 from raftviz.api.exit_status import FAILED, PASSED
-from raftviz.api.flags import maelstrom_option, program_option
+from raftviz.api.flags import go_lab_option, maelstrom_option, program_option
 from raftviz.api.lab import LabError, RecordingError
 from raftviz.api.trust import Trusted
 from raftviz.cli.console import fail, progress_bar
@@ -51,6 +51,7 @@ _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 )
 @program_option(help="With --if: the programs that A was recorded with.")
 @maelstrom_option(help=RECORDED_PROTOCOL)
+@go_lab_option(help="With --if: the MIT 6.5840 lab that A was recorded with.")
 @click.pass_context
 def compare(
     context: click.Context,

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 import click
 
 from raftviz.api.flags import (
+    go_lab_option,
     lab_options,
     maelstrom_option,
     on_command_line,
@@ -126,6 +127,7 @@ def share(context: click.Context, /, address: str, page: str | None, **given: An
 @click.option("--in-process", is_flag=True, help="Run the servers of a fork in one process.")
 @program_option(help="Run this program in a fork. A recording never starts one itself.")
 @maelstrom_option(help=RECORDED_PROTOCOL)
+@go_lab_option(help="Run this MIT 6.5840 lab in a fork.")
 @appearance_options
 @click.pass_context
 def replay(context: click.Context, /, file: Path, in_process: bool, **given: Any) -> None:

@@ -126,7 +126,8 @@ def _open(
     options = resolve_options(settings)
     protect_input(name, options)
     if options.maelstrom:
-        raise click.UsageError("a lesson needs the built-in servers' messages: omit --maelstrom")
+        flag, *_ = options.program_flags or ["--maelstrom"]
+        raise click.UsageError(f"a lesson needs the built-in servers' messages: omit {flag}")
     if options.real_time:
         raise click.UsageError("a lesson must be able to freeze time, which --real-time prevents")
     first = None if address is None else share_command(address, page)

@@ -14,6 +14,7 @@ from raftviz.cli.compare import compare
 from raftviz.cli.experiments import experiment
 from raftviz.cli.explorer import appearance_options, explore, replay, share
 from raftviz.cli.export import export
+from raftviz.cli.go_lab import go_lab
 from raftviz.cli.grade import grade
 from raftviz.cli.kit import kit
 from raftviz.cli.lessons import lesson, lessons
@@ -37,7 +38,7 @@ def _show_version(context: click.Context, parameter: click.Parameter, wanted: bo
     cls=SectionedGroup,
     sections={
         "Learn and teach": (lessons, lesson, logs, quiz, grade, play, share, page),
-        "Test and measure": (kit, run, check, seeds, experiment),
+        "Test and measure": (kit, run, check, seeds, go_lab, experiment),
         "Use a recording": (replay, compare, export),
         "Use a lab that is already running": (attach, watch, do),
         "Reference": (commands, completion),

@@ -16,7 +16,7 @@ import click
 from raft.system.signals import interruptible
 from raftviz import __version__
 from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, INCOMPLETE, PASSED, UNUSABLE
-from raftviz.api.flags import lab_options, on_command_line
+from raftviz.api.flags import GO_LAB, lab_options, on_command_line, with_measured
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail
 from raftviz.cli.explorer import remove_stale_labs
@@ -26,6 +26,7 @@ from raftviz.cli.usage import POSITIVE, Subcommand, examples
 from raftviz.commands.settings import SETTINGS
 
 if TYPE_CHECKING:
+    from raftviz.golab.findings import StudyFindings
     from raftviz.seeds.run import SeedJob, SeedResult
 
 NEEDS_LOCKSTEP = (
@@ -39,6 +40,7 @@ timer expire on that message; in a kit, name that timer "election"."""
 OWN_TIMEOUTS = """\
 warning: the program seems to have longer election timeouts than the lab, which times the faults.
 State them, as in --election-timeout 2s..4s."""
+STATE_TIMEOUTS = "if the program has its own election timeouts, state them with --election-timeout"
 _CAUSES = """\
 The usual causes: the system's clock or timers, random numbers that do not come from the seed,
 threads, iteration over a hash map or set, and files outside the data directory."""
@@ -74,6 +76,7 @@ def _read_seeds(context: click.Context, parameter: click.Parameter, text: str) -
         ("raftviz seeds 1..1000 --jobs 4", "check 1000 seeds"),
         ("raftviz seeds --break vote-twice > bug.txt", "catch a deliberate bug"),
         ("raftviz seeds --program all=./raft --maelstrom", "test your own Raft"),
+        ("raftviz seeds --go-lab 6.5840/src/raft1", "test an MIT 6.5840 lab"),
     ),
 )
 @click.argument("seeds", default="1..100", callback=_read_seeds)
@@ -128,7 +131,9 @@ def seeds(
             limited_to(time_limit) as expired,
             redirect_stdout(sys.stderr if as_json else sys.stdout),
         ):
-            job = _job(typed, seeds[0], recovers=not safety_only)
+            job = _job(with_measured(typed), seeds[0], recovers=not safety_only)
+            if GO_LAB in context.meta:
+                job = _for_finished_parts(job, context.meta[GO_LAB])
             if "maelstrom" in typed:
                 offered, job = job.extras, _probe(job, seeds[0])
                 report["left_out"] = [one for one in offered if one not in job.extras]
@@ -191,9 +196,20 @@ def _flags(typed: Mapping[str, Any]) -> list[str]:
     return words
 
 
+def _for_finished_parts(job: SeedJob, found: StudyFindings) -> SeedJob:
+    """Adapt a job to the parts of a Go lab that seem to exist, and warn of the others."""
+    if found.elects and not found.applies and not found.is_cut_short:
+        _log("warning: nothing arrives on applyCh (part B), so the seeds check only elections")
+        job = replace(job, recovers=False)
+    if found.elects and not found.persists and not found.is_cut_short:
+        _log("warning: persist() saves nothing (part C), so the seeds crash no server")
+        job = replace(job, crashes=False)
+    return replace(job, snapshots=True)
+
+
 def _probe(job: SeedJob, seed: int) -> SeedJob:
     """Adapt a job to a Maelstrom program. Warn of what would make the search weak or useless."""
-    from raftviz.seeds.run import ignores_timeout, is_deterministic, serves, slowness
+    from raftviz.seeds.run import can_stall, ignores_timeout, is_deterministic, serves, slowness
 
     options = job.plan(seed).options
     _log(*(f"warning: {text}" for text in options.ignored_settings()))
@@ -206,7 +222,7 @@ def _probe(job: SeedJob, seed: int) -> SeedJob:
     extras = tuple(one for one in job.extras if job.recovers and serves(options, one))
     for one in (one for one in job.extras if job.recovers and one not in extras):
         _log(f"warning: `{one}` did not work, so the seeds leave out such operations")
-    return replace(job, extras=extras, slowness=factor)
+    return replace(job, extras=extras, slowness=factor, stalls=can_stall(options))
 
 
 def _search(job: SeedJob, seeds: range, jobs: int, flags: list[str], report: dict[str, Any]) -> int:
@@ -243,7 +259,8 @@ def _search(job: SeedJob, seeds: range, jobs: int, flags: list[str], report: dic
     rest = f"{failed.seed}..{seeds[-1]}" if failed.seed < seeds[-1] else str(failed.seed)
     _log(f"to check a fix: {shell_command(['seeds', rest, *flags], failed.plan.options)}")
     if failed.failure and failed.failure.what == NO_RECOVERY:
-        _log("if the program has election timeouts of its own, state them with --election-timeout")
+        if not failed.plan.options.program_flags:  # or else they were measured
+            _log(STATE_TIMEOUTS)
         if not failed.answered:
             _log("if the program does not serve clients yet, add --safety-only")
     return VIOLATED

@@ -34,6 +34,8 @@ CRASH_SHARE = 0.15
 After the nth change of a kind it is 1/n² of that, so rare kinds get as many crashes as common ones.
 It is four times as high if entries were replaced, which takes several faults to bring about.
 """
+STALL_SHARE = 0.25
+"""The fraction of commands that a ``stall`` precedes, in a run that has any."""
 RANDOM_KINDS = ("kill", "pause", "timeout", "partition", "cut", "stall", "loss", "delay", "reorder")
 MIN_CAST = 3
 """The number of servers that all but the random episodes need."""
@@ -112,7 +114,14 @@ class Driver:
             else:
                 draws = {"put": workload.put, "get": workload.get, "any": workload.any}
                 drawn = {name: draw() for name, draw in draws.items() if f"{{{name}}}" in text}
+                if self.plan.stalls and self._rng.random() < STALL_SHARE:
+                    yield self._command(self._stall())
                 yield self._command(text.format(**drawn, **cast))
+
+    def _stall(self) -> str:
+        """Return a command that stalls threads for long enough to overlap a few messages."""
+        victim = self._rng.choice((self._view.leader, None)) or self._rng.choice(self._servers)
+        return f"stall {victim} {round(1000 * self._delay * self._rng.uniform(1, 10))}ms"
 
     def _cast(self) -> dict[str, str]:
         """Draw the servers that play the parts of an episode. In a small cluster, some play two."""
@@ -146,6 +155,8 @@ class Driver:
 
     def _command(self, text: str) -> list[Line]:
         """Record a command, and return its lines. No line waits for the answer to an operation."""
+        if not self.plan.crashes and text.startswith(("kill", "restart")):
+            return []
         steps, step = self.plan.steps, TimedStep(self.plan.end, text, self._episode)
         self._lines += step.time > (steps[-1].time if steps else 0)  # the plan's ``wait until``
         self.plan = replace(self.plan, steps=(*steps, step), end=step.time + step.is_operation)

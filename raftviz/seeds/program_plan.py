@@ -53,6 +53,9 @@ class ProgramPlan(BasePlan):
     """The number of episodes that a ``Driver`` has yet to draw, while the plan runs."""
     extras: tuple[str, ...] = ()
     """The ``EXTRAS`` that those episodes may use."""
+    stalls: bool = False
+    crashes: bool = True
+    """Whether those episodes may use ``stall``, and whether ``kill``."""
 
     @property
     def fault_commands(self) -> list[str]:

@@ -84,11 +84,11 @@ def save(script: str, stem: str) -> str:
 
 def shell_command(words: Iterable[str], options: LabOptions) -> str:
     """Return a ``raftviz`` command, with the programs of ``options``, for the user's shell."""
-    words = ["raftviz", *words]
+    flags = []
     for program in options.own_programs:
-        words += ["--program", f"{program.server or 'all'}={program.command}"]
-    words += ["--maelstrom"] * options.maelstrom + ["--exact"] * options.exact
-    return printable(shell.join(words))
+        flags += ["--program", f"{program.server or 'all'}={program.command}"]
+    flags += ["--maelstrom"] * options.maelstrom + ["--exact"] * options.exact
+    return printable(shell.join(["raftviz", *words, *(options.program_flags or flags)]))
 
 
 def opening_command(script: str, options: LabOptions, *flags: str) -> str:

@@ -31,6 +31,8 @@ from raftviz.seeds.program_plan import (
 from raftviz.seeds.workload import EXTRAS
 
 NO_RECOVERY = "the cluster does not recover"
+SNAPSHOT_ENTRIES = 2, 5
+"""A run has few entries, so snapshots must be frequent to meet its faults."""
 _CALM_RUN = b"load 1 clients put 50% get 50% keys 1\nwait 1s"
 
 
@@ -94,6 +96,12 @@ def ignores_timeout(options: LabOptions) -> bool:
     runner = play(options, read_script(b"timeout 1\nwait 20ms", options.servers))
     view = runner.view
     return not (runner.failure or view.flights or view.recent or view.servers[ServerId(1)].term)
+
+
+def can_stall(options: LabOptions) -> bool:
+    """Return whether a Maelstrom program offers stalls before its locks. Raises LabError."""
+    runner = play(options, read_script(b"stall 1 1ms", options.servers))
+    return not (runner.failure or runner.refused)
 
 
 def is_deterministic(options: LabOptions) -> bool:
@@ -222,6 +230,12 @@ class SeedJob:
     """The optional kinds of operations that a Maelstrom program serves."""
     slowness: int = 1
     """The factor by which a program's own timeouts exceed those of the lab."""
+    stalls: bool = False
+    """Whether the program takes ``stall``, which the odd seeds then use."""
+    crashes: bool = True
+    """Whether the program saves its state, so that servers may be restarted."""
+    snapshots: bool = False
+    """Whether two seeds of three ask the program for snapshots, unless the settings say when."""
 
     def summary(self) -> SeedTotals:
         """Return empty totals."""
@@ -234,10 +248,13 @@ class SeedJob:
         """Return the plan of a seed. Raises ValueError if the settings conflict."""
         if "programs" in self.settings:
             settings = {"servers": self._default_size(seed), **self.settings, "seed": seed}
+            if self.snapshots and seed % 3:
+                settings.setdefault("snapshot_entries", SNAPSHOT_ENTRIES[seed % 3 - 1])
             options = LabOptions(**settings)
             patience = RECOVERY_TIMEOUTS * self.slowness * self.recovers
             extras = self.extras if options.maelstrom else ()
-            return ProgramPlan(options, (), 0, (), patience, EPISODES_PER_RUN, extras)
+            plan = ProgramPlan(options, (), 0, (), patience, EPISODES_PER_RUN, extras)
+            return replace(plan, stalls=self.stalls and seed % 2 == 1, crashes=self.crashes)
         return replace(planned(seed, self.broken, **self.settings), recovers=self.recovers)
 
     def _default_size(self, seed: int) -> int:

@@ -1,0 +1,171 @@
+"""Builds a student's lab with the user's own Go, studies it, and caches the results.
+
+Go's build cache decides what must be compiled again. Each distinct binary gets a name of its own,
+so that a rebuild does not change the servers of a lab that is still running.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+import shutil
+import subprocess
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import platformdirs
+
+from raftviz.golab.findings import StudyFindings
+from raftviz.golab.overlay import HARNESS, Overlay, go_overlay, lab_overlay
+from raftviz.golab.skeleton import GoLabError, Skeleton, read
+
+OLDEST, NEWEST = (1, 22), (1, 26)
+"""The releases of Go that are tested."""
+SUPPORTED = "Go {}.{} to {}.{}".format(*OLDEST, *NEWEST)
+KEPT_BINARIES = 40
+STUDY_SECONDS = 10.0
+ON_WINDOWS = "--go-lab needs a simulated clock that Go lacks on Windows; run raftviz in WSL"
+_ENVIRONMENT = {"GOTOOLCHAIN": "local", "GOFLAGS": "-buildvcs=false", "GOWORK": "off"}
+"""With these, no file in the student's tree can make Go fetch or start another program."""
+_RELATIVE_FILE = re.compile(r"^\.{1,2}/\S+\.go(?=:)", re.MULTILINE)
+_Result = subprocess.CompletedProcess[str]
+
+
+@dataclass(frozen=True, slots=True)
+class BuiltLab:
+    """A level 3 program, and what is known about it."""
+
+    binary: Path
+    findings: StudyFindings
+
+
+def build_lab(folder: Path, progress: Callable[[str], None]) -> BuiltLab:
+    """Build the lab in a folder. ``progress`` gets a line for each slow step. Raises GoLabError."""
+    try:
+        skeleton = Skeleton.find(folder)
+        go = _Go(skeleton)
+        cache = platformdirs.user_cache_path("raftviz", appauthor=False) / "go-lab"
+        cache.mkdir(parents=True, exist_ok=True)
+        first = "" if any(cache.glob("raft-*")) else "; the first build takes up to a minute"
+        progress(f"building {skeleton.raft} with {go.version}{first}")
+        with TemporaryDirectory(dir=cache) as scratch:
+            go.build(built := Path(scratch, "raft"))
+            binary = cache / f"raft-{hashlib.sha256(built.read_bytes()).hexdigest()[:12]}"
+            saved = binary.with_suffix(".json")
+            if not saved.exists():
+                progress("measuring its timeouts and looking for its log")
+                built.with_suffix(".json").write_text(f"{go.study(built).line}\n")
+                built.with_suffix(".json").replace(saved)
+            built.replace(binary)
+        _remove_old_binaries(cache)
+        return BuiltLab(binary, StudyFindings(saved.read_text()))
+    except OSError as error:
+        raise GoLabError(f"{error.filename or folder}: {error.strerror}") from None
+
+
+class _Go:
+    """The ``go`` command, set up for one student's tree."""
+
+    def __init__(self, skeleton: Skeleton) -> None:
+        if shutil.which("go") is None:
+            raise GoLabError(f"--go-lab needs the command `go` ({SUPPORTED}) on the PATH")
+        self._skeleton = skeleton
+        self._environment = {**os.environ, **_ENVIRONMENT, "CGO_ENABLED": "0"}
+        self._environment["GO111MODULE"] = "on" if skeleton.module else "off"
+        settings = self._run("env", "GOVERSION", "GOROOT", "GOHOSTOS")
+        if settings.returncode:
+            raise GoLabError(f"`go env` failed: {settings.stderr.strip()}")
+        self.version, goroot, system = settings.stdout.splitlines()
+        if system == "windows":
+            raise GoLabError(ON_WINDOWS)
+        release = tuple(map(int, re.findall(r"\d+", self.version)[:2]))
+        self._is_tested = OLDEST <= release <= NEWEST
+        try:
+            self._patches = go_overlay(Path(goroot))
+        except LookupError as error:
+            raise self._refusal(f"the patch {error} does not apply") from None
+
+    def _refusal(self, reason: str) -> GoLabError:
+        version = self.version or "this release of Go"
+        return GoLabError(f"--go-lab cannot use {version}: {reason}; install one of {SUPPORTED}")
+
+    def _run(self, *arguments: str) -> _Result:
+        return subprocess.run(
+            ["go", *arguments],  # noqa: S607
+            cwd=self._skeleton.raft,
+            env=self._environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            errors="replace",
+            check=False,
+        )
+
+    def _run_with(self, overlay: Overlay, verb: str, *arguments: str) -> _Result:
+        with TemporaryDirectory(prefix="raftviz-go-") as scratch:
+            replaced = {}
+            for number, (file, text) in enumerate(overlay.items()):
+                copy = Path(scratch, f"{number}-{file.name}")
+                copy.write_text(text or "", "utf-8", "surrogateescape")
+                replaced[str(file)] = "" if text is None else str(copy)
+            listing = Path(scratch, "overlay.json")
+            listing.write_text(json.dumps({"Replace": replaced}))
+            return self._run(verb, "-tags=faketime", f"-overlay={listing}", *arguments)
+
+    def build(self, binary: Path) -> None:
+        """Build the program. Raises GoLabError with the compiler's messages."""
+        overlay = self._patches | lab_overlay(self._skeleton)
+        if self._skeleton.module:
+            overlay = self._without_requirements(overlay)
+        result = self._run_with(overlay, "build", "-ldflags=-s", f"-o={binary}", f"./{HARNESS}")
+        if result.returncode == 0:
+            return
+        if self._run_with(self._patches, "build", "math/rand", "math/rand/v2").returncode:
+            raise self._refusal("its library does not compile with the patches")
+        messages = _RELATIVE_FILE.sub(
+            lambda found: os.path.normpath(self._skeleton.raft / found[0]), result.stderr
+        )
+        raise GoLabError(f"the lab does not compile:\n{messages.rstrip()}")
+
+    def _without_requirements(self, overlay: Overlay) -> Overlay:
+        """Hide the modules in ``go.mod`` unless Raft imports one: they may not be downloaded."""
+        go_mod = self._skeleton.source / "go.mod"
+        kept = re.findall(r"^(?:module|go|godebug)\s[^(\n]*\n?", read(go_mod), re.MULTILINE)
+        alone = overlay | {go_mod: "".join(kept)}
+        errors = self._run_with(alone, "list", "-e", "-deps", "-f={{not .Error}}", ".")
+        return alone if set(errors.stdout.split()) == {"true"} else overlay
+
+    def study(self, binary: Path) -> StudyFindings:
+        """Run the study. With a release of Go that is not tested, it must also repeat."""
+        findings = _study(binary)
+        if not self._is_tested and not (findings.elects and findings.line == _study(binary).line):
+            raise self._refusal("a short run did not elect a leader, or did not repeat")
+        return findings
+
+
+def _study(binary: Path) -> StudyFindings:
+    """Return what the study found before it ended, crashed or hung. A lab will show the bug."""
+    request = b'{"body":{"type":"study","seed":1}}\n'
+    try:
+        output = subprocess.run(
+            [binary],
+            input=request,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.DEVNULL,
+            timeout=STUDY_SECONDS,
+            check=False,
+        ).stdout
+    except subprocess.TimeoutExpired as expired:
+        output = expired.stdout or b""
+    return StudyFindings(output.decode())
+
+
+def _remove_old_binaries(cache: Path) -> None:
+    binaries = (file for file in cache.glob("raft-*") if not file.suffix)
+    for binary in sorted(binaries, key=os.path.getmtime)[:-KEPT_BINARIES]:
+        binary.with_suffix(".json").unlink(missing_ok=True)
+        binary.unlink(missing_ok=True)

@@ -1,0 +1,122 @@
+//go:build go1.22
+
+// Access by reflection to the fields of the student's structs, exported or not.
+
+package main
+
+import (
+	"reflect"
+	"regexp"
+	"strings"
+	"unsafe"
+)
+
+const maxDepth = 4
+
+// indirect follows pointers and interfaces. The result is invalid if one is nil.
+func indirect(v reflect.Value) reflect.Value {
+	for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+		v = v.Elem()
+	}
+	return v
+}
+
+// at returns the value at a path such as "log.entries.0.Index", or an invalid Value.
+func at(v reflect.Value, path string) reflect.Value {
+	for name := ""; path != ""; {
+		name, path, _ = strings.Cut(path, ".")
+		if v = indirect(v); v.Kind() == reflect.Struct {
+			v = v.FieldByName(name)
+		} else if v.Kind() == reflect.Slice && v.Len() > 0 {
+			v = v.Index(0)
+		} else {
+			return reflect.Value{}
+		}
+		if v.CanAddr() { // lift the restriction on unexported fields
+			v = reflect.NewAt(v.Type(), unsafe.Pointer(v.UnsafeAddr())).Elem()
+		}
+	}
+	return v
+}
+
+// number returns an integer of any type, including those of sync/atomic.
+func number(v reflect.Value) (int, bool) {
+	if v = indirect(v); v.Kind() == reflect.Struct && v.Type().PkgPath() == "sync/atomic" {
+		v = indirect(v.FieldByName("v"))
+	}
+	if v.CanUint() {
+		return int(v.Uint()), true
+	} else if v.CanInt() {
+		return int(v.Int()), true
+	}
+	return 0, false
+}
+
+func isTrue(v reflect.Value) bool { return v.Kind() == reflect.Bool && v.Bool() }
+
+// fieldLike returns the first field of a struct whose name matches, or an invalid Value.
+func fieldLike(value any, name *regexp.Regexp) reflect.Value {
+	if v := indirect(reflect.ValueOf(value)); v.Kind() == reflect.Struct {
+		for i := range v.NumField() {
+			if name.MatchString(v.Type().Field(i).Name) {
+				return v.Field(i)
+			}
+		}
+	}
+	return reflect.Value{}
+}
+
+// A field is a leaf of a struct. Its value is a zero if a pointer on the path is nil.
+type field struct {
+	path  string
+	value reflect.Value
+}
+
+// fieldsOf lists the leaves of a struct, and of the structs of the same package that it contains.
+func fieldsOf(root reflect.Value) (leaves []field) {
+	root = concrete(root)
+	var visit func(v reflect.Value, path string)
+	visit = func(v reflect.Value, path string) {
+		home := v.Type().PkgPath()
+		if v.Kind() != reflect.Struct || (home != "" && home != root.Type().PkgPath()) {
+			leaves = append(leaves, field{path, v})
+			return
+		}
+		for i := 0; i < v.NumField() && strings.Count(path, ".") < maxDepth; i++ {
+			if inner := concrete(v.Field(i)); inner.Type() != root.Type() {
+				visit(inner, strings.TrimPrefix(path+"."+v.Type().Field(i).Name, "."))
+			}
+		}
+	}
+	visit(root, "")
+	return leaves
+}
+
+// concrete follows pointers, making up a zero for a nil one, and interfaces that are not nil.
+func concrete(v reflect.Value) reflect.Value {
+	switch {
+	case v.Kind() == reflect.Pointer && v.IsNil():
+		return concrete(reflect.Zero(v.Type().Elem()))
+	case v.Kind() == reflect.Pointer || (v.Kind() == reflect.Interface && !v.IsNil()):
+		return concrete(v.Elem())
+	}
+	return v
+}
+
+// isUnlocked reports whether all mutexes among these fields of a struct are free.
+func isUnlocked(root reflect.Value, fields []field) bool {
+	for _, f := range fields {
+		if v := indirect(at(root, f.path)); f.value.Type().PkgPath() == "sync" && v.CanAddr() {
+			if mutex, ok := v.Addr().Interface().(interface {
+				TryLock() bool
+				Unlock()
+			}); ok {
+				if !mutex.TryLock() {
+					return false
+				}
+				mutex.Unlock()
+			}
+		}
+	}
+	return true
+}

@@ -1,0 +1,33 @@
+//go:build go1.22
+
+// The student's package and what is known about its skeleton. overlay.py fills in each $$name.
+
+package main
+
+import (
+	labgob "$labgob"
+	labrpc "$labrpc"
+	tester "$persister"
+	raft "$raft"
+)
+
+type clientEnd = labrpc.ClientEnd
+
+const (
+	sourceDir = "$source"
+	// Whether the course's tester calls CondInstallSnapshot, and whether it rejects a repeated index.
+	asksToInstall  = "$asks_to_install" == "True"
+	rejectsRepeats = "$rejects_repeats" == "True"
+)
+
+var (
+	makeRaft      = raft.Make
+	makePersister = tester.MakePersister
+	newEncoder    = labgob.NewEncoder
+	newDecoder    = labgob.NewDecoder
+)
+
+func init() {
+	labgob.Register(Op{})
+	labrpc.RaftvizCall = call
+}

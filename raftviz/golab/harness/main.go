@@ -1,0 +1,247 @@
+//go:build go1.22
+
+// The harness makes the Raft of an MIT 6.5840 lab a level 3 program (docs/own-raft.md). It is built
+// together with the student's package, and with the changes that overlay.py makes to Go.
+package main
+
+import (
+	"bufio"
+	"bytes"
+	cryptorand "crypto/rand"
+	"encoding/json"
+	"math"
+	"math/rand"
+	"os"
+	"path/filepath"
+	"reflect"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"syscall"
+	"time"
+)
+
+const (
+	deadlockTime   = 10 * time.Second
+	maxLateness    = 50 * time.Millisecond
+	maxShownBytes  = 100_000 // the fields of a larger message are not shown
+	garbageBytes   = 16 << 20
+	heapLimitBytes = 512 << 20
+)
+
+var advice = map[string]string{
+	"Stable Storage":       "call persist() after each change of currentTerm, votedFor or the log, before the RPC is sent or answered",
+	"One Vote a Term":      "reset votedFor only when currentTerm rises, and persist() it before RequestVote replies",
+	"Order of Indexes":     "send each index on applyCh once and in order, from one goroutine; a snapshot moves lastApplied to its index",
+	"State Machine Safety": "send only committed entries on applyCh, and only the snapshot that Snapshot() got for that index",
+	"Majority of Copies":   "set matchIndex from the request that was answered, and truncate a follower's log only at a conflict",
+	"Majority of Votes":    "after Call returns, check that currentTerm and the role are still those of the request",
+	"Log Matching":         "check that the server still leads under the same lock that builds AppendEntries, and copy the entries",
+}
+
+type body = map[string]any
+
+type message struct {
+	Dest   string  `json:"dest"`
+	Body   body    `json:"body"`
+	Packet *packet `json:"rpc,omitempty"`
+}
+
+func toLab(b body) message { return message{Dest: "lab", Body: b} }
+
+// An input is a line from the lab, with the fields of all types of message.
+type input struct {
+	Src    string
+	Packet *packet `json:"rpc"`
+}
+
+type inputBody struct {
+	Type, Data           string
+	ID                   int      `json:"msg_id"`
+	Me                   string   `json:"node_id"`
+	Names                []string `json:"node_ids"`
+	SnapshotEvery        int      `json:"snapshot_entries"`
+	Now, Seconds         float64
+	Key, Value, From, To json.RawMessage
+}
+
+// stored is what survives a restart: the Persister, and the vote that the harness last saw.
+type stored struct {
+	Disk disk
+	Vote ballot
+}
+
+type server struct {
+	reporter
+	file             string
+	saved            stored
+	heap             uint64        // its size after the last collection
+	activeAt, wakeAt time.Duration // the times of the last report, and of the next tick
+	isDue            bool          // whether the state may have changed since the last report
+}
+
+var stdout *bufio.Writer
+
+func main() {
+	descriptor, _ := syscall.Dup(1) // the runtime redirects what is written to 1
+	stdout = bufio.NewWriter(os.NewFile(uintptr(descriptor), "stdout"))
+	runtime.RaftvizBeforeLock, runtime.RaftvizOnPanic = beforeLock, onPanic
+	cryptorand.Reader = rand.New(rand.NewSource(0))
+	debug.SetGCPercent(-1) // a collection reorders goroutines, so it must wait for the end of a turn
+	debug.SetMemoryLimit(heapLimitBytes)
+
+	first, init := parse(runtime.RaftvizInit)
+	if init.Type == "study" {
+		runStudy()
+		return
+	}
+	s := newServer(init)
+	write(message{Dest: first.Src, Body: body{
+		"type": "init_ok", "in_reply_to": init.ID, "lockstep": true, "stalls": true, "advice": advice,
+	}})
+	for lines := bufio.NewReader(os.Stdin); ; {
+		stdout.Flush()
+		line, err := lines.ReadBytes('\n')
+		if err != nil {
+			return
+		}
+		s.handle(parse(line))
+	}
+}
+
+func parse(line []byte) (in input, b inputBody) {
+	// The body of an RPC has the student's fields, whose types may not fit. Only its packet counts.
+	json.Unmarshal(line, &struct {
+		*input
+		Body *inputBody
+	}{&in, &b})
+	return in, b
+}
+
+func write(m message) { json.NewEncoder(stdout).Encode(m) }
+
+func duration(seconds float64) time.Duration { return time.Duration(math.Round(seconds * 1e9)) }
+
+func load(file string, value any) {
+	if data, err := os.ReadFile(file); err == nil {
+		json.Unmarshal(data, value)
+	}
+}
+
+func newServer(init inputBody) *server {
+	s := &server{file: filepath.Join(init.Data, "persister.json")}
+	load(os.Args[0]+".json", &s.findings)
+	load(s.file, &s.saved)
+	now, s.names, s.vote = duration(init.Now), init.Names, s.saved.Vote
+	s.node = newNode(slices.Index(s.names, init.Me), len(s.names), s.saved.Disk, init.SnapshotEvery)
+	return s
+}
+
+func (s *server) handle(in input, b inputBody) {
+	switch {
+	case in.Packet != nil:
+		s.node.deliver(slices.Index(s.names, in.Src), in.Packet)
+	case b.Type == "tick":
+		to := max(duration(b.Now), now)
+		for now+nextWake() < min(to, s.wakeAt) { // the polls that endTurn has put off
+			advance(nextWake())
+		}
+		advance(to - now)
+		s.publish(false)
+		s.endTurn()
+		return
+	case b.Type == "timeout":
+		s.campaign()
+	case b.Type == "stall":
+		// A goroutine that stalled with a lock would leave its state half changed, and hide it.
+		stallFor(duration(b.Seconds), func() bool {
+			return s.fields != nil && isUnlocked(reflect.ValueOf(s.node.rf), s.fields)
+		})
+	default:
+		value := string(b.Value) + string(b.To)
+		go s.submit(in.Src, Op{ID: b.ID, Type: b.Type, Key: string(b.Key), From: string(b.From), Value: value})
+	}
+	s.publish(true)
+}
+
+// campaign runs the server's clock ahead until it starts an election, so no timer needs a name.
+func (s *server) campaign() {
+	n, term := s.node, s.node.witness.term
+	for passed := time.Duration(0); passed < patience && n.witness.term == term && len(n.outbox) == 0; {
+		step := min(nextTimer(), patience)
+		runAhead(step)
+		n.observe()
+		passed += step
+	}
+}
+
+// publish runs the goroutines, and writes the changes of state and then the messages.
+func (s *server) publish(hadInput bool) {
+	n, before := s.node, s.node.witness
+	isObserved := n.observe()
+	packets, current := n.takeOutbox(isObserved), n.disk()
+	hasWritten := !bytes.Equal(current.State, s.saved.Disk.State) || !bytes.Equal(current.Snapshot, s.saved.Disk.Snapshot)
+	hasActed := len(packets)+len(n.service.output) > 0
+	isNew := s.reported == nil || before.term != n.witness.term || before.isLeader != n.witness.isLeader
+	// Most turns only wake a goroutine that polls, and reading the log would be their main cost.
+	if s.isDue = s.isDue || hadInput || hasWritten || hasActed || isNew; s.isDue && isObserved {
+		s.isDue, s.activeAt = false, now
+		s.report()
+	} else if hasActed && s.reported != nil {
+		s.doubt("the server sends messages while GetState() blocks")
+		s.reportVotes()
+	} else if !isObserved && now-n.askedAt > deadlockTime {
+		exitDeadlocked("GetState() has not returned for " + deadlockTime.String())
+	}
+	if hasWritten || s.vote != s.saved.Vote {
+		s.saved = stored{current, s.vote}
+		data, _ := json.Marshal(s.saved)
+		if err := os.WriteFile(s.file, data, 0o600); err != nil {
+			exit("cannot save the Persister: %v", err)
+		}
+	}
+	for _, m := range slices.Concat(s.output, n.service.output) {
+		write(m)
+	}
+	s.output, n.service.output = nil, nil
+	for _, p := range packets {
+		write(message{s.names[p.to], shown(p), p})
+	}
+}
+
+// shown returns the body of a packet's message, which only the lab and the screen read.
+func shown(p *packet) body {
+	var fields map[string]json.RawMessage
+	if len(p.fields) <= maxShownBytes {
+		json.Unmarshal(p.fields, &fields)
+	}
+	b := body{}
+	for name, value := range fields {
+		b[name] = value
+	}
+	if p.IsReply {
+		b["type"], b["in_reply_to"] = p.Kind+"Reply", p.ID
+	} else {
+		b["type"], b["msg_id"] = p.Kind, p.ID
+	}
+	return b
+}
+
+func (s *server) endTurn() {
+	if runtime.RaftvizHeap() > 2*s.heap+garbageBytes {
+		runtime.GC()
+		settle()
+		s.heap = runtime.RaftvizHeap()
+	}
+	idle := body{"type": "idle", "next": nil}
+	wait := nextWake()
+	if !s.node.witness.isLeader {
+		// Each poll costs the lab a turn, so those of a quiet follower are run late, several at once.
+		// To the other servers, that is a slightly longer election timeout.
+		wait = max(wait, min(now-s.activeAt, maxLateness/2+time.Duration(s.node.random.Int63n(int64(maxLateness/2)))))
+	}
+	if s.wakeAt = now + wait; wait < never {
+		idle["next"] = s.wakeAt.Seconds()
+	}
+	write(toLab(idle))
+}

@@ -1,0 +1,123 @@
+//go:build go1.22
+
+// Simulated time, and stalls before locks. There is one processor and no preemption, so a goroutine
+// runs until it blocks, and the harness needs no locks of its own.
+
+package main
+
+import (
+	"fmt"
+	"math/rand"
+	"os"
+	"runtime"
+	"slices"
+	"time"
+)
+
+const (
+	never = 1e6 * time.Second
+	// A goroutine that takes this many locks, or yields this often, in one instant is in a busy
+	// loop. It must sleep, or time would never pass.
+	maxLocks, maxYields = 1000, 1000
+	busyLoopSleep       = 5 * time.Millisecond
+	stallShare          = 1.0 / 3
+)
+
+// An alarm is a timer on the lab's time, which stands still while the server's clock runs ahead.
+type alarm struct {
+	at    time.Duration
+	ended chan struct{}
+}
+
+var (
+	now    time.Duration // the lab's time
+	alarms []*alarm
+	locks  int // the number of locks taken in this instant
+	stalls struct {
+		until  time.Duration
+		random *rand.Rand
+		isSafe func() bool
+	}
+)
+
+func setAlarm(after time.Duration) *alarm {
+	a := &alarm{now + after, make(chan struct{})}
+	alarms = append(alarms, a)
+	return a
+}
+
+// end wakes the goroutine that waits for the alarm, unless that has happened already.
+func (a *alarm) end() {
+	if i := slices.Index(alarms, a); i >= 0 {
+		alarms = slices.Delete(alarms, i, i+1)
+		close(a.ended)
+	}
+}
+
+// settle runs all other goroutines until they wait.
+func settle() {
+	for i := 0; i < maxYields && runtime.RaftvizNextWork() <= 0; i++ {
+		runtime.Gosched()
+	}
+}
+
+// nextTimer returns the time until a timer of the program expires. Call it after settle.
+func nextTimer() time.Duration {
+	if wait := time.Duration(runtime.RaftvizNextWork()); wait > 0 {
+		return min(wait, never)
+	}
+	return busyLoopSleep
+}
+
+// nextWake returns the time until the next timer or alarm.
+func nextWake() time.Duration {
+	wait := nextTimer()
+	for _, a := range alarms {
+		wait = min(wait, a.at-now)
+	}
+	return wait
+}
+
+// runAhead advances only the server's clock.
+func runAhead(by time.Duration) {
+	locks = 0
+	runtime.RaftvizAdvance(int64(by))
+	settle()
+}
+
+// advance advances the lab's time and the server's clock.
+func advance(by time.Duration) {
+	now += by
+	for _, a := range slices.Clone(alarms) {
+		if a.at <= now {
+			a.end()
+		}
+	}
+	runAhead(by)
+}
+
+// stallFor starts a period in which goroutines may stall before a lock, whenever isSafe allows it.
+// The choice depends on nothing but the length, so that it survives the shrinking of a script.
+func stallFor(length time.Duration, isSafe func() bool) {
+	stalls.until, stalls.isSafe = now+length, isSafe
+	stalls.random = rand.New(rand.NewSource(int64(length)))
+}
+
+func beforeLock() {
+	locks++
+	if (locks <= maxLocks && now >= stalls.until) || runtime.RaftvizIsObserver() {
+		return
+	}
+	if _, file, _, _ := runtime.Caller(2); !isStudents(file) { // the caller of Lock
+		return
+	}
+	if locks > maxLocks {
+		locks = 0
+		time.Sleep(busyLoopSleep)
+	} else if stalls.isSafe() && stalls.random.Float64() < stallShare {
+		length := time.Duration(stalls.random.Int63n(int64(stalls.until - now)))
+		length = length.Truncate(time.Millisecond) + time.Millisecond
+		fmt.Fprintf(os.Stderr, "a goroutine stalls for %v before Lock at %s\n", length, here(2))
+		<-setAlarm(length).ended
+	}
+}

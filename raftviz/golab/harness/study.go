@@ -1,0 +1,192 @@
+//go:build go1.22
+
+// The study: a run of three servers in one process, once for each build. It measures the timeouts,
+// and tests the hypotheses of layout.go. It accuses nothing. Each round prints the findings so far,
+// because a bug may end the process at any time.
+
+package main
+
+import (
+	"encoding/json"
+	"hash/crc32"
+	"slices"
+	"time"
+)
+
+const (
+	studySize, studyDelay    = 3, time.Millisecond
+	plainRounds, totalRounds = 6, 12 // the later rounds have snapshots
+	patience                 = 10 * time.Second
+)
+
+// findings are what golab/findings.py reads, and what a server starts with.
+type findings struct {
+	Elects, Applies, Persists, Compacts bool
+	Timeouts, Heartbeats                []float64 // in seconds
+	Layout                              layout
+	IsConfirmed                         bool   // in the rounds without snapshots
+	Refutation                          string // why the layout failed, in any round
+	Commit                              string
+	IsComplete                          bool
+	Checksum                            uint32 // of all packets and their times
+}
+
+type study struct {
+	findings
+	nodes   []*node
+	isCut   [studySize]bool
+	heardAt [studySize]time.Duration // when each server last received a request
+	askedAt [studySize]time.Duration // when it first sent one after that
+	layouts []layout
+	commits []string
+	origins map[int][2]int // for each Op's ID, the index and term that Start returned
+	isIdle  bool
+}
+
+func runStudy() {
+	s := &study{origins: map[int][2]int{}}
+	for me := range studySize {
+		s.nodes = append(s.nodes, newNode(me, studySize, disk{}, 0))
+	}
+	for round := 0; round < totalRounds && s.run(patience, s.hasLeader); round++ {
+		if round == 0 {
+			s.layouts, s.commits = layoutsOf(s.leader().rf), commitPathsOf(s.leader().rf)
+		}
+		s.Elects = true
+		s.replicate(round)
+		s.IsConfirmed = s.IsConfirmed || (round == plainRounds-1 && s.Applies && len(s.layouts) > 0)
+		s.print()
+		s.expireTimeouts()
+	}
+	s.IsComplete = true
+	s.print()
+}
+
+func (s *study) print() {
+	json.NewEncoder(stdout).Encode(s.findings)
+	stdout.Flush()
+}
+
+// replicate gives the leader some commands. With snapshots, a follower misses them at first.
+func (s *study) replicate(round int) {
+	if round >= plainRounds {
+		for _, n := range s.nodes {
+			n.service.snapshotEvery = 3
+		}
+		s.isCut[(s.leader().me+1)%studySize] = round%2 == 1
+	}
+	for range 5 {
+		if leader := s.leader(); leader != nil {
+			op := Op{ID: len(s.origins) + 1, Type: "write", Key: "1", Value: "1", Term: leader.witness.term}
+			s.origins[op.ID] = [2]int{}
+			go func() {
+				index, term := leader.service.submit("", op)
+				s.origins[op.ID] = [2]int{index, term}
+			}()
+		}
+		s.run(100*time.Millisecond, nil)
+	}
+	s.isCut = [studySize]bool{}
+	s.run(time.Second, nil)
+	s.isIdle = true
+	s.run(time.Second, nil)
+	s.isIdle = false
+	for _, n := range s.nodes {
+		if n.observe() {
+			s.examine(n)
+		}
+	}
+}
+
+// examine drops the hypotheses that a server at rest refutes.
+func (s *study) examine(n *node) {
+	saved, applied := n.disk(), n.service.state.Index
+	snapshot, isCompacted := decodeSnapshot(saved.Snapshot)
+	s.Applies, s.Compacts = s.Applies || n.service.last.ID > 0, s.Compacts || isCompacted
+	s.Persists = s.Persists || len(saved.State) > 0
+	origin := func(op Op) (int, int) { return s.origins[op.ID][0], s.origins[op.ID][1] }
+	var survivors []layout
+	var refutation string
+	for _, l := range s.layouts {
+		log := l.read(n.rf)
+		problem := log.contradiction(snapshot, origin)
+		if problem == "" {
+			problem = log.lacks(snapshot, applied, n.service.last)
+		}
+		if problem == "" {
+			survivors = append(survivors, l)
+		} else if l == s.layouts[0] {
+			refutation = problem
+		}
+	}
+	if s.layouts = survivors; s.Applies && len(survivors) > 0 {
+		s.Layout = survivors[0]
+	} else if refutation != "" {
+		if s.Refutation = refutation; !s.IsConfirmed {
+			s.Layout = likeliestLayout(n.rf)
+		}
+	}
+	if n.witness.isLeader && s.Applies {
+		s.commits = slices.DeleteFunc(s.commits, func(p string) bool { return readCommit(n.rf, p) != applied })
+		s.Commit = append(slices.Clone(s.commits), "")[0]
+	}
+}
+
+// expireTimeouts cuts all links until the followers have started elections.
+func (s *study) expireTimeouts() {
+	leader := s.leader()
+	s.isCut = [studySize]bool{true, true, true}
+	s.run(patience, func() bool {
+		return !slices.ContainsFunc(s.nodes, func(n *node) bool { return n != leader && s.askedAt[n.me] == 0 })
+	})
+	for _, n := range s.nodes {
+		if leader != nil && n != leader && s.askedAt[n.me] > 0 {
+			s.Timeouts = append(s.Timeouts, (s.askedAt[n.me] - s.heardAt[n.me]).Seconds())
+		}
+	}
+	s.isCut = [studySize]bool{}
+	s.run(2*time.Second, nil)
+}
+
+func (s *study) hasLeader() bool { return s.leader() != nil }
+
+func (s *study) leader() (latest *node) {
+	for _, n := range s.nodes {
+		if n.witness.isLeader && (latest == nil || n.witness.term > latest.witness.term) {
+			latest = n
+		}
+	}
+	return latest
+}
+
+// run lets time pass, and reports whether it stopped early because isDone held.
+func (s *study) run(length time.Duration, isDone func() bool) bool {
+	for end := now + length; now < end; advance(min(nextWake(), end-now)) {
+		for _, n := range s.nodes {
+			for _, p := range n.takeOutbox(n.observe()) {
+				s.transmit(n.me, p)
+			}
+		}
+		if settle(); isDone != nil && isDone() {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *study) transmit(from int, p *packet) {
+	s.Checksum = crc32.Update(s.Checksum, crc32.IEEETable, append([]byte(now.String()), p.fields...))
+	if !p.IsReply && s.askedAt[from] == 0 {
+		s.askedAt[from] = now
+	}
+	if s.isCut[from] || s.isCut[p.to] {
+		return
+	}
+	if !p.IsReply {
+		if gap := now - s.heardAt[p.to]; s.isIdle && gap > 0 {
+			s.Heartbeats = append(s.Heartbeats, gap.Seconds())
+		}
+		s.heardAt[p.to], s.askedAt[p.to] = now, 0
+	}
+	time.AfterFunc(studyDelay, func() { s.nodes[p.to].deliver(from, p) })
+}

@@ -1,0 +1,116 @@
+"""The files that ``go build -overlay`` replaces for one build. No file on disk changes."""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import dataclass
+from importlib.resources import files
+from pathlib import Path
+from string import Template
+
+from raftviz.golab.skeleton import GoLabError, Skeleton, read, source_of
+
+HARNESS = "raftviz-harness"
+"""The folder of the main package, which exists only in the overlay."""
+
+Overlay = dict[Path, str | None]
+"""The new text of each file, or None if the build must not see the file."""
+
+
+@dataclass(frozen=True, slots=True)
+class Patch:
+    """Replaces each match of ``pattern`` in a file of Go's library, and adds no line."""
+
+    file: str
+    pattern: str
+    replacement: str
+
+
+_IMPORTS_RUNTIME = r"(?ms)^(package \w+)(.*?^func \({} \*{}\) {}\([^)]*\) \{{)"
+_BEFORE_LOCK = r'\1; import "runtime"\2 runtime.RaftvizBeforeLock();'
+_OWN_STREAM = r"(go:linkname runtime_rand runtime\.)rand\b", r"\1raftvizNumber"
+
+PATCHES = {
+    "one processor": Patch(
+        "runtime/proc.go", r"if procresize\(procs\)", "if procresize(1+0*procs)"
+    ),
+    "no preemption": Patch("runtime/proc.go", r"newm\(sysmon, nil, -1\)", ""),
+    "hash key": Patch("runtime/rand.go", r"state\.Init\(\*seed\)", "state.Init([32]byte{})"),
+    "select": Patch("runtime/select.go", r"cheaprandn\(", "raftvizSelect("),
+    "panic": Patch("runtime/panic.go", r"preprintpanics\(&p\)", r"RaftvizOnPanic(p.arg); \g<0>"),
+    "math/rand": Patch("math/rand/rand.go", *_OWN_STREAM),
+    "math/rand/v2": Patch("math/rand/v2/rand.go", *_OWN_STREAM),
+    # In the course's tester, the servers share one process, and so draw different numbers from a
+    # source with a constant seed. Before Go 1.20 the default source was such a one.
+    "constant seeds": Patch(
+        "math/rand/rng.go",
+        _IMPORTS_RUNTIME.format("rng", "rngSource", "Seed"),
+        r'\1; import "runtime"\2 seed ^= int64(runtime.RaftvizSeed);',
+    ),
+    "Mutex": Patch("sync/mutex.go", _IMPORTS_RUNTIME.format("m", "Mutex", "Lock"), _BEFORE_LOCK),
+    "RWMutex": Patch(
+        "sync/rwmutex.go",
+        _IMPORTS_RUNTIME.format("rw", "RWMutex", "RLock") + r"(.*?\*RWMutex\) Lock\(\) \{)",
+        _BEFORE_LOCK + r"\3 runtime.RaftvizBeforeLock();",
+    ),
+}
+"""The changes that make a program repeatable. A slow test shows that each is necessary."""
+
+_CALL = re.compile(r"^func \((\w+) \*ClientEnd\) Call\((\w+) string, (\w+) .*, (\w+) .*\{", re.M)
+_CALL_HOOK = "\nvar RaftvizCall func(*ClientEnd, string, interface{}, interface{}) bool\n"
+_TESTER_IN_RAFT = ("server.go", "test.go", "proxy.go")
+"""The files that have connected the Raft package to the course's tester since 2025."""
+
+
+def go_overlay(goroot: Path) -> Overlay:
+    """Return the changes to Go's library. Raises LookupError with a patch that does not apply."""
+    library = goroot / "src"
+    texts = {library / "runtime/time_fake.go": (files(__package__) / "time_fake.go").read_text()}
+    for name, patch in PATCHES.items():
+        file = library / patch.file
+        text = texts.get(file) or (read(file) if file.is_file() else "")
+        texts[file], count = re.subn(patch.pattern, patch.replacement, text)
+        if not count:
+            raise LookupError(name)
+    return {**texts}
+
+
+def lab_overlay(skeleton: Skeleton) -> Overlay:
+    """Return the harness, and the changes that connect the skeleton to it. Raises GoLabError."""
+    labrpc = skeleton.source / "labrpc" / "labrpc.go"
+    text, count = _CALL.subn(r"\g<0> return RaftvizCall(\1, \2, \3, \4);", read(labrpc))
+    if not count:
+        raise GoLabError(f"expected the course's method ClientEnd.Call in {labrpc}")
+    overlay: Overlay = {labrpc: text + _CALL_HOOK, **_harness(skeleton)}
+    if tester := skeleton.tester:  # it needs other modules, sockets and signals
+        overlay |= {file: None for file in tester.glob("*.go") if file.name != "persister.go"}
+        overlay |= {skeleton.raft / name: None for name in _TESTER_IN_RAFT}
+        overlay[tester / "raftviz.go"] = _idle_annotations(source_of(tester))
+    return overlay
+
+
+def _harness(skeleton: Skeleton) -> Overlay:
+    source, tester = skeleton.source, skeleton.tester
+    values = {
+        "labgob": skeleton.import_path(source / "labgob"),
+        "labrpc": skeleton.import_path(source / "labrpc"),
+        "raft": skeleton.import_path(skeleton.raft),
+        "persister": skeleton.import_path(tester or skeleton.raft),
+        "source": source.as_posix(),
+        "asks_to_install": skeleton.tester_mentions("CondInstallSnapshot"),
+        "rejects_repeats": bool(tester) or skeleton.tester_mentions("ingestSnap"),
+    }
+    texts = {file.name: file.read_text() for file in (files(__package__) / "harness").iterdir()}
+    escaped = {key: json.dumps(str(one), ensure_ascii=False)[1:-1] for key, one in values.items()}
+    texts["lab.go"] = Template(texts["lab.go"]).substitute(escaped)
+    return {skeleton.raft / HARNESS / name: text for name, text in texts.items()}
+
+
+def _idle_annotations(tester: str) -> str:
+    """Return a file in which the tester's annotation functions and their constants do nothing."""
+    functions = re.findall(r"^func ((?:Get|Post)?Annotat\w*)\(", tester, re.MULTILINE)
+    constants = re.findall(r"^\s+((?:COLOR|TAG)_\w+)\b[^=\n]*= *\"", tester, re.MULTILINE)
+    lines = [f"func {name}(...interface{{}}) int64 {{ return 0 }}" for name in functions]
+    lines += [f'const {name} = ""' for name in constants]
+    return "\n".join(["package tester", *dict.fromkeys(lines), ""])

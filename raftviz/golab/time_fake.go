@@ -1,0 +1,99 @@
+//go:build faketime
+
+// This file replaces the one of the same name in Go's runtime, for one build. It gives the harness
+// control of the clock, and defines what the patches in overlay.py refer to.
+
+package runtime
+
+import (
+	"internal/bytealg"
+	"unsafe"
+)
+
+var (
+	// RaftvizInit is the first line of standard input, and RaftvizSeed its "seed".
+	RaftvizInit []byte
+	RaftvizSeed uint64
+	// RaftvizBeforeLock is called before a mutex is locked, RaftvizOnPanic before a panic is fatal.
+	RaftvizBeforeLock = func() {}
+	RaftvizOnPanic    = func(value any) {}
+
+	raftvizObserver uint64 // a goroutine's id
+	// Separate streams keep a new print statement, which may range over a map, from changing a run.
+	raftvizSelects, raftvizNumbers uint64
+
+	faketime int64 = 1_700_000_000e9
+)
+
+// init reads the seed here, because the initializer of any other package may draw a random number.
+func init() {
+	for b := byte(0); read(0, noescape(unsafe.Pointer(&b)), 1) == 1 && b != '\n'; {
+		RaftvizInit = append(RaftvizInit, b)
+	}
+	if at := bytealg.IndexString(string(RaftvizInit), `"seed":`); at >= 0 {
+		for at += len(`"seed":`); at < len(RaftvizInit) && RaftvizInit[at]-'0' <= 9; at++ {
+			RaftvizSeed = 10*RaftvizSeed + uint64(RaftvizInit[at]-'0')
+		}
+	}
+	state := RaftvizSeed
+	raftvizSelects, raftvizNumbers = splitMix(&state), splitMix(&state)
+	getg().m.chacha8.Init64([4]uint64{splitMix(&state)}) // the order of maps
+	faketime += int64(splitMix(&state) % 1e15)           // no two hosts have the same time
+}
+
+func splitMix(state *uint64) uint64 {
+	*state += 0x9e3779b97f4a7c15
+	z := (*state ^ *state>>30) * 0xbf58476d1ce4e5b9
+	z = (z ^ z>>27) * 0x94d049bb133111eb
+	return z ^ z>>31
+}
+
+func raftvizSelect(n uint32) uint32 { return uint32(splitMix(&raftvizSelects) % uint64(n)) }
+
+//go:linkname raftvizNumber
+func raftvizNumber() uint64 { return splitMix(&raftvizNumbers) }
+
+// RaftvizAdvance moves the clock. The timers that are then due fire at the next Gosched.
+func RaftvizAdvance(nanoseconds int64) { faketime += nanoseconds }
+
+// RaftvizNextWork returns the nanoseconds until another goroutine can run: at most 0 if one can now.
+func RaftvizNextWork() int64 {
+	if !runqempty(getg().m.p.ptr()) || !sched.runq.empty() {
+		return 0
+	}
+	return timeSleepUntil() - faketime
+}
+
+// RaftvizHeap returns the size of the heap in bytes, without stopping the world.
+func RaftvizHeap() uint64 { return gcController.heapLive.Load() }
+
+// RaftvizObserve makes the calling goroutine the observer, whose prints are discarded.
+func RaftvizObserve() { raftvizObserver = getg().goid }
+
+// RaftvizIsObserver reports whether the calling goroutine is the observer.
+func RaftvizIsObserver() bool {
+	gp := getg()
+	return gp != nil && raftvizObserver != 0 && gp.goid == raftvizObserver
+}
+
+//go:linkname nanotime
+//go:nosplit
+func nanotime() int64 { return faketime }
+
+//go:linkname time_now time.now
+func time_now() (sec int64, nsec int32, mono int64) {
+	return faketime / 1e9, int32(faketime % 1e9), faketime
+}
+
+// write sends standard output to standard error, because the protocol must be alone on the former.
+//
+//go:nowritebarrierrec
+func write(fd uintptr, p unsafe.Pointer, n int32) int32 {
+	if fd != 1 && fd != 2 {
+		return write1(fd, p, n)
+	}
+	if RaftvizIsObserver() {
+		return n
+	}
+	return write1(2, p, n)
+}
