@@ -9,6 +9,7 @@ from __future__ import annotations
 import difflib
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from functools import cache, cached_property
 from typing import cast
 
@@ -31,41 +32,27 @@ from raftviz.commands import (
     time,
     viewer,
 )
-from raftviz.commands.begin import Begin, BeginCommand
-from raftviz.commands.chaos import ChaosCommand
-from raftviz.commands.clients import ClientCommand
-from raftviz.commands.hosts import HostCommand
-from raftviz.commands.load import LoadCommand
-from raftviz.commands.members import MemberCommand
-from raftviz.commands.messages import MessageCommand
-from raftviz.commands.network import NetworkCommand
-from raftviz.commands.rules import RuleCommand
-from raftviz.commands.scripts import ScriptCommand
-from raftviz.commands.servers import ServerCommand
 from raftviz.commands.syntax.reader import MAX_LENGTH, ROLES, CommandError, Reader, ReadingError
 from raftviz.commands.syntax.spec import CommandSpec, Scope, Takes
-from raftviz.commands.teach import Teach
-from raftviz.commands.time import TimeCommand
-from raftviz.commands.viewer import ViewerCommand
 from raftviz.model.conditions.condition import complete_condition, condition_help
 from raftviz.model.link_rules import MESSAGE_KINDS
 from raftviz.model.text.typography import normalize
 
 LabCommand = (
-    ServerCommand
-    | HostCommand
-    | RuleCommand
-    | MemberCommand
-    | NetworkCommand
-    | MessageCommand
-    | ClientCommand
-    | LoadCommand
-    | ChaosCommand
-    | TimeCommand
-    | BeginCommand
-    | Teach
+    servers.ServerCommand
+    | hosts.HostCommand
+    | rules.RuleCommand
+    | members.MemberCommand
+    | network.NetworkCommand
+    | messages.MessageCommand
+    | clients.ClientCommand
+    | load.LoadCommand
+    | chaos.ChaosCommand
+    | time.TimeCommand
+    | begin.BeginCommand
+    | teach.Teach
 )
-Command = LabCommand | ViewerCommand | ScriptCommand
+Command = LabCommand | viewer.ViewerCommand | scripts.ScriptCommand
 
 TABLE: tuple[CommandSpec[Command], ...] = (
     *servers.SPECS,
@@ -80,9 +67,8 @@ TABLE: tuple[CommandSpec[Command], ...] = (
     *time.SPECS,
     *begin.SPECS,
     *teach.SPECS,
-    *viewer.SPECS,
-    *screen.SPECS,
-    *scripts.SPECS,
+    *(replace(spec, scope=Scope.VIEWER) for spec in (*viewer.SPECS, *screen.SPECS)),
+    *(replace(spec, scope=Scope.SCRIPT) for spec in scripts.SPECS),
 )
 """The syntax, help text and parser of every command, with related commands next to each other."""
 
@@ -138,14 +124,14 @@ def join_lines(lines: Iterable[CommandText]) -> str:
     return "\n".join(line.text for line in lines)
 
 
-def parse_settings(text: str) -> Begin:
+def parse_settings(text: str) -> begin.Begin:
     """Parse the arguments of ``begin``, such as ``servers 3 pre-vote``. Raises CommandError."""
-    return cast("Begin", parse(f"begin {text}"))
+    return cast("begin.Begin", parse(f"begin {text}"))
 
 
 def is_script_command(text: str) -> bool:
     """Return whether the line is a ``wait`` or an ``expect``, which never change the cluster."""
-    return isinstance(try_parse(text), ScriptCommand)
+    return isinstance(try_parse(text), scripts.ScriptCommand)
 
 
 def is_blank(text: str) -> bool:

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader
-from raftviz.commands.syntax.spec import CommandSpec, Scope
+from raftviz.commands.syntax.spec import CommandSpec
 
 LAYOUT_NAMES = ("auto", "cluster", "logs", "lesson", "projector", "everything")
 THEME_NAMES = ("dark", "light", "high-contrast", "colour-blind")
@@ -74,7 +74,6 @@ SPECS: tuple[CommandSpec[ScreenCommand], ...] = (
         f"arrange the panels: {alternatives(LAYOUT_NAMES)}",
         "layout logs",
         lambda reader: SetLayout(_one_of(reader, LAYOUT_NAMES)),
-        scope=Scope.VIEWER,
         words=LAYOUT_NAMES,
     ),
     CommandSpec(
@@ -82,7 +81,6 @@ SPECS: tuple[CommandSpec[ScreenCommand], ...] = (
         f"change the colours: {alternatives(THEME_NAMES)}",
         "theme light",
         lambda reader: SetTheme(_one_of(reader, THEME_NAMES)),
-        scope=Scope.VIEWER,
         words=THEME_NAMES,
     ),
     CommandSpec(
@@ -90,7 +88,6 @@ SPECS: tuple[CommandSpec[ScreenCommand], ...] = (
         "draw with ASCII characters only, for a font that lacks the symbols",
         "ascii on",
         lambda reader: SetAscii(_one_of(reader, ("on", "off")) == "on"),
-        scope=Scope.VIEWER,
         words=("on", "off"),
     ),
     CommandSpec(
@@ -98,7 +95,6 @@ SPECS: tuple[CommandSpec[ScreenCommand], ...] = (
         "save the screen as an image, or only the cluster or the logs, for a slide",
         "screenshot cluster",
         lambda reader: Screenshot(None if reader.at_end else _one_of(reader, SCREENSHOT_PARTS)),
-        scope=Scope.VIEWER,
         words=SCREENSHOT_PARTS,
     ),
 )

@@ -7,7 +7,7 @@ from dataclasses import field
 
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader, format_duration
-from raftviz.commands.syntax.spec import CommandSpec, Scope, Takes
+from raftviz.commands.syntax.spec import CommandSpec, Takes
 
 WAIT_SECONDS = 30.0
 """The default timeout of ``wait CONDITION`` in simulated seconds, which ``within`` overrides."""
@@ -73,7 +73,6 @@ SPECS: tuple[CommandSpec[ScriptCommand], ...] = (
         "wait leader != 0",
         _wait,
         Takes.CONDITION,
-        scope=Scope.SCRIPT,
         more=("wait 200ms", "wait until 1.5s"),
     ),
     CommandSpec(
@@ -82,6 +81,5 @@ SPECS: tuple[CommandSpec[ScriptCommand], ...] = (
         "expect leaders == 1 within 5s",
         lambda reader: Expect(*reader.condition_within(0.0)),
         Takes.CONDITION,
-        scope=Scope.SCRIPT,
     ),
 )

@@ -59,11 +59,11 @@ class Setting:
     """The name of the ``LabOptions`` field that holds the setting."""
     flag: str
     """The command-line flag without its dashes; also the parameter's name in a web page's URL."""
-    keyword: str | None
-    """The setting's keyword in the ``begin`` command, or None if ``begin`` cannot change it."""
-    syntax: ValueSyntax | None
-    """How the value is parsed and formatted. None for an on/off switch, which takes no value."""
     help: str
+    keyword: str | None = None
+    """The setting's keyword in the ``begin`` command, or None if ``begin`` cannot change it."""
+    syntax: ValueSyntax | None = None
+    """How the value is parsed and formatted. None for an on/off switch, which takes no value."""
     default_help: str = ""
     """The text that ``--help`` shows as the default. If empty, ``LabOptions`` supplies it."""
     repeatable: bool = False
@@ -138,7 +138,6 @@ SETTINGS = (
     Setting(
         name="simulation",
         flag="simulation",
-        keyword=None,
         syntax=whole_number(1, MAX_SIMULATION_VERSION, "VERSION"),
         help="Simulation version that the seed was chosen for. Warns if this release has another.",
     ),
@@ -152,7 +151,6 @@ SETTINGS = (
     Setting(
         name="rate",
         flag="rate",
-        keyword=None,
         syntax=ValueSyntax("RATE", RATE, read_rate, Reader.rate, format_rate),
         help="Speed of simulated time: auto follows the action, 1 is real time, 0 is frozen, max "
         "is unlimited.",
@@ -183,14 +181,12 @@ SETTINGS = (
         name="pre_vote",
         flag="pre-vote",
         keyword="pre-vote",
-        syntax=None,
         help="Enable Pre-Vote: a server starts an election only if it could win.",
     ),
     Setting(
         name="check_quorum",
         flag="check-quorum",
         keyword="check-quorum",
-        syntax=None,
         help="Enable CheckQuorum: a leader steps down when it loses its majority, and followers "
         "refuse to vote while their leader is reachable.",
     ),
@@ -198,22 +194,18 @@ SETTINGS = (
         name="one_entry",
         flag="one-entry",
         keyword="one-entry",
-        syntax=None,
         help="Send at most one entry per AppendEntries, as in the paper's figures.",
     ),
     Setting(
         name="textbook",
         flag="textbook",
         keyword="textbook",
-        syntax=None,
         help="Follow the paper's Figure 2: a new leader appends no no-op until one is needed, "
         "nextIndex rises only on success and falls by one, and the leader saves before it sends.",
     ),
     Setting(
         name="in_process",
         flag="in-process",
-        keyword=None,
-        syntax=None,
         help="Run all servers in one process, which is faster and allows up to "
         f"{MAX_SERVERS} servers.",
     ),
@@ -229,8 +221,6 @@ SETTINGS = (
     Setting(
         name="exact",
         flag="exact",
-        keyword=None,
-        syntax=None,
         help=EXACT_HELP,
     ),
 )

@@ -7,7 +7,7 @@ import re
 from raft.core.value import value
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.syntax.reader import Reader, quote
-from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Scope, Takes, alone
+from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Takes, alone
 
 OFF = "off"
 """The argument with which ``lesson`` closes the lesson, and ``share`` stops sharing."""
@@ -185,7 +185,6 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "back until leaders == 2",
         _back,
         Takes.RUN,
-        scope=Scope.VIEWER,
         words=("until",),
     ),
     CommandSpec(
@@ -193,14 +192,12 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "return to the present",
         "live",
         alone(Live),
-        scope=Scope.VIEWER,
     ),
     CommandSpec(
         "compare",
         "show where this run diverges from the previous one, and the outcome of each",
         "compare",
         alone(Compare),
-        scope=Scope.VIEWER,
     ),
     CommandSpec(
         "save FILE",
@@ -208,7 +205,6 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "opens at the moment on screen",
         "save demo.txt",
         _save,
-        scope=Scope.VIEWER,
     ),
     CommandSpec(
         "select SERVER",
@@ -216,14 +212,12 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "select leader",
         lambda reader: Select(reader.one_server()),
         Takes.SERVERS,
-        scope=Scope.VIEWER,
     ),
     CommandSpec(
         "find [WORDS]",
         "show only the events that contain these words",
         "find vote s3",
         lambda reader: Find(" ".join(reader.rest().split())),
-        scope=Scope.VIEWER,
     ),
     CommandSpec(
         "lesson [NAME | off]",
@@ -231,7 +225,6 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "lesson elections",
         lambda reader: Learn(reader.rest()),
         Takes.LESSON,
-        scope=Scope.VIEWER,
         words=("off",),
     ),
     CommandSpec(
@@ -239,7 +232,6 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "start a new cluster whose servers have these logs, and show how they came about",
         "logs 1 1 2 | 1 1 | 1 1 3",
         _logs,
-        scope=Scope.VIEWER,
     ),
     CommandSpec(
         "share [ADDRESS] [page FOLDER] [tls [FILE]] | commands [off] | off",
@@ -250,7 +242,6 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "guests kill servers, cut links, and write",
         "share 192.168.1.20",
         _share,
-        scope=Scope.VIEWER,
         more=("share 192.168.1.20 tls", "share commands"),
         words=("off", "page", "tls", "commands"),
     ),
@@ -260,7 +251,6 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "help partition",
         _help,
         Takes.TOPIC,
-        scope=Scope.VIEWER,
         aliases=("?",),
     ),
     CommandSpec(
@@ -268,7 +258,6 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "exit; if this viewer started the lab, all servers stop too",
         "quit",
         alone(Quit),
-        scope=Scope.VIEWER,
         aliases=("exit",),
     ),
 )

@@ -61,6 +61,7 @@ class CommandSpec(Generic[Command]):
     read: Callable[[Reader], Command]
     takes: Takes = Takes.NOTHING
     scope: Scope = Scope.LAB
+    """``language.TABLE`` sets this for a whole family of commands."""
     aliases: tuple[str, ...] = ()
     more: tuple[str, ...] = ()
     """Further examples of how to write the command, besides the main one in ``example``."""
