@@ -9,7 +9,7 @@ from typing import Any
 from raft.core.value import value
 from raftviz.commands.settings import SETTINGS
 from raftviz.commands.syntax.reader import Reader, format_duration
-from raftviz.commands.syntax.spec import CommandSpec, Takes
+from raftviz.commands.syntax.spec import CommandSpec, Takes, written
 
 MAX_EVENT = 999_999_999
 NOW = math.inf
@@ -86,12 +86,9 @@ class Fork:
         return f"fork {f'event {self.event}' if self.event else time} {self.change}".rstrip()
 
 
-@value
+@written("fork off")
 class ForkOff:
     """``fork off``: cancel the fork in progress. The current cluster keeps running."""
-
-    def __str__(self) -> str:
-        return "fork off"
 
 
 BeginCommand = Begin | Fork | ForkOff

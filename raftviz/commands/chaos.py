@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader, ReadingError, format_duration
-from raftviz.commands.syntax.spec import CommandSpec
+from raftviz.commands.syntax.spec import CommandSpec, written
 
 CHAOS_EVERY = 2.0
 """The default interval between faults, in simulated seconds."""
@@ -31,12 +31,9 @@ class ChaosOn:
         return f"chaos on{seed}{kinds} every {format_duration(self.every)}"
 
 
-@value
+@written("chaos off")
 class ChaosOff:
     """``chaos off``: inject no more faults, and heal the active ones."""
-
-    def __str__(self) -> str:
-        return "chaos off"
 
 
 ChaosCommand = ChaosOn | ChaosOff

@@ -10,12 +10,11 @@ from raftviz.commands.syntax.reader import (
     Reader,
     ReadingError,
     Servers,
-    format_duration,
     format_rate,
     format_servers,
     read_rate,
 )
-from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers
+from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, on_servers, written
 
 DISK_WORDS = ("slow", "full", "failsync", "tear", "ok", "flip", "wipe")
 FILES = ("log", "vote", "snapshot")
@@ -35,14 +34,11 @@ class DiskFault(enum.Enum):
         return self.value
 
 
-@value
+@written("slow {delay:duration}")
 class Slow:
     """The disk fault ``slow``, which makes each fsync take ``delay`` simulated seconds longer."""
 
     delay: float
-
-    def __str__(self) -> str:
-        return f"slow {format_duration(self.delay)}"
 
 
 @value
@@ -64,7 +60,7 @@ class Power(OnServers):
     """``power 3``: cut the power of a server's host."""
 
 
-@value
+@written("disk {servers:servers} {fault}")
 class Disk:
     """The ``disk`` command, which injects a fault into the disks of servers, or clears faults.
 
@@ -73,9 +69,6 @@ class Disk:
 
     servers: Servers
     fault: DiskFault | Slow | Flip
-
-    def __str__(self) -> str:
-        return f"disk {format_servers(self.servers)} {self.fault}"
 
 
 @value

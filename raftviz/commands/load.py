@@ -8,7 +8,7 @@ from decimal import Decimal
 from raft.core.value import value
 from raftviz.commands.syntax.quantities import PER_SECOND, PERCENT, read_quantity
 from raftviz.commands.syntax.reader import Reader, ReadingError, read_count
-from raftviz.commands.syntax.spec import CommandSpec
+from raftviz.commands.syntax.spec import CommandSpec, written
 
 MAX_LOAD, MAX_CLIENTS, MAX_KEYS, MAX_SESSIONS = 5000.0, 500, 10_000, 50
 MAX_SIZE = 16384
@@ -54,12 +54,9 @@ class Load:
         return f"load {who} {self.mix} keys {self.keys}{sessions}{size}"
 
 
-@value
+@written("load off")
 class LoadOff:
     """``load off``: stop the client workload."""
-
-    def __str__(self) -> str:
-        return "load off"
 
 
 def _per_second(rate: float) -> str:

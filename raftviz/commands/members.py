@@ -7,8 +7,8 @@ from typing import TypeVar
 
 from raft.core.messages import ServerId
 from raft.core.value import value
-from raftviz.commands.syntax.reader import Reader, ReadingError, Selector, Servers, format_servers
-from raftviz.commands.syntax.spec import CommandSpec, Takes
+from raftviz.commands.syntax.reader import Reader, ReadingError, Selector, Servers
+from raftviz.commands.syntax.spec import CommandSpec, Takes, written
 
 Made = TypeVar("Made", bound="Change")
 
@@ -29,14 +29,11 @@ class Add:
         return f"add {self.server}{' as learner' if self.learner else ''}"
 
 
-@value
+@written("{verb} {server:servers}")
 class OnMember:
     """Base class of commands whose argument is one server (several for ``promote``)."""
 
     server: Servers
-
-    def __str__(self) -> str:
-        return f"{type(self).__name__.lower()} {format_servers(self.server)}"
 
 
 @value
@@ -67,15 +64,12 @@ class Remove(Change):
     """``remove 3`` · ``remove leader``: remove a server from the configuration, then stop it."""
 
 
-@value
+@written("replace {old:servers} {new}")
 class Replace:
     """``replace 3 6``: add the new server, and remove the old one once the new one is a voter."""
 
     old: Servers
     new: ServerId
-
-    def __str__(self) -> str:
-        return f"replace {format_servers(self.old)} {self.new}"
 
 
 @value

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from raft.core.value import value
-from raftviz.commands.syntax.reader import Reader, format_share
-from raftviz.commands.syntax.spec import CommandSpec, Links, Takes, alone, read_links
+from raftviz.commands.syntax.reader import Reader
+from raftviz.commands.syntax.spec import CommandSpec, Links, Takes, alone, read_links, written
 
 
 @value
@@ -21,14 +21,11 @@ Messages = Numbered | Links
 """A command argument that selects messages, either by id or by the network links they are on."""
 
 
-@value
+@written("{verb} {messages}")
 class OnMessages:
     """Base class of commands whose only argument selects messages."""
 
     messages: Messages
-
-    def __str__(self) -> str:
-        return f"{type(self).__name__.lower()} {self.messages}"
 
 
 @value
@@ -46,15 +43,12 @@ class Duplicate(OnMessages):
     """``duplicate #12``: send a copy of messages in flight."""
 
 
-@value
+@written("duplicate {links} {share:percent}")
 class Duplication:
     """``duplicate 1 -> 2 10%``: duplicate this fraction of future messages."""
 
     links: Links
     share: float
-
-    def __str__(self) -> str:
-        return f"duplicate {self.links} {format_share(self.share)}"
 
 
 @value
@@ -73,22 +67,16 @@ class Release(OnMessages):
     """
 
 
-@value
+@written("messages")
 class ShowMessages:
     """``messages``: list the messages in flight, with their ids."""
 
-    def __str__(self) -> str:
-        return "messages"
 
-
-@value
+@written("bytes {messages}")
 class ShowBytes:
     """``bytes #12`` · ``bytes AppendEntries 1 -> 2``: show the bytes of messages in flight."""
 
     messages: Messages
-
-    def __str__(self) -> str:
-        return f"bytes {self.messages}"
 
 
 Shown = ShowMessages | ShowBytes

@@ -9,31 +9,25 @@ from collections.abc import Sequence
 
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader
-from raftviz.commands.syntax.spec import CommandSpec
+from raftviz.commands.syntax.spec import CommandSpec, written
 
 LAYOUT_NAMES = ("auto", "cluster", "logs", "lesson", "projector", "everything")
 THEME_NAMES = ("dark", "light", "high-contrast", "colour-blind")
 SCREENSHOT_PARTS = ("cluster", "logs")
 
 
-@value
+@written("layout {name}")
 class SetLayout:
     """``layout logs``: arrange the panels for one purpose."""
 
     name: str
 
-    def __str__(self) -> str:
-        return f"layout {self.name}"
 
-
-@value
+@written("theme {name}")
 class SetTheme:
     """``theme light``: change the colours."""
 
     name: str
-
-    def __str__(self) -> str:
-        return f"theme {self.name}"
 
 
 @value

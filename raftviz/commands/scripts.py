@@ -7,24 +7,21 @@ from dataclasses import field
 
 from raft.core.value import value
 from raftviz.commands.syntax.reader import Reader, format_duration
-from raftviz.commands.syntax.spec import CommandSpec, Takes
+from raftviz.commands.syntax.spec import CommandSpec, Takes, written
 
 WAIT_SECONDS = 30.0
 """The default timeout of ``wait CONDITION`` in simulated seconds, which ``within`` overrides."""
 _LIKE_DURATION = re.compile(r"[0-9.][0-9.,'\u2019_\s]*+[^\W\d]*+\s*+(#|$)")
 
 
-@value
+@written("wait {seconds:duration}")
 class Wait:
     """``wait 2s``: pause the script for that much simulated time."""
 
     seconds: float
 
-    def __str__(self) -> str:
-        return f"wait {format_duration(self.seconds)}"
 
-
-@value
+@written("wait until {moment:duration}")
 class Until:
     """``wait until 1.5s``: pause the script until the simulated clock reaches that time.
 
@@ -32,9 +29,6 @@ class Until:
     """
 
     moment: float
-
-    def __str__(self) -> str:
-        return f"wait until {format_duration(self.moment)}"
 
 
 @value

@@ -9,11 +9,16 @@ from raft.core.value import value
 from raftviz.commands.syntax.reader import (
     Reader,
     Servers,
-    format_duration,
-    format_rate,
     format_servers,
 )
-from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Takes, alone, on_servers
+from raftviz.commands.syntax.spec import (
+    CommandSpec,
+    OnServers,
+    Takes,
+    alone,
+    on_servers,
+    written,
+)
 from raftviz.model.pace import StatedRate
 
 MAX_STEPS = 1000
@@ -22,7 +27,7 @@ RUN_SECONDS = 30.0
 _DIGIT = re.compile("[0-9]")
 
 
-@value
+@written("rate {rate:rate}")
 class Rate:
     """``rate 1/20`` · ``rate auto`` · ``rate 0`` · ``rate max``: set the speed of simulated time.
 
@@ -31,12 +36,9 @@ class Rate:
 
     rate: StatedRate
 
-    def __str__(self) -> str:
-        return f"rate {format_rate(self.rate)}"
 
-
-@value
-class Freeze(OneWord):
+@written("freeze")
+class Freeze:
     """``freeze``: freeze time, so that no message arrives and no timer fires."""
 
 
@@ -53,8 +55,8 @@ class FreezeAt:
         return f"freeze at {'violation' if self.violation else 'nothing'}"
 
 
-@value
-class Thaw(OneWord):
+@written("thaw")
+class Thaw:
     """``thaw``: resume time at the rate that it had before it was frozen."""
 
 
@@ -91,27 +93,21 @@ class StepCommand:
         return f"step{which}{due}" if self.count == 1 else f"step{which}{due} {self.count}"
 
 
-@value
+@written("step until {condition}")
 class StepUntil:
     """``step until CONDITION``: while time is frozen, step until the condition holds."""
 
     condition: str
 
-    def __str__(self) -> str:
-        return f"step until {self.condition}"
 
-
-@value
+@written("advance {seconds:duration}")
 class Advance:
     """``advance 50ms``: while time is frozen, run everything that is due in the next 50 ms."""
 
     seconds: float
 
-    def __str__(self) -> str:
-        return f"advance {format_duration(self.seconds)}"
 
-
-@value
+@written("run until {condition} within {within:duration}")
 class RunUntil:
     """``run until CONDITION [within 5s]``: resume time, and freeze it when the condition holds.
 
@@ -120,9 +116,6 @@ class RunUntil:
 
     condition: str
     within: float
-
-    def __str__(self) -> str:
-        return f"run until {self.condition} within {format_duration(self.within)}"
 
 
 @value

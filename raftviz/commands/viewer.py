@@ -7,7 +7,7 @@ import re
 from raft.core.value import value
 from raftviz.commands.screen import ScreenCommand
 from raftviz.commands.syntax.reader import Reader, quote
-from raftviz.commands.syntax.spec import CommandSpec, OneWord, OnServers, Takes, alone
+from raftviz.commands.syntax.spec import CommandSpec, OnServers, Takes, alone, written
 
 OFF = "off"
 """The argument with which ``lesson`` closes the lesson, and ``share`` stops sharing."""
@@ -18,40 +18,31 @@ class Select(OnServers):
     """``select 2``: show the state of this server."""
 
 
-@value
+@written("help {topic}")
 class Help:
     """``help`` · ``help cut``: list the commands, or explain one topic."""
 
     topic: str
 
-    def __str__(self) -> str:
-        return f"help {self.topic}".strip()
 
-
-@value
-class Quit(OneWord):
+@written("quit")
+class Quit:
     """``quit``: exit. If this viewer started the lab, all servers stop too."""
 
 
-@value
+@written("lesson {name}")
 class Learn:
     """``lesson`` · ``lesson elections`` · ``lesson off``: choose, start or leave a lesson."""
 
     name: str
     """The lesson to start. If empty, the user chooses from the list of lessons."""
 
-    def __str__(self) -> str:
-        return f"lesson {self.name}".strip()
 
-
-@value
+@written("logs {logs}")
 class OpenLogs:
     """``logs 1 1 2 | 1 1 | 1 1 3``: start a new cluster, and bring its servers to these logs."""
 
     logs: str
-
-    def __str__(self) -> str:
-        return f"logs {self.logs}"
 
 
 def _logs(reader: Reader) -> OpenLogs:
@@ -64,23 +55,20 @@ def _help(reader: Reader) -> Help:
     return Help(" ".join(reader.rest().lower().split()))
 
 
-@value
+@written("back until {condition}")
 class Back:
     """``back until leaders == 2``: show the last moment at which a condition held."""
 
     condition: str
 
-    def __str__(self) -> str:
-        return f"back until {self.condition}"
 
-
-@value
-class Live(OneWord):
+@written("live")
+class Live:
     """``live``: return to the present."""
 
 
-@value
-class Compare(OneWord):
+@written("compare")
+class Compare:
     """``compare``: show where this run diverges from the previous one, and both outcomes."""
 
 
@@ -126,24 +114,18 @@ class ShareCommands:
         return "share commands" if self.on else "share commands off"
 
 
-@value
+@written("find {words}")
 class Find:
     """``find vote S3``: show only events that contain all these words. ``find`` shows all."""
 
     words: str
 
-    def __str__(self) -> str:
-        return f"find {self.words}".strip()
 
-
-@value
+@written("save {file}")
 class Save:
     """``save demo.txt``: write the commands run so far to a script that reproduces the run."""
 
     file: str
-
-    def __str__(self) -> str:
-        return f"save {self.file}"
 
 
 _PAGE = re.compile(r"(page|tls)(\s|$)")

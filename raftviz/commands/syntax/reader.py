@@ -553,13 +553,6 @@ def format_servers(servers: Servers, between: str = " ") -> str:
     return between.join(_CLIENT if server == CLIENT else str(server) for server in servers)
 
 
-def format_link(a: Servers, b: Servers, both_ways: bool) -> str:
-    """Format the two ends of a link in the syntax that ``read_links`` parses."""
-    if both_ways:
-        return f"{format_servers(a, ',')} {format_servers(b, ',')}"
-    return f"{format_servers(a)} -> {format_servers(b)}"
-
-
 def format_duration(seconds: float) -> str:
     """Format a duration so that parsing it gives exactly ``seconds``."""
     exact = Decimal(repr(seconds))

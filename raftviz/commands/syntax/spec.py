@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import enum
+import re
 from collections.abc import Callable
-from typing import Generic, TypeVar
+from typing import Any, Generic, TypeVar, dataclass_transform
 
 from raft.core.value import value
 from raftviz.commands.syntax.reader import (
@@ -12,11 +13,13 @@ from raftviz.commands.syntax.reader import (
     ReadingError,
     Selector,
     Servers,
-    format_link,
+    format_duration,
+    format_rate,
     format_servers,
     format_share,
 )
 
+T = TypeVar("T")
 Command = TypeVar("Command", covariant=True)
 
 
@@ -77,22 +80,40 @@ class CommandSpec(Generic[Command]):
         return self.example, *self.more
 
 
-@value
-class OneWord:
-    """Base class of commands that take no arguments."""
+_FIELD = re.compile(r"\{(\w+):?(\w*)\}")
+_FORMATS: dict[str, Callable[[Any], str]] = {
+    "": str,
+    "duration": format_duration,
+    "percent": format_share,
+    "rate": format_rate,
+    "servers": format_servers,
+}
 
-    def __str__(self) -> str:
-        return type(self).__name__.lower()
+
+@dataclass_transform(frozen_default=True)
+def written(template: str) -> Callable[[type[T]], type[T]]:
+    """Return ``@value`` for a class whose ``str`` follows a template, such as ``save {file}``.
+
+    ``{seconds:duration}`` formats a field with one of ``_FORMATS``. ``{verb}`` is the name of the
+    class or subclass in lower case.
+    """
+
+    def fill(self: object) -> str:
+        text = template.replace("{verb}", type(self).__name__.lower())
+        return _FIELD.sub(lambda field: _FORMATS[field[2]](getattr(self, field[1])), text).rstrip()
+
+    def decorate(cls: type[T]) -> type[T]:
+        cls.__str__ = fill  # type: ignore[method-assign]
+        return value(cls)
+
+    return decorate
 
 
-@value
+@written("{verb} {servers:servers}")
 class OnServers:
     """Base class of commands whose only argument selects servers."""
 
     servers: Servers
-
-    def __str__(self) -> str:
-        return f"{type(self).__name__.lower()} {format_servers(self.servers)}"
 
 
 def on_servers(kind: Callable[[Servers], Command]) -> Callable[[Reader], Command]:
@@ -119,10 +140,12 @@ class Links:
     kind: str = ""
 
     def __str__(self) -> str:
-        kind = f"{self.kind} " if self.kind else ""
         if self.everywhere:
             return self.kind or "all"
-        return f"{kind}{format_link(self.a, self.b, self.both_ways)}"
+        kind = f"{self.kind} " if self.kind else ""
+        if self.both_ways:
+            return f"{kind}{format_servers(self.a, ',')} {format_servers(self.b, ',')}"
+        return f"{kind}{format_servers(self.a)} -> {format_servers(self.b)}"
 
     @property
     def everywhere(self) -> bool:
@@ -130,25 +153,19 @@ class Links:
         return self.a is Selector.ALL and self.b is Selector.ALL and self.both_ways
 
 
-@value
+@written("{verb} {links}")
 class OnLinks:
     """Base class of commands whose only argument selects network links."""
 
     links: Links
 
-    def __str__(self) -> str:
-        return f"{type(self).__name__.lower()} {self.links}"
 
-
-@value
+@written("{verb} {links} {share:percent}")
 class ShareOfLinks:
     """Base class of commands that affect a fraction of the messages on some network links."""
 
     links: Links
     share: float
-
-    def __str__(self) -> str:
-        return f"{type(self).__name__.lower()} {self.links} {format_share(self.share)}"
 
 
 def everywhere(kind: str = "") -> Links:
