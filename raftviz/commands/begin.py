@@ -113,16 +113,10 @@ def _fork(reader: Reader) -> Fork | ForkOff:
     if reader.take("with"):
         return Fork(time, event, _begin(reader))
     if reader.take("without"):
-        return Fork(time, event, without=_command(reader))
+        return Fork(time, event, without=reader.rest("a command"))
     if reader.take("plus"):
-        return Fork(time, event, added=(reader.duration(), _command(reader)))
+        return Fork(time, event, added=(reader.duration(), reader.rest("a command")))
     return Fork(time, event)
-
-
-def _command(reader: Reader) -> str:
-    if reader.at_end:
-        reader.fail("a command")
-    return reader.rest()
 
 
 SPECS: tuple[CommandSpec[BeginCommand], ...] = (

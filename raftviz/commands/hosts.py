@@ -104,16 +104,12 @@ def _disk(reader: Reader) -> Disk:
 
 
 def _flip(reader: Reader) -> Flip:
-    column = reader.column
-    file = reader.word("log, vote or snapshot").text.lower()
-    if file not in FILES:
-        raise ReadingError(column, "log, vote or snapshot", FILES)
+    file = reader.keyword(FILES, "log, vote or snapshot")
     if reader.at_end:
         return Flip(file, None)
-    column = reader.column
-    match = _OFFSET.fullmatch(reader.word("a byte offset (#120)").text)
-    if match is None:
-        raise ReadingError(column, "a byte offset (#120)")
+    offset = reader.word("a byte offset (#120)")
+    if (match := _OFFSET.fullmatch(offset.text)) is None:
+        raise ReadingError(offset.column, "a byte offset (#120)")
     return Flip(file, int(match[1]))
 
 

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from decimal import Decimal
 
 from raft.core.value import value
 from raftviz.commands.syntax.quantities import PER_SECOND, PERCENT, read_quantity
-from raftviz.commands.syntax.reader import Reader, ReadingError, read_count
+from raftviz.commands.syntax.reader import Reader, ReadingError, format_number, read_count
 from raftviz.commands.syntax.spec import CommandSpec, written
 
 MAX_LOAD, MAX_CLIENTS, MAX_KEYS, MAX_SESSIONS = 5000.0, 500, 10_000, 50
@@ -48,7 +47,7 @@ class Load:
     """The size of each written value, in bytes. 0 makes values just long enough to be unique."""
 
     def __str__(self) -> str:
-        who = f"{self.clients} clients" if self.clients else _per_second(self.rate)
+        who = f"{self.clients} clients" if self.clients else f"{format_number(self.rate)}/s"
         sessions = f" sessions {self.sessions}" if self.sessions else ""
         size = f" size {self.size}" if self.size else ""
         return f"load {who} {self.mix} keys {self.keys}{sessions}{size}"
@@ -59,15 +58,12 @@ class LoadOff:
     """``load off``: stop the client workload."""
 
 
-def _per_second(rate: float) -> str:
-    return f"{Decimal(repr(rate)):f}".removesuffix(".0") + "/s"
-
-
 LoadCommand = Load | LoadOff
 
 
 _LOAD = "a load (200/s, 8 clients), or off"
-_DETAILS = ("put", "get", "delete", "keys", "sessions", "size")
+_LIMITS = {"keys": MAX_KEYS, "sessions": MAX_SESSIONS, "size": MAX_SIZE}
+_DETAILS = ("put", "get", "delete", *_LIMITS)
 _MIN_LOAD = 1e-6
 _LOAD_MORE = "put, get or delete with a percentage (put 90%), keys, sessions or size with a number"
 
@@ -91,25 +87,18 @@ def _load(reader: Reader) -> Load | LoadOff:
 
 def _load_details(load: Load, reader: Reader) -> Load:
     shares: dict[str, int] = {}
+    counts: dict[str, int] = {}
     first = reader.column
     while not reader.at_end:
-        column = reader.column
-        word = reader.word(_LOAD_MORE).text.lower()
-        if word in ("put", "get", "delete"):
-            shares[word] = reader.quantity("a percentage (50%)", _read_percent)
-        elif word == "keys":
-            load = replace(load, keys=reader.count(MAX_KEYS))
-        elif word == "sessions":
-            load = replace(load, sessions=reader.count(MAX_SESSIONS))
-        elif word == "size":
-            load = replace(load, size=reader.count(MAX_SIZE))
+        word = reader.keyword(_DETAILS, _LOAD_MORE)
+        if word in _LIMITS:
+            counts[word] = reader.count(_LIMITS[word])
         else:
-            raise ReadingError(column, _LOAD_MORE, _DETAILS)
-    if not shares:
-        return load
-    if sum(shares.values()) != 100:
+            shares[word] = reader.quantity("a percentage (50%)", _read_percent)
+    if shares and sum(shares.values()) != 100:
         raise ReadingError(first, "percentages that add up to 100%")
-    return replace(load, mix=Mix(**{"put": 0, "get": 0, "delete": 0, **shares}))
+    mix = Mix(**{"put": 0, "get": 0, "delete": 0, **shares}) if shares else Mix()
+    return replace(load, mix=mix, **counts)
 
 
 def _read_percent(text: str) -> int | None:

@@ -96,25 +96,10 @@ def _new_server(reader: Reader) -> ServerId:
     return found[0]
 
 
-def _add(reader: Reader) -> Add:
-    server = _new_server(reader)
-    if not reader.take("as"):
-        return Add(server)
-    reader.require("learner")
-    return Add(server, learner=True)
-
-
 def _change(
     kind: type[Made], read_servers: Callable[[Reader], Servers] = Reader.one_server
 ) -> Callable[[Reader], Made]:
-    def read(reader: Reader) -> Made:
-        server = read_servers(reader)
-        if not reader.take("by"):
-            return kind(server)
-        reader.require("force")
-        return kind(server, force=True)
-
-    return read
+    return lambda reader: kind(read_servers(reader), force=reader.take_phrase("by", "force"))
 
 
 SPECS: tuple[CommandSpec[MemberCommand], ...] = (
@@ -122,7 +107,7 @@ SPECS: tuple[CommandSpec[MemberCommand], ...] = (
         "add SERVER [as learner]",
         "start a new server; it becomes a voter once it has caught up with the log",
         "add 6",
-        _add,
+        lambda reader: Add(_new_server(reader), learner=reader.take_phrase("as", "learner")),
         Takes.SERVERS,
         more=("add 6 as learner",),
     ),

@@ -215,7 +215,7 @@ def _groups(reader: Reader) -> tuple[Servers, ...]:
     groups: list[Servers] = []
     while True:
         column = reader.column
-        group = reader.end_of_link()
+        group = reader.servers(client=True)
         if any(group == other or set(_numbers(group)) & set(_numbers(other)) for other in groups):
             raise ReadingError(column, "servers that are in no other group")
         groups.append(group)

@@ -59,11 +59,9 @@ def _in(reader: Reader) -> Servers:
 
 
 def _mend(reader: Reader) -> Mend:
-    if reader.at_end:
-        return Mend(None, Selector.ALL)
     if reader.take("in"):
         return Mend(None, reader.servers())
-    return Mend(read_rule(reader), _in(reader))
+    return Mend(None if reader.at_end else read_rule(reader), _in(reader))
 
 
 def rules_help() -> str:

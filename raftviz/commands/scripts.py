@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from dataclasses import field
+from functools import partial
 
 from raft.core.value import value
-from raftviz.commands.syntax.reader import Reader, format_duration
+from raftviz.commands.syntax.reader import MAX_TIME, TIME, Reader, format_duration, read_duration
 from raftviz.commands.syntax.spec import CommandSpec, Takes, written
 
 WAIT_SECONDS = 30.0
@@ -54,7 +55,7 @@ ScriptCommand = Wait | Until | Expect
 
 def _wait(reader: Reader) -> ScriptCommand:
     if reader.take("until"):
-        return Until(reader.time())
+        return Until(reader.quantity(TIME, partial(read_duration, most=MAX_TIME)))
     if reader.comes(_LIKE_DURATION):
         return Wait(reader.duration())
     return Expect(*reader.condition_within(WAIT_SECONDS), is_set_up=True)

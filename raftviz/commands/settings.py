@@ -46,9 +46,9 @@ class ValueSyntax:
     """A description of the valid values, for error messages."""
     parse: Callable[[str], object]
     """The function that parses the argument of a command-line flag. It returns None if invalid."""
-    read: Callable[[Reader], object]
-    """The function that reads the setting's value from the text of a command such as ``begin``."""
     format: Callable[[Any], str] = str
+    read: Callable[[Reader], object] | None = None
+    """The function that reads the value in a command such as ``begin``, if ``parse`` does not."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +73,8 @@ class Setting:
         """Read the value that follows ``keyword`` in a command."""
         if self.syntax is None:
             return not reader.take("off")
-        value = self.syntax.read(reader)
+        read = self.syntax.read
+        value = read(reader) if read else reader.quantity(self.syntax.expected, self.syntax.parse)
         return (value,) if self.repeatable else value
 
     def arguments(self, value: Any) -> list[str]:
@@ -103,7 +104,7 @@ def whole_number(low: int, high: int, metavar: str = "NUMBER") -> ValueSyntax:
         return number if low <= number <= high else None
 
     expected = f"a whole number from {low} to {high}"
-    return ValueSyntax(metavar, expected, parse, lambda reader: reader.count(high, low))
+    return ValueSyntax(metavar, expected, parse, read=lambda reader: reader.count(high, low))
 
 
 def _format_range(bounds: tuple[float, float]) -> str:
@@ -114,9 +115,9 @@ def _parse_rule(text: str) -> str | None:
     return text if text in rule_names() else None
 
 
-DURATION_SYNTAX = ValueSyntax("DURATION", DURATION, read_duration, Reader.duration, format_duration)
+DURATION_SYNTAX = ValueSyntax("DURATION", DURATION, read_duration, format_duration)
 RULE_SYNTAX = ValueSyntax(
-    "RULE", "a rule that `raftviz commands rules` lists", _parse_rule, read_rule
+    "RULE", "a rule that `raftviz commands rules` lists", _parse_rule, read=read_rule
 )
 
 SETTINGS = (
@@ -151,7 +152,7 @@ SETTINGS = (
     Setting(
         name="rate",
         flag="rate",
-        syntax=ValueSyntax("RATE", RATE, read_rate, Reader.rate, format_rate),
+        syntax=ValueSyntax("RATE", RATE, read_rate, format_rate),
         help="Speed of simulated time: auto follows the action, 1 is real time, 0 is frozen, max "
         "is unlimited.",
         default_help="auto in the explorer, else 1",
@@ -167,7 +168,7 @@ SETTINGS = (
         name="election_timeout",
         flag="election-timeout",
         keyword="timeouts",
-        syntax=ValueSyntax("FROM..TO", TIMEOUTS, read_timeouts, Reader.timeouts, _format_range),
+        syntax=ValueSyntax("FROM..TO", TIMEOUTS, read_timeouts, _format_range),
         help="Range of the random election timeout.",
     ),
     Setting(

@@ -26,17 +26,12 @@ class CommandRefused(Exception):  # noqa: N818 (a normal result, not an error)
 
 def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
     """Return the selected servers. Raises CommandRefused for an unknown id or a vacant role."""
-    match servers:
-        case Selector.ALL:
-            return tuple(view.servers)
-        case Selector.LEADER:
-            if view.leader is None:
-                raise CommandRefused("there is no leader at the moment")
-            return (view.leader,)
-        case Selector.FOLLOWERS:
-            return _in_role(_ROLES[servers], "there is no live follower at the moment", view)
-        case Selector.CANDIDATE:
-            return _in_role(_ROLES[servers], "there is no candidate at the moment", view)
+    if isinstance(servers, Selector):
+        found = _selected(servers, view)
+        if not found and servers is not Selector.ALL:
+            role = "live follower" if servers is Selector.FOLLOWERS else servers.value
+            raise CommandRefused(f"there is no {role} at the moment")
+        return found
     for server in servers:
         if server not in view.servers and server != CLIENT:
             raise CommandRefused(f"there is no S{server}; the servers are {names(view.servers)}")
@@ -45,15 +40,7 @@ def resolve(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
 
 def select(servers: Servers, view: ClusterView) -> ServerId | None:
     """Return the first selected server, or None if there is none."""
-    if not isinstance(servers, Selector):
-        return next((server for server in servers if server in view.servers), None)
-    if servers is Selector.LEADER:
-        return view.leader
-    roles = _ROLES.get(servers)
-    selected = (
-        s.id for s in view.servers.values() if roles is None or (s.alive and s.role in roles)
-    )
-    return next(selected, None)
+    return next(iter(_selected(servers, view)), None)
 
 
 def eligible(
@@ -91,8 +78,14 @@ def names(servers: Iterable[ServerId]) -> str:
     return f"{', '.join(others)} and {last}" if others else last
 
 
-def _in_role(roles: set[Role], refusal: str, view: ClusterView) -> tuple[ServerId, ...]:
-    found = tuple(s.id for s in view.servers.values() if s.alive and s.role in roles)
-    if not found:
-        raise CommandRefused(refusal)
-    return found
+def _selected(servers: Servers, view: ClusterView) -> tuple[ServerId, ...]:
+    match servers:
+        case Selector.ALL:
+            return tuple(view.servers)
+        case Selector.LEADER:
+            return () if view.leader is None else (view.leader,)
+        case Selector():
+            return tuple(
+                s.id for s in view.servers.values() if s.alive and s.role in _ROLES[servers]
+            )
+    return tuple(server for server in servers if server in view.servers)

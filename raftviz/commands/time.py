@@ -6,11 +6,7 @@ import enum
 import re
 
 from raft.core.value import value
-from raftviz.commands.syntax.reader import (
-    Reader,
-    Servers,
-    format_servers,
-)
+from raftviz.commands.syntax.reader import RATE, Reader, Servers, format_servers, read_rate
 from raftviz.commands.syntax.spec import (
     CommandSpec,
     OnServers,
@@ -137,7 +133,7 @@ def _freeze(reader: Reader) -> Freeze | FreezeAt:
 def _step(reader: Reader) -> StepCommand | StepUntil:
     if reader.take("until"):
         return StepUntil(reader.condition())
-    servers = reader.one_group() if reader.take("server") else None
+    servers = reader.servers(joined=True) if reader.take("server") else None
     due = Due.ANY
     if not reader.at_end and not reader.comes(_DIGIT):
         words = _DUE if servers is not None else {**_DUE, "server": Due.ANY, "until": Due.ANY}
@@ -155,7 +151,7 @@ SPECS: tuple[CommandSpec[TimeCommand], ...] = (
         "rate RATE",
         "set the speed: auto follows the action, 1 is real time, 0 is frozen, max is full speed",
         "rate 1/20",
-        lambda reader: Rate(reader.rate()),
+        lambda reader: Rate(reader.quantity(RATE, read_rate)),
         more=("rate auto",),
         words=("auto", "0", "1/100", "1/50", "1/20", "1/10", "1/5", "1/2", "1", "2", "5", "10"),
     ),

@@ -45,16 +45,6 @@ class OpenLogs:
     logs: str
 
 
-def _logs(reader: Reader) -> OpenLogs:
-    if reader.at_end:
-        reader.fail("the terms of each server's log (1 1 2 | 1 1 | -)")
-    return OpenLogs(" ".join(reader.rest().split()))
-
-
-def _help(reader: Reader) -> Help:
-    return Help(" ".join(reader.rest().lower().split()))
-
-
 @written("back until {condition}")
 class Back:
     """``back until leaders == 2``: show the last moment at which a condition held."""
@@ -128,6 +118,7 @@ class Save:
     file: str
 
 
+_LOGS = "the terms of each server's log (1 1 2 | 1 1 | -)"
 _PAGE = re.compile(r"(page|tls)(\s|$)")
 
 ViewerCommand = (
@@ -152,12 +143,6 @@ def _share(reader: Reader) -> Share | ShareCommands:
     if not reader.take("tls"):
         return Share(address, page)
     return Share(address, page, b"" if reader.at_end else reader.path("a PEM file"))
-
-
-def _save(reader: Reader) -> Save:
-    if reader.at_end:
-        reader.fail("the name of a file")
-    return Save(reader.rest())
 
 
 SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
@@ -186,7 +171,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "save your commands as a scenario for raftviz run; with FILE.md, as a lesson that "
         "opens at the moment on screen",
         "save demo.txt",
-        _save,
+        lambda reader: Save(reader.rest("the name of a file")),
     ),
     CommandSpec(
         "select SERVER",
@@ -213,7 +198,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "logs TERMS | TERMS …",
         "start a new cluster whose servers have these logs, and show how they came about",
         "logs 1 1 2 | 1 1 | 1 1 3",
-        _logs,
+        lambda reader: OpenLogs(" ".join(reader.rest(_LOGS).split())),
     ),
     CommandSpec(
         "share [ADDRESS] [page FOLDER] [tls [FILE]] | commands [off] | off",
@@ -231,7 +216,7 @@ SPECS: tuple[CommandSpec[ViewerCommand], ...] = (
         "help [COMMAND | conditions | rules]",
         "list all commands, or explain one",
         "help partition",
-        _help,
+        lambda reader: Help(" ".join(reader.rest().lower().split())),
         Takes.TOPIC,
         aliases=("?",),
     ),

@@ -154,7 +154,6 @@ _COUNT = re.compile(r"[0-9]{1,18}|[1-9][0-9]{0,2}(?:[, '\u2019_][0-9]{3}){1,5}")
 _FRACTION = re.compile(r"([0-9]{1,6}) ?/ ?([0-9]{1,6})")
 _PLAIN = re.compile(rf"[^\s'\"\\@#{''.join(CLOSING_QUOTES)}][^\s'\"\\]*")
 _CLIENT = "client"
-_KINDS = {kind.lower(): kind for kind in MESSAGE_KINDS}
 MAX_RANGE = 100
 """The maximum number of servers in a range such as ``1-9``."""
 
@@ -166,13 +165,13 @@ class Reader:
         self._typed = text
         """The text before normalization, from which keys, values and file names are read."""
         self._text = normalize(text)
-        self._position = position
-        self._skip_space()
+        self._move_to(position)
 
-    def _skip_space(self) -> None:
-        match = _SPACE.match(self._text, self._position)
+    def _move_to(self, position: int) -> None:
+        """Continue at the first token from ``position``, after any spaces and comment."""
+        match = _SPACE.match(self._text, position)
         assert match is not None
-        self._position = match.end()
+        self._position: int = match.end()
 
     @property
     def column(self) -> int:
@@ -205,8 +204,10 @@ class Reader:
         """Return whether the remaining text starts with this pattern."""
         return pattern.match(self._text, self._position) is not None
 
-    def rest(self) -> str:
-        """Consume the rest of the text verbatim, without the comment."""
+    def rest(self, expected: str = "") -> str:
+        """Consume the rest verbatim, without the comment. With ``expected``, it must exist."""
+        if expected and self.at_end:
+            self.fail(expected)
         rest = self._typed[self._position : self._comment].rstrip().rstrip(INVISIBLE).rstrip()
         self._position = len(self._text)
         return rest
@@ -218,8 +219,7 @@ class Reader:
         condition = self._text[self._position : match.start()].rstrip()
         if not condition:
             self.fail("a condition (leader != 0)")
-        self._position = match.start()
-        self._skip_space()
+        self._move_to(match.start())
         return condition
 
     def condition_within(self, seconds: float) -> tuple[str, float]:
@@ -240,23 +240,28 @@ class Reader:
         match = quoted or _BARE.match(self._typed, self._position)
         assert match is not None  # spaces have been skipped
         text = self._text[self._position : match.end()].rstrip()
-        self._position = match.end()
-        if quoted and self._text[self._position : self._position + 1].strip():
-            self.fail("a space after the closing quote")
+        if quoted and self._text[match.end() : match.end() + 1].strip():
+            raise ReadingError(match.end() + 1, "a space after the closing quote")
         value = _unescaped(match[0][1:-1]) if quoted else match[0].rstrip(INVISIBLE)
-        self._skip_space()
+        self._move_to(match.end())
         try:
             return Word(text, column, value.encode("utf-8", "surrogateescape"))
         except UnicodeEncodeError:
             raise ReadingError(column, "valid Unicode") from None
+
+    def keyword(self, words: tuple[str, ...], expected: str) -> str:
+        """Consume one of ``words``, which may be quoted, and return it in lower case."""
+        word = self.word(expected)
+        if word.text.lower() not in words:
+            raise ReadingError(word.column, expected, words)
+        return word.text.lower()
 
     def path(self, expected: str) -> bytes:
         """Consume a path: a word, except that the backslashes of a quoted Windows path stay."""
         match = _WINDOWS_PATH.match(self._typed, self._position)
         if match is None or not match[2].isprintable():
             return self.word(expected).value
-        self._position = match.end()
-        self._skip_space()
+        self._move_to(match.end())
         return match[2].encode()
 
     # --- Servers -------------------------------------------------------------------------------
@@ -273,14 +278,19 @@ class Reader:
         found = self._next_symbol()
         if found.lower() != symbol.lower() and not (symbol == "->" and _ARROW.fullmatch(found)):
             return False
-        self._position += len(found)
-        self._skip_space()
+        self._move_to(self._position + len(found))
         return True
 
     def require(self, keyword: str) -> None:
         """Consume a keyword that must come next."""
         if not self.take(keyword):
             self.fail(keyword, (keyword,))
+
+    def take_phrase(self, first: str, second: str) -> bool:
+        """Consume an optional phrase such as ``by force``, and return whether it was next."""
+        if found := self.take(first):
+            self.require(second)
+        return found
 
     @property
     def has_arrow(self) -> bool:
@@ -289,28 +299,26 @@ class Reader:
 
     def one_server(self) -> Servers:
         """Consume one server: an id, ``leader`` or ``candidate``."""
-        one = self._group(ONE_SERVER, (Selector.LEADER.value, Selector.CANDIDATE.value))
-        return one if isinstance(one, Selector) else one[:1]
+        return self._group(ONE_SERVER, (Selector.LEADER.value, Selector.CANDIDATE.value))
 
-    def servers(self) -> Servers:
-        """Consume servers: a role such as ``leader``, or ids and ranges with spaces or commas."""
-        return self._groups(lambda: self.take(",") or self._in_list)
-
-    def one_group(self) -> Servers:
-        """Consume servers: a role such as ``leader``, or ids and ranges joined by commas only."""
-        return self._groups(lambda: self.take(","))
-
-    def end_of_link(self, *, joined: bool = False, last: bool = True) -> Servers:
-        """Consume the servers, or the client, at one end of a link.
+    def servers(self, *, joined: bool = False, last: bool = True, client: bool = False) -> Servers:
+        """Consume servers: a role such as ``leader``, or ids and ranges with spaces or commas.
 
         With ``joined``, only commas separate them. If ``last`` is False, other arguments may
         follow, and the list ends before the first word that is not a server.
         """
-        if joined:
-            return self._groups(lambda: self.take(","), client=True)
-        if last:
-            return self._groups(lambda: self.take(",") or self._in_list, client=True)
-        return self._groups(lambda: self.take(",") or self.has_server, client=True)
+        first = self._group(END if client else SERVER, ROLES, client=client)
+        if isinstance(first, Selector):
+            return first
+        numbers = list(first)
+        while self.take(",") or (not joined and (self._in_list if last else self.has_server)):
+            column = self.column
+            more = self._group("the number of a server (a role stands alone)", (), client=client)
+            assert not isinstance(more, Selector)
+            if set(more) & set(numbers):
+                raise ReadingError(column, "a server that is not already listed")
+            numbers += more
+        return tuple(numbers)
 
     @property
     def _in_list(self) -> bool:
@@ -330,20 +338,6 @@ class Reader:
         word = self._next_symbol().lower()
         return _numbered(word, client=True) is not None or word in ROLES
 
-    def _groups(self, continues: Callable[[], bool], *, client: bool = False) -> Servers:
-        first = self._group(END if client else SERVER, ROLES, client=client)
-        if isinstance(first, Selector):
-            return first
-        numbers = list(first)
-        while continues():
-            column = self.column
-            more = self._group("the number of a server (a role stands alone)", (), client=client)
-            assert not isinstance(more, Selector)
-            if set(more) & set(numbers):
-                raise ReadingError(column, "a server that is not already listed")
-            numbers += more
-        return tuple(numbers)
-
     def _group(self, expected: str, roles: tuple[str, ...], *, client: bool = False) -> Servers:
         """Consume an id, a range of ids (``1-3``), or a role."""
         word = self._next_symbol()
@@ -354,13 +348,12 @@ class Reader:
             found = Selector(word.lower())
         else:
             self.fail(expected, (*roles, _CLIENT) if client else roles)
-        self._position += len(word)
-        self._skip_space()
+        self._move_to(self._position + len(word))
         return found
 
     def servers_then(self) -> Servers:
         """Consume a role or a list of server ids, stopping before the command's next argument."""
-        return self._groups(lambda: self.take(",") or self.has_server)
+        return self.servers(last=False)
 
     def destination(self) -> Servers | None:
         """Consume ``@`` and one server. Return None if ``@`` is not next."""
@@ -373,11 +366,7 @@ class Reader:
 
     def kind(self) -> str:
         """Consume the name of a message type. Return "" if none is next."""
-        word = self._next_symbol()
-        kind = _KINDS.get(word.lower(), "")
-        if kind:
-            self.take(word)
-        return kind
+        return next(filter(self.take, MESSAGE_KINDS), "")
 
     def choice(self, words: Mapping[str, T], expected: str) -> T:
         """Consume one of the keys of ``words`` and return its value."""
@@ -410,14 +399,6 @@ class Reader:
         """Consume a duration and return it in seconds."""
         return self.quantity(DURATION, read_duration)
 
-    def time(self) -> float:
-        """Consume a time since the start of the cluster and return it in seconds."""
-        return self.quantity(TIME, partial(read_duration, most=MAX_TIME))
-
-    def timeouts(self) -> tuple[float, float]:
-        """Consume a range of durations and return its bounds in seconds."""
-        return self.quantity(TIMEOUTS, read_timeouts)
-
     def jitter(self) -> float:
         """Consume ``±`` and a duration. Return 0 if ``±`` is not next."""
         match = _JITTER.match(self._text, self._position)
@@ -434,10 +415,6 @@ class Reader:
         """Consume a bandwidth and return it in bytes per second, or 0 for ``unlimited``."""
         return self.quantity(BANDWIDTH, read_bandwidth)
 
-    def rate(self) -> StatedRate:
-        """Consume the ratio of simulated to real time, such as ``1/20`` or ``max``."""
-        return self.quantity(RATE, read_rate)
-
     def count(self, most: int, least: int = 1) -> int:
         """Consume an integer from ``least`` to ``most``."""
         read = partial(read_count, most=most, least=least)
@@ -453,8 +430,7 @@ class Reader:
         ahead = islice(_QUANTITY_WORD.finditer(self._text, self._position), _MAX_QUANTITY_WORDS)
         for end in reversed([word.end() for word in ahead]):
             if (found := read(self._text[self._position : end])) is not None:
-                self._position = end
-                self._skip_space()
+                self._move_to(end)
                 return found
         grouped = self.comes(GROUPED)
         raise ReadingError(self.column, f"{expected} {UNGROUPED}" if grouped else expected, words)
@@ -556,17 +532,17 @@ def format_servers(servers: Servers, between: str = " ") -> str:
 def format_duration(seconds: float) -> str:
     """Format a duration so that parsing it gives exactly ``seconds``."""
     exact = Decimal(repr(seconds))
-    return f"{exact.scaleb(3):f}ms" if 0 < exact < 1 else f"{_plain(exact)}s"
+    return f"{exact.scaleb(3):f}ms" if 0 < exact < 1 else f"{format_number(exact)}s"
 
 
 def format_share(share: float) -> str:
     """Format a fraction as a percentage that parses to exactly ``share``."""
-    return f"{_plain(Decimal(repr(share)).scaleb(2).normalize())}%"
+    return f"{format_number(Decimal(repr(share)).scaleb(2).normalize())}%"
 
 
 def format_bandwidth(bandwidth: float) -> str:
     """Format bytes per second so that parsing them gives exactly ``bandwidth``."""
-    return f"{_plain(Decimal(repr(bandwidth)))}B/s" if bandwidth else "unlimited"
+    return f"{format_number(bandwidth)}B/s" if bandwidth else "unlimited"
 
 
 def format_rate(rate: StatedRate) -> str:
@@ -579,11 +555,12 @@ def format_rate(rate: StatedRate) -> str:
         fraction = Fraction(rate).limit_denominator(1000)
         if fraction.numerator == 1 and float(fraction) == rate:
             return f"1/{fraction.denominator}"
-    return _plain(Decimal(repr(rate)))
+    return format_number(rate)
 
 
-def _plain(number: Decimal) -> str:
-    return f"{number:f}".removesuffix(".0")
+def format_number(number: float | Decimal) -> str:
+    """Format a number exactly, without an exponent or a trailing ``.0``."""
+    return f"{Decimal(str(number)):f}".removesuffix(".0")
 
 
 def quote(value: bytes) -> str:

@@ -184,14 +184,14 @@ def read_links(reader: Reader, *, one_side: bool = False, last: bool = True) -> 
     if kind and (reader.at_end or (one_side and not reader.has_server)):
         return everywhere(kind)
     one_way = reader.has_arrow
-    a = reader.end_of_link(joined=not one_way)
+    a = reader.servers(joined=not one_way, client=True)
     if one_way and not reader.take("->"):
         reader.fail("->")
     alone = not one_way and (reader.at_end if last else not reader.has_server)
     if alone and (one_side or a is Selector.ALL):
         return Links(a, Selector.ALL, True, kind)
     column = reader.column
-    b = reader.end_of_link(joined=not one_way, last=last)
+    b = reader.servers(joined=not one_way, last=last, client=True)
     if a == b and not isinstance(a, Selector) and len(a) == 1:
         raise ReadingError(column, "another server at the other end")
     return Links(a, b, not one_way, kind)
