@@ -16,7 +16,7 @@ from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
 from raftviz.cli.console import fail, printable_lines, progress_bar, require_terminal
 from raftviz.cli.explorer import appearance_options, overrides
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 
 if TYPE_CHECKING:
     from raftviz.api.client import LabClient
@@ -39,7 +39,7 @@ _lab_option = click.option(
 )
 
 
-@click.command(cls=Subcommand, short_help="Open the lab in this terminal as well.")
+@subcommand("Open the lab in this terminal as well.")
 @_lab_option
 @appearance_options
 @click.pass_context
@@ -52,7 +52,7 @@ def attach(context: click.Context, lab: str | None) -> None:
     context.exit(_open(lab, watching=False))
 
 
-@click.command(cls=Subcommand, short_help="Watch the lab read-only, on screen or as plain text.")
+@subcommand("Watch the lab read-only, on screen or as plain text.")
 @_lab_option
 @click.option(
     "--plain", is_flag=True, help="Print plain sentences, at the pace of a screen reader."
@@ -78,13 +78,10 @@ def _complete_command(
     return [CompletionItem(word) for word in complete_word(typed, prefix)]
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Send one command to the lab.",
-    epilog=examples(
-        ("raftviz do kill leader", "force an election"),
-        ("raftviz do 'partition 1 2 | 3 4 5'", "quote | and > for the shell"),
-    ),
+@subcommand(
+    "Send one command to the lab.",
+    ("raftviz do kill leader", "force an election"),
+    ("raftviz do 'partition 1 2 | 3 4 5'", "quote | and > for the shell"),
     context_settings={"ignore_unknown_options": True},
 )
 @click.argument("command", nargs=-1, required=True, shell_complete=_complete_command)

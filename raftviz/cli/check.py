@@ -12,19 +12,16 @@ from raftviz.api.flags import go_lab_option, maelstrom_option, on_command_line, 
 from raftviz.cli.explorer import remove_stale_labs
 from raftviz.cli.seeds import NOT_DETERMINISTIC
 from raftviz.cli.time_limit import limited_to, time_limit_option
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 from raftviz.commands.settings import EXACT_HELP
 from raftviz.stages.course import STAGES
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Check your own Raft, stage by stage.",
-    epilog=examples(
-        ("raftviz check --program all=./raft --maelstrom", "run all stages"),
-        ("raftviz check --program all=./raft --maelstrom election", "run one"),
-        ("raftviz check --go-lab 6.5840/src/raft1", "check an MIT 6.5840 lab"),
-    ),
+@subcommand(
+    "Check your own Raft, stage by stage.",
+    ("raftviz check --program all=./raft --maelstrom", "run all stages"),
+    ("raftviz check --program all=./raft --maelstrom election", "run one"),
+    ("raftviz check --go-lab 6.5840/src/raft1", "check an MIT 6.5840 lab"),
 )
 @click.argument("stages", nargs=-1, type=click.Choice(list(STAGES)), metavar="[STAGE]...")
 @program_option(help="The program to check, as all=COMMAND.")

@@ -20,19 +20,16 @@ from raftviz.api.trust import Trusted
 from raftviz.cli.console import fail, progress_bar
 from raftviz.cli.explorer import RECORDED_PROTOCOL, replayed_programs
 from raftviz.cli.export import last_cluster_events
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 from raftviz.model.events import Event, Program
 
 _file = click.Path(exists=True, dir_okay=False, path_type=Path)
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Show where two runs diverge, or what one change would do.",
-    epilog=examples(
-        ("raftviz compare a.raftviz b.raftviz", "compare two runs"),
-        ("raftviz compare a.raftviz --if 'with pre-vote'", "try one change"),
-    ),
+@subcommand(
+    "Show where two runs diverge, or what one change would do.",
+    ("raftviz compare a.raftviz b.raftviz", "compare two runs"),
+    ("raftviz compare a.raftviz --if 'with pre-vote'", "try one change"),
 )
 @click.argument("one", type=_file, metavar="A")
 @click.argument("other", type=_file, metavar="[B]", required=False)

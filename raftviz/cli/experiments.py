@@ -15,7 +15,7 @@ import click
 from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED
 from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, naming_file, print_error
-from raftviz.cli.usage import POSITIVE, Subcommand, examples
+from raftviz.cli.usage import POSITIVE, subcommand
 from raftviz.model.simulation import version_notice
 
 if TYPE_CHECKING:
@@ -28,14 +28,11 @@ INTERRUPTED = ENDED_BY_SIGNAL + signal.SIGINT
 _file = click.Path(dir_okay=False, path_type=Path)
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Measure failover time and more over many trials.",
-    epilog=examples(
-        ("raftviz experiment", "list the experiments"),
-        ("raftviz experiment failover", "reproduce Figure 16"),
-        ("raftviz experiment failover --csv f.csv", "keep every trial"),
-    ),
+@subcommand(
+    "Measure failover time and more over many trials.",
+    ("raftviz experiment", "list the experiments"),
+    ("raftviz experiment failover", "reproduce Figure 16"),
+    ("raftviz experiment failover --csv f.csv", "keep every trial"),
 )
 @click.argument("name", required=False)
 @click.option("--trials", type=POSITIVE, help="Number of trials per data point.")

@@ -24,7 +24,7 @@ from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.cli.console import require_terminal
 from raftviz.cli.programs import with_protocol
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 from raftviz.commands.screen import LAYOUT_NAMES, THEME_NAMES, alternatives
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
@@ -88,13 +88,10 @@ def appearance_options(command: _Command) -> _Command:
     return command
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Open the explorer and share its screen with browsers.",
-    epilog=examples(
-        ("raftviz share 192.168.1.20", "share on any free port"),
-        ("raftviz share 192.168.1.20:8000", "share on port 8000"),
-    ),
+@subcommand(
+    "Open the explorer and share its screen with browsers.",
+    ("raftviz share 192.168.1.20", "share on any free port"),
+    ("raftviz share 192.168.1.20:8000", "share on port 8000"),
 )
 @click.argument("address", default="")
 @page_option
@@ -114,14 +111,11 @@ def share(context: click.Context, /, address: str, page: str | None, **given: An
     context.exit(explore(options, first=share_command(address, page)))
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Open a recording in the explorer.",
-    epilog=examples(
-        ("raftviz --record demo.raftviz", "record a session"),
-        ("raftviz replay demo.raftviz", "open the recording"),
-        ("raftviz replay a.raftviz --program all=./my-raft", "fork your own Raft"),
-    ),
+@subcommand(
+    "Open a recording in the explorer.",
+    ("raftviz --record demo.raftviz", "record a session"),
+    ("raftviz replay demo.raftviz", "open the recording"),
+    ("raftviz replay a.raftviz --program all=./my-raft", "fork your own Raft"),
 )
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @click.option("--in-process", is_flag=True, help="Run the servers of a fork in one process.")

@@ -17,7 +17,7 @@ from raftviz.api.flags import ValueType
 from raftviz.api.lab import LabError, RecordingError
 from raftviz.cli.console import fail, naming_file, print_error, progress_bar
 from raftviz.cli.page import build_page
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 from raftviz.commands.settings import DURATION_SYNTAX
 from raftviz.model.events import Event, LabStarted
 from raftviz.model.text.events import clock_text
@@ -90,13 +90,10 @@ _ONE_MOMENT = ("svg", "png", "lesson")
 _PAGE = "page"
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Convert a recording to JSON, a trace, a script or an image.",
-    epilog=examples(
-        ("raftviz export a.raftviz --to scenario > a.txt", "a script"),
-        ("raftviz export a.raftviz --to svg --at 2s > a.svg", "a screenshot"),
-    ),
+@subcommand(
+    "Convert a recording to JSON, a trace, a script or an image.",
+    ("raftviz export a.raftviz --to scenario > a.txt", "a script"),
+    ("raftviz export a.raftviz --to svg --at 2s > a.svg", "a screenshot"),
 )
 @click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
 @click.option(

@@ -8,14 +8,13 @@ import click
 
 from raft.printable import printable
 from raftviz.api.flags import build_go_lab
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 
 
-@click.command(
-    "go-lab",
-    cls=Subcommand,
-    short_help="Show what raftviz recognises in an MIT 6.5840 lab.",
-    epilog=examples(("raftviz go-lab 6.5840/src/raft1", "list its parts, timeouts and fields")),
+@subcommand(
+    "Show what raftviz recognises in an MIT 6.5840 lab.",
+    ("raftviz go-lab 6.5840/src/raft1", "list its parts, timeouts and fields"),
+    name="go-lab",
 )
 @click.argument(
     "folder", type=click.Path(exists=True, file_okay=False, path_type=Path), metavar="DIR"

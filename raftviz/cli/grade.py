@@ -15,7 +15,7 @@ import click
 from raft.printable import printable
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.cli.console import fail, naming_file, print_error
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 
 if TYPE_CHECKING:
     from raftviz.exam.homework import Assignment, HandIn
@@ -38,13 +38,10 @@ class _Row(NamedTuple):
     """Two further columns for each challenge: its commands if it is solved, and its par."""
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Score the hand-ins of a homework, as CSV.",
-    epilog=examples(
-        ("raftviz quiz --assign week3", "create the assignment"),
-        ("raftviz grade week3.q10.v1 inbox --output week3.csv", "grade a folder"),
-    ),
+@subcommand(
+    "Score the hand-ins of a homework, as CSV.",
+    ("raftviz quiz --assign week3", "create the assignment"),
+    ("raftviz grade week3.q10.v1 inbox --output week3.csv", "grade a folder"),
 )
 @click.argument("code", metavar="ASSIGNMENT")
 @click.argument(

@@ -11,7 +11,7 @@ import click
 from raft.printable import printable
 from raft.system.shell import python_command, quote_path
 from raftviz.cli.console import fail, naming_file
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 from raftviz.commands.syntax.reader import MAX_ECHO
 
 _EXPLORE = "raftviz --servers 3 --maelstrom --program"
@@ -23,13 +23,10 @@ NEXT_COMMANDS = {
 """For each folder of ``raftviz/kits/``, the commands that run its skeleton."""
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Write a starter kit for your own Raft server.",
-    epilog=examples(
-        ("raftviz kit python my-raft", "start a server in Python"),
-        ("raftviz kit go my-raft", "start one in Go"),
-    ),
+@subcommand(
+    "Write a starter kit for your own Raft server.",
+    ("raftviz kit python my-raft", "start a server in Python"),
+    ("raftviz kit go my-raft", "start one in Go"),
 )
 @click.argument("language", type=click.Choice(list(NEXT_COMMANDS)), metavar="LANGUAGE")
 @click.argument("folder", type=click.Path(file_okay=False, path_type=Path), metavar="DIR")

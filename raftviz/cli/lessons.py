@@ -22,7 +22,7 @@ from raftviz.cli.explorer import (
     protect_input,
     share_command,
 )
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 from raftviz.model.simulation import version_notice
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from raftviz.lesson.mistakes.student import Finding
 
 
-@click.command(cls=Subcommand, short_help="List the lessons and your progress.")
+@subcommand("List the lessons and your progress.")
 def lessons() -> None:
     """List the lessons in the recommended order, with your progress in each.
 
@@ -47,15 +47,12 @@ def _complete_lesson(
     return [CompletionItem(name) for name in names() if name.startswith(prefix)]
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Take a guided lesson on a live cluster, or write your own.",
-    epilog=examples(
-        ("raftviz lesson elections", "open a lesson where you left it"),
-        ("raftviz lesson new mine.md", "create a lesson from a template"),
-        ("raftviz lesson check mine.md", "play every step and report problems"),
-        ("raftviz lesson mine.md --class", "present it on a projector"),
-    ),
+@subcommand(
+    "Take a guided lesson on a live cluster, or write your own.",
+    ("raftviz lesson elections", "open a lesson where you left it"),
+    ("raftviz lesson new mine.md", "create a lesson from a template"),
+    ("raftviz lesson check mine.md", "play every step and report problems"),
+    ("raftviz lesson mine.md --class", "present it on a projector"),
 )
 @click.argument("words", nargs=-1, metavar="[new | check] [NAME]", shell_complete=_complete_lesson)
 @click.option(

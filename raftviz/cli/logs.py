@@ -14,18 +14,15 @@ from raftviz.api.exit_status import FAILED
 from raftviz.api.flags import resolve_options
 from raftviz.cli.console import fail
 from raftviz.cli.explorer import appearance_options, explore
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Analyse logs: can they occur, who can win, which entries are safe?",
+@subcommand(
+    "Analyse logs: can they occur, who can win, which entries are safe?",
+    ("raftviz logs '1 1 2 | 1 1 | 1 1 3'", "answer the three questions"),
+    ("raftviz logs '1 2 | 1 | -' --open", "put these logs on real servers"),
+    ("raftviz logs exam.txt --json", "read one log per line, and print JSON"),
     context_settings={"ignore_unknown_options": True},  # the first log may be "-"
-    epilog=examples(
-        ("raftviz logs '1 1 2 | 1 1 | 1 1 3'", "answer the three questions"),
-        ("raftviz logs '1 2 | 1 | -' --open", "put these logs on real servers"),
-        ("raftviz logs exam.txt --json", "read one log per line, and print JSON"),
-    ),
 )
 @click.argument("words", nargs=-1, metavar="[LOGS | FILE]")
 @click.option(

@@ -10,18 +10,15 @@ from raft.printable import printable
 from raft.system.shell import python_command, quote_path
 from raftviz.api.exit_status import FAILED
 from raftviz.cli.console import fail, print_error, printable_lines
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 from raftviz.commands.syntax.reader import MAX_ECHO
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Build a static website that runs the explorer in a browser.",
-    epilog=examples(
-        ("raftviz page site", "build the website"),
-        ("raftviz page site --lessons course", "add your own lessons and scenarios"),
-        ("python3 -m http.server --directory site", "serve it locally"),
-    ),
+@subcommand(
+    "Build a static website that runs the explorer in a browser.",
+    ("raftviz page site", "build the website"),
+    ("raftviz page site --lessons course", "add your own lessons and scenarios"),
+    ("python3 -m http.server --directory site", "serve it locally"),
 )
 @click.argument("folder", type=click.Path(file_okay=False, path_type=Path), metavar="DIR")
 @click.option(

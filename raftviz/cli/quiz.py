@@ -15,7 +15,7 @@ from raftviz.api.exit_status import PASSED
 from raftviz.api.flags import resolve_options
 from raftviz.cli.console import fail, print_error, require_terminal
 from raftviz.cli.explorer import appearance_options, explore
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 
 if TYPE_CHECKING:
     from raftviz.exam.homework import Assignment
@@ -34,17 +34,14 @@ _CONFLICTS = {
 """The flags that cannot be combined with each flag."""
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Test yourself, print an exam, or set homework.",
-    epilog=examples(
-        ("raftviz quiz", "answer ten random questions"),
-        ("raftviz quiz --seed 7", "give a whole class the same quiz"),
-        ("raftviz quiz --seed 7 --sheet", "print questions; --key prints answers"),
-        ("raftviz quiz --assign week3", "set homework"),
-        ("raftviz quiz --assign a --lesson x.md", "set a lesson's challenges"),
-        ("raftviz quiz --homework week3.q10.v1", "do that homework"),
-    ),
+@subcommand(
+    "Test yourself, print an exam, or set homework.",
+    ("raftviz quiz", "answer ten random questions"),
+    ("raftviz quiz --seed 7", "give a whole class the same quiz"),
+    ("raftviz quiz --seed 7 --sheet", "print questions; --key prints answers"),
+    ("raftviz quiz --assign week3", "set homework"),
+    ("raftviz quiz --assign a --lesson x.md", "set a lesson's challenges"),
+    ("raftviz quiz --homework week3.q10.v1", "do that homework"),
 )
 @click.option(
     "--seed",

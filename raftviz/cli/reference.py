@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 from click.shell_completion import CompletionItem, get_completion_class
 
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 
 
 def _complete_topic(
@@ -17,14 +17,11 @@ def _complete_topic(
     return [] if typed else [CompletionItem(word) for word in complete_word(["help"], prefix)]
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="List the commands that control a cluster, or explain one.",
-    epilog=examples(
-        ("raftviz commands partition", "explain one command"),
-        ("raftviz commands conditions", "explain the conditions of wait and expect"),
-        ("raftviz commands rules", "list the rules of Raft that can be broken"),
-    ),
+@subcommand(
+    "List the commands that control a cluster, or explain one.",
+    ("raftviz commands partition", "explain one command"),
+    ("raftviz commands conditions", "explain the conditions of wait and expect"),
+    ("raftviz commands rules", "list the rules of Raft that can be broken"),
 )
 @click.argument("topic", nargs=-1, metavar="[TOPIC]", shell_complete=_complete_topic)
 @click.option("--markdown", "as_markdown", is_flag=True, help="Print the list as Markdown.")
@@ -47,14 +44,11 @@ def commands(topic: tuple[str, ...], as_markdown: bool) -> None:
     click.echo(help_text(name))
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Print a tab completion script for your shell.",
-    epilog=examples(
-        ('eval "$(raftviz completion bash)"', "in ~/.bashrc"),
-        ('eval "$(raftviz completion zsh)"', "in ~/.zshrc"),
-        ("raftviz completion fish | source", "in ~/.config/fish/config.fish"),
-    ),
+@subcommand(
+    "Print a tab completion script for your shell.",
+    ('eval "$(raftviz completion bash)"', "in ~/.bashrc"),
+    ('eval "$(raftviz completion zsh)"', "in ~/.zshrc"),
+    ("raftviz completion fish | source", "in ~/.config/fish/config.fish"),
 )
 @click.argument("shell", type=click.Choice(["bash", "zsh", "fish"]))
 @click.pass_context

@@ -25,7 +25,7 @@ from raftviz.api.lab import LabError
 from raftviz.cli.console import fail, print_error, require_terminal
 from raftviz.cli.explorer import appearance_options, explore, protect_input, remove_stale_labs
 from raftviz.cli.programs import with_protocol
-from raftviz.cli.usage import Subcommand, examples
+from raftviz.cli.usage import subcommand
 from raftviz.commands.syntax.reader import MAX_ECHO
 from raftviz.model.simulation import version_notice
 
@@ -45,14 +45,11 @@ def _complete_file(
     return [*scenarios, CompletionItem(prefix, type="file")]
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Run a script or a built-in scenario without a screen.",
-    epilog=examples(
-        ("raftviz run", "list the built-in scenarios"),
-        ("raftviz run figure-8", "run one of them"),
-        ("raftviz run test.txt --seed 7", "run your own script, reproducibly"),
-    ),
+@subcommand(
+    "Run a script or a built-in scenario without a screen.",
+    ("raftviz run", "list the built-in scenarios"),
+    ("raftviz run figure-8", "run one of them"),
+    ("raftviz run test.txt --seed 7", "run your own script, reproducibly"),
 )
 @click.argument("file", required=False, shell_complete=_complete_file)
 @click.option(
@@ -112,13 +109,10 @@ def run(
         remove_stale_labs()
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Step through a script or a built-in scenario in the explorer.",
-    epilog=examples(
-        ("raftviz play", "list the built-in scenarios"),
-        ("raftviz play figure-8", "step through Figure 8 of the Raft paper"),
-    ),
+@subcommand(
+    "Step through a script or a built-in scenario in the explorer.",
+    ("raftviz play", "list the built-in scenarios"),
+    ("raftviz play figure-8", "step through Figure 8 of the Raft paper"),
 )
 @click.argument("file", required=False, shell_complete=_complete_file)
 @click.option(

@@ -22,7 +22,7 @@ from raftviz.cli.console import fail
 from raftviz.cli.explorer import remove_stale_labs
 from raftviz.cli.programs import with_protocol
 from raftviz.cli.time_limit import limited_to, time_limit_option
-from raftviz.cli.usage import POSITIVE, Subcommand, examples
+from raftviz.cli.usage import POSITIVE, subcommand
 from raftviz.commands.settings import SETTINGS
 
 if TYPE_CHECKING:
@@ -69,15 +69,12 @@ def _read_seeds(context: click.Context, parameter: click.Parameter, text: str) -
         raise click.BadParameter(str(error), context, parameter) from None
 
 
-@click.command(
-    cls=Subcommand,
-    short_help="Search for bugs by running clusters under random faults.",
-    epilog=examples(
-        ("raftviz seeds 1..1000 --jobs 4", "check 1000 seeds"),
-        ("raftviz seeds --break vote-twice > bug.txt", "catch a deliberate bug"),
-        ("raftviz seeds --program all=./raft --maelstrom", "test your own Raft"),
-        ("raftviz seeds --go-lab 6.5840/src/raft1", "test an MIT 6.5840 lab"),
-    ),
+@subcommand(
+    "Search for bugs by running clusters under random faults.",
+    ("raftviz seeds 1..1000 --jobs 4", "check 1000 seeds"),
+    ("raftviz seeds --break vote-twice > bug.txt", "catch a deliberate bug"),
+    ("raftviz seeds --program all=./raft --maelstrom", "test your own Raft"),
+    ("raftviz seeds --go-lab 6.5840/src/raft1", "test an MIT 6.5840 lab"),
 )
 @click.argument("seeds", default="1..100", callback=_read_seeds)
 @click.option(

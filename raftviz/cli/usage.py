@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any
@@ -25,7 +25,7 @@ _MAX_TERM_WIDTH = 22
 
 def examples(*rows: tuple[str, str]) -> str:
     """Format command lines and their explanations as the ``epilog`` of a ``Subcommand``."""
-    width = max(len(command) for command, _ in rows)
+    width = max((len(command) for command, _ in rows), default=0)
     return "\n".join(f"{command:{width}}  # {purpose}" for command, purpose in rows)
 
 
@@ -48,6 +48,13 @@ class Subcommand(click.Command):
 
     def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write nothing: the examples precede the long list of options."""
+
+
+def subcommand(
+    summary: str, *rows: tuple[str, str], **settings: Any
+) -> Callable[[Callable[..., None]], Subcommand]:
+    """Declare a subcommand, with its line in ``raftviz --help`` and the rows of its examples."""
+    return click.command(cls=Subcommand, short_help=summary, epilog=examples(*rows), **settings)
 
 
 class SectionedGroup(Subcommand, click.Group):
