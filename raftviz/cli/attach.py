@@ -8,13 +8,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
-from click.shell_completion import CompletionItem
 
 from raft.system.loop import run_loop
 from raft.system.signals import interruptible
 from raftviz.api.exit_status import FAILED, PASSED
 from raftviz.api.lab import NOT_FORKING, Answer, Lab, LabError
-from raftviz.cli.console import fail, printable_lines, progress_bar, require_terminal
+from raftviz.cli.console import fail, failing_on, printable_lines, progress_bar, require_terminal
 from raftviz.cli.explorer import appearance_options, overrides
 from raftviz.cli.usage import subcommand
 
@@ -63,19 +62,14 @@ def watch(context: click.Context, lab: str | None, plain: bool) -> None:
     """Watch a running lab without being able to change it."""
     if not plain:
         context.exit(_open(lab, watching=True))
-    try:
+    with failing_on(LabError):
         run_loop(_watch_plain(_find_socket(lab)))
-    except LabError as error:
-        fail(str(error))
 
 
-def _complete_command(
-    context: click.Context, parameter: click.Parameter, prefix: str
-) -> list[CompletionItem]:
+def _complete_command(context: click.Context, parameter: click.Parameter, prefix: str) -> list[str]:
     from raftviz.commands.language import complete_word
 
-    typed = context.params.get(parameter.name or "") or ()
-    return [CompletionItem(word) for word in complete_word(typed, prefix)]
+    return complete_word(context.params.get("command") or (), prefix)
 
 
 @subcommand(
@@ -94,7 +88,10 @@ def do(context: click.Context, command: tuple[str, ...], lab: str | None) -> Non
 
     Exit status: 0 if the command succeeded, 1 if it was refused, 2 if no lab was found.
     """
-    answer = _send(_find_socket(lab), " ".join(command))
+    socket, text = _find_socket(lab), " ".join(command)
+    if is_fork := text.lower().split()[:1] == ["fork"]:
+        interruptible()
+    answer = run_loop(_send(socket, text, is_fork))
     click.echo(printable_lines(answer.text), err=not answer.ok)
     context.exit(PASSED if answer.ok else FAILED)
 
@@ -122,15 +119,8 @@ def _find_socket(name: str | None) -> Path:
     return next(iter(labs.values()))
 
 
-def _send(socket: Path, command: str) -> Answer:
+async def _send(socket: Path, command: str, is_fork: bool) -> Answer:
     """Send a command and return its answer. If the command is a fork, Ctrl-C cancels the fork."""
-    is_fork = command.lower().split()[:1] == ["fork"]
-    if is_fork:
-        interruptible()
-    return run_loop(_attach_and_send(socket, command, is_fork))
-
-
-async def _attach_and_send(socket: Path, command: str, is_fork: bool) -> Answer:
     from raftviz.api.client import LabClient
 
     try:

@@ -41,6 +41,15 @@ def fail(text: str, status: int = UNUSABLE) -> NoReturn:
 
 
 @contextmanager
+def failing_on(*kinds: type[Exception], status: int = UNUSABLE) -> Iterator[None]:
+    """Print the message of an error of these kinds, and exit."""
+    try:
+        yield
+    except kinds as error:
+        fail(str(error), status)
+
+
+@contextmanager
 def naming_file(path: str | os.PathLike[str]) -> Iterator[None]:
     """Add ``path`` to any OSError without a file name, such as one from ``write`` or ``close``."""
     try:

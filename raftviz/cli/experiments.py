@@ -14,7 +14,7 @@ import click
 
 from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED
 from raftviz.api.lab import LabError
-from raftviz.cli.console import fail, naming_file, print_error
+from raftviz.cli.console import fail, failing_on, naming_file, print_error
 from raftviz.cli.usage import POSITIVE, subcommand
 from raftviz.model.simulation import version_notice
 
@@ -72,11 +72,9 @@ def experiment(
         for known in names():
             click.echo(f"{known:<16} {load(known).title}")
         return
-    try:
+    with failing_on(LessonError):
         whole = load(name)
         selected = whole if line is None else whole.only_line(line)
-    except LessonError as error:
-        fail(str(error))
     if svg_file is not None and any(_is_same(svg_file, one) for one in (csv_file, Path(name))):
         fail(f"--svg {svg_file} would overwrite an input; name another file")
     job = TrialJob(whole, in_process=not processes)

@@ -15,7 +15,7 @@ import click
 from raftviz.api.exit_status import UNUSABLE
 from raftviz.api.flags import ValueType
 from raftviz.api.lab import LabError, RecordingError
-from raftviz.cli.console import fail, naming_file, print_error, progress_bar
+from raftviz.cli.console import failing_on, naming_file, print_error, progress_bar
 from raftviz.cli.page import build_page
 from raftviz.cli.usage import subcommand
 from raftviz.commands.settings import DURATION_SYNTAX
@@ -144,24 +144,20 @@ def export(file: Path, target: str, at: float | None, output: Path | None) -> No
 
     if output is not None and output.exists() and output.samefile(file):
         raise click.UsageError("--output is the recording itself")
-    try:
+    with failing_on(LabError, RecordingError, ScreenshotError):
         if target == "png":
             _write_bytes(png_of(_screenshot(file, at)), output)
         elif target == "svg":
             _write([_screenshot(file, at)], output)
         else:
             _write(_lesson(file, at) if target == "lesson" else _WHOLE_RUN[target](file), output)
-    except (LabError, RecordingError, ScreenshotError) as error:
-        fail(str(error))
 
 
 def _page(file: Path, folder: Path) -> None:
     from raftviz.recording.chapters import open_recording
 
-    try:
+    with failing_on(LabError, OSError):
         open_recording(file)  # refuse a damaged recording before the slow build
-    except (LabError, OSError) as error:
-        fail(str(error))
     build_page(folder, file, UNUSABLE)
 
 

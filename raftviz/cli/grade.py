@@ -14,7 +14,7 @@ import click
 
 from raft.printable import printable
 from raftviz.api.exit_status import FAILED, PASSED
-from raftviz.cli.console import fail, naming_file, print_error
+from raftviz.cli.console import fail, failing_on, naming_file, print_error
 from raftviz.cli.usage import subcommand
 
 if TYPE_CHECKING:
@@ -80,11 +80,9 @@ def grade(
     from raftviz.exam.homework import Assignment, HomeworkError
     from raftviz.lesson.homework import challenges_of
 
-    try:
+    with failing_on(HomeworkError):
         assignment = Assignment.parse(code)
         quiz = challenges_of(assignment, lesson)
-    except HomeworkError as error:
-        fail(str(error))
     if output is not None and output.suffix.lower() != ".csv":  # it may be meant as a hand-in
         raise click.UsageError(f"--output must end in .csv; found {output}")
     files = {os.path.abspath(file): file for file in _files(paths)}

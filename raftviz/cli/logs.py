@@ -12,7 +12,7 @@ import click
 
 from raftviz.api.exit_status import FAILED
 from raftviz.api.flags import resolve_options
-from raftviz.cli.console import fail
+from raftviz.cli.console import fail, failing_on
 from raftviz.cli.explorer import appearance_options, explore
 from raftviz.cli.usage import subcommand
 
@@ -99,9 +99,7 @@ def _open(text: str, servers: int, *, in_process: bool) -> int:
     from raftviz.exam.logs import LogsError
     from raftviz.script.logs import logs_walkthrough
 
-    try:
+    with failing_on(LogsError, status=FAILED):
         walkthrough = logs_walkthrough(text)
-    except LogsError as error:
-        fail(str(error), FAILED)
     settings = {"servers": servers, "rate": 0.0, "in_process": in_process}
     return explore(resolve_options(settings, on_screen=True), walkthrough)

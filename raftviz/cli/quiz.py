@@ -13,7 +13,7 @@ from raft.printable import printable
 from raft.system.shell import quote_path
 from raftviz.api.exit_status import PASSED
 from raftviz.api.flags import resolve_options
-from raftviz.cli.console import fail, print_error, require_terminal
+from raftviz.cli.console import failing_on, print_error, require_terminal
 from raftviz.cli.explorer import appearance_options, explore
 from raftviz.cli.usage import subcommand
 
@@ -93,7 +93,7 @@ def quiz(context: click.Context, /, **given: Any) -> None:
 
     typed = click.core.ParameterSource.COMMANDLINE
     _check_flags({name for name in given if context.get_parameter_source(name) is typed})
-    try:
+    with failing_on(HomeworkError):
         if (name := given["assign"]) is not None:
             count = given["questions"] if given["lesson"] is None else 0
             _announce(Assignment(name.lower(), count, of_challenges=not count), given["lesson"])
@@ -101,8 +101,6 @@ def quiz(context: click.Context, /, **given: Any) -> None:
             context.exit(_homework(Assignment.parse(given["homework"]), given))
         else:
             context.exit(_seeded(given))
-    except HomeworkError as error:
-        fail(str(error))
 
 
 def _check_flags(typed: set[str]) -> None:

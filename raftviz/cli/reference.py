@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 import click
-from click.shell_completion import CompletionItem, get_completion_class
+from click.shell_completion import get_completion_class
 
 from raftviz.cli.usage import subcommand
 
 
-def _complete_topic(
-    context: click.Context, parameter: click.Parameter, prefix: str
-) -> list[CompletionItem]:
+def _complete_topic(context: click.Context, parameter: click.Parameter, prefix: str) -> list[str]:
     from raftviz.commands.language import complete_word
 
-    typed = context.params.get(parameter.name or "") or ()
-    return [] if typed else [CompletionItem(word) for word in complete_word(["help"], prefix)]
+    return [] if context.params.get("topic") else complete_word(["help"], prefix)
 
 
 @subcommand(

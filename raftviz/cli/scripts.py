@@ -22,7 +22,7 @@ from raft.system.signals import EXIT_SIGNALS, ended_by
 from raftviz.api.exit_status import ENDED_BY_SIGNAL, FAILED, PASSED, UNUSABLE
 from raftviz.api.flags import lab_options, on_command_line
 from raftviz.api.lab import LabError
-from raftviz.cli.console import fail, print_error, require_terminal
+from raftviz.cli.console import fail, failing_on, print_error, require_terminal
 from raftviz.cli.explorer import appearance_options, explore, protect_input, remove_stale_labs
 from raftviz.cli.programs import with_protocol
 from raftviz.cli.usage import subcommand
@@ -151,12 +151,10 @@ def _find_failure(script: Script) -> Walkthrough:
     if script.options.real_time:
         fail("--to-failure needs servers in lockstep, because it runs the script twice")
     options = replace(script.options, record=None)
-    try:
+    with failing_on(LabError, status=FAILED):
         found = run_loop(
             run_batch(options, lambda lab: walkthrough_to_failure(lab, script.text, script.lines))
         )
-    except LabError as error:
-        fail(str(error), FAILED)
     if found is None:
         fail("the script does not fail; to step through it, leave out --to-failure", PASSED)
     return found
