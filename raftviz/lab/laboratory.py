@@ -65,7 +65,6 @@ class Laboratory:
     def __init__(
         self,
         options: LabOptions,
-        secret: bytes,
         backend: Backend,
         set_speed: Callable[[Speed], object],
         forker: Forker,
@@ -80,7 +79,6 @@ class Laboratory:
         """A callback that is called after every ``MARK_EVENTS`` events, and when a new cluster has
         started."""
         self._options = options
-        self._secret = secret
         self._backend = backend
         self._set_speed = set_speed
         self._forker = forker
@@ -176,9 +174,7 @@ class Laboratory:
         """Start a cluster and wait until its servers are up. Raises ServerStartError."""
         self._stream.before_event.clear()
         self._events = EventCounter(self._stream)
-        run = ClusterRun(
-            options, self._secret, self._backend, self._stream, self._set_speed, self._events
-        )
+        run = ClusterRun(options, self._backend, self._stream, self._set_speed, self._events)
         if self._replayer is not None:
             self._replayer.close()
         self._replayer = Replayer(run, self._advanced)

@@ -81,7 +81,6 @@ class ClusterRun:
     def __init__(
         self,
         options: LabOptions,
-        secret: bytes,
         backend: Backend,
         stream: Stream,
         set_speed: Callable[[Speed], object],
@@ -101,7 +100,6 @@ class ClusterRun:
         self.in_flight: set[asyncio.Task[Answer]] = set()
         """The tasks of unfinished commands and replays, which are cancelled if the cluster
         stops."""
-        self._secret = secret
         self._backend = backend
         self._servers = tuple(map(ServerId, range(1, options.servers + 1)))
         clock = VirtualClock(rate=0.0)
@@ -116,7 +114,7 @@ class ClusterRun:
         Raises ServerStartError if a server does not start.
         """
         async with asyncio.TaskGroup() as tasks:
-            identity = Identity(CLUSTER, None, self._secret)
+            identity = Identity(CLUSTER, None, self._backend.secret)
             cluster = Cluster(self._backend, self._fabric, self.stream, self.time, identity, tasks)
             try:
                 await self._start(cluster)
@@ -146,7 +144,7 @@ class ClusterRun:
         from older schemas does not know the client secret.
         """
         ports, clock = self._fabric.ports, self.time.clock
-        return Raft(ports, CLUSTER, self._secret, sessions=sessions, clock=clock)
+        return Raft(ports, CLUSTER, self._backend.secret, sessions=sessions, clock=clock)
 
     async def _start(self, cluster: Cluster) -> None:
         """Start all servers, and start the clock once they are connected to each other.

@@ -106,7 +106,9 @@ class Threads(Protocol):
 class Backend(ABC):
     """Runs the servers of a lab, as operating-system processes or inside this process."""
 
-    def __init__(self, options: LabOptions) -> None:
+    def __init__(self, options: LabOptions, secret: bytes) -> None:
+        self.secret = secret
+        """The secret with which the servers and their clients authenticate."""
         self.warn: Callable[[str], None] = lambda text: None
         """A callback that the backend calls with the text of each warning for the user."""
         self.emit: Callable[[Payload, ServerId], None] = lambda what, source: None

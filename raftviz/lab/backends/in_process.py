@@ -38,6 +38,9 @@ from raftviz.lab.backends.base import KILLED, Backend, ProcessExit, ServerStartE
 from raftviz.lab.backends.lockstep import LockstepServer
 from raftviz.lab.clock.scheduler import Scheduler
 
+SECRET = b"in-process cluster"
+"""The authentication secret of clusters that run inside the lab's process. It need not be private,
+because their connections exist only in memory."""
 FIRST_PID = 1001
 _NULL_HANDLER = logging.NullHandler()
 """Discards the servers' log records, which would otherwise be printed."""
@@ -207,11 +210,10 @@ def _exit_for(error: BaseException | None) -> ProcessExit:
 class InProcessBackend(Backend):
     """The ``Backend`` whose servers run inside this process."""
 
-    def __init__(self, options: LabOptions, secret: bytes, scheduler: Scheduler) -> None:
-        super().__init__(options)
+    def __init__(self, options: LabOptions, scheduler: Scheduler) -> None:
+        super().__init__(options, SECRET)
         logging.getLogger("raft").addHandler(_NULL_HANDLER)
         self._scheduler = scheduler
-        self._secret = secret
         self._pids = itertools.count(FIRST_PID)
         self._disks: dict[ServerId, HostDisk] = {}
 
@@ -290,7 +292,7 @@ class InProcessBackend(Backend):
         return ServerConfig(
             core.textbook() if options.textbook else core,
             CLUSTER,
-            self._secret,
+            self.secret,
             f"127.0.0.1:{port}",
             {one: address for one, address in founders.items() if one != server},
             self._seeds.draw(server),

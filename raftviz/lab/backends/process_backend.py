@@ -25,7 +25,7 @@ class ProcessBackend(Backend):
     def __init__(
         self, options: LabOptions, run: RunDirectory, scheduler: Scheduler, launcher: Launcher
     ) -> None:
-        super().__init__(options)
+        super().__init__(options, run.secret)
         self._max_files = raise_open_file_limit()
         self.launcher = launcher
         """Starts the server processes. If it has died, the next call of ``start`` replaces it."""

@@ -17,18 +17,13 @@ from raftviz.lab.laboratory import LabHandle, Laboratory
 from raftviz.lab.replayer import Replayer
 from raftviz.recording.replay_plan import ReplayPlan
 
-SECRET = b"in-process cluster"
-"""The authentication secret of clusters that run inside the lab's process. It need not be private,
-because their connections exist only in memory."""
-
 
 @dataclass(frozen=True, slots=True, eq=False)
 class LabEnvironment:
-    """What a lab needs to run: a scheduler, a backend, and the secret of the backend's servers."""
+    """What a lab needs to run: a scheduler and a backend."""
 
     scheduler: Scheduler
     backend: Backend
-    secret: bytes
     clean_up: Callable[[], None] = lambda: None
     """A function that removes the files and processes left after the servers have exited."""
     warning: Callable[[], str] = lambda: ""
@@ -39,7 +34,7 @@ class LabEnvironment:
         """Return an environment with the in-process backend. ``options`` must have a seed."""
         assert options.seed is not None
         scheduler = Scheduler(DeterministicLoop(options.seed), paced=paced)
-        return cls(scheduler, InProcessBackend(options, SECRET, scheduler), SECRET)
+        return cls(scheduler, InProcessBackend(options, scheduler))
 
     async def close(self, main: SimulatedTask[None]) -> None:
         """Stop the lab's ``main`` task and release all resources, even if this is cancelled."""

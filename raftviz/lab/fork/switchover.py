@@ -104,13 +104,7 @@ class Switchover:
         scheduler = environment.scheduler
         ready: asyncio.Future[LabInstance] = asyncio.get_running_loop().create_future()
         laboratory = Laboratory(
-            self._options,
-            environment.secret,
-            environment.backend,
-            scheduler.run,
-            self,
-            recorder,
-            after,
+            self._options, environment.backend, scheduler.run, self, recorder, after
         )
 
         def announce(handle: LabHandle) -> None:

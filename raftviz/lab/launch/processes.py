@@ -38,6 +38,4 @@ class ProcessEnvironments:
             if not is_first:  # the first lab's data may be in a directory that the user chose
                 shutil.rmtree(directory.data, ignore_errors=True)
 
-        return LabEnvironment(
-            scheduler, backend, directory.secret, clean_up, lambda: backend.launcher.warning
-        )
+        return LabEnvironment(scheduler, backend, clean_up, lambda: backend.launcher.warning)

@@ -425,9 +425,7 @@ def test_the_lag_is_the_age_of_the_oldest_byte_that_waits():
 async def test_a_viewer_that_is_behind_brings_fast_time_back_to_real_time():
     paces = []
     stream = Stream(VirtualClock())
-    lab = ClusterRun(
-        LabOptions(servers=1, seed=1), b"", SimpleNamespace(), stream, paces.append, print
-    )
+    lab = ClusterRun(LabOptions(servers=1, seed=1), SimpleNamespace(), stream, paces.append, print)
     told = []
     stream.listener = lambda event: told.append(event.what)
     lab.time.run(10.0)
