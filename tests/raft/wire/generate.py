@@ -1,6 +1,6 @@
 """Generates ``layouts.json``, the schemas as plain data for ``raft.wire.in_python``.
 
-After changing a schema, run ``python -m raft.wire.generate``. It requires pycapnp.
+After changing a schema, run ``python -m tests.raft.wire.generate``. It requires pycapnp.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from raft.wire import schema
 from raft.wire.schema import LAYOUTS, USES_PYCAPNP, layouts
 
 
@@ -17,7 +18,7 @@ def main() -> None:
     """Replace ``layouts.json`` with the layouts of the current schemas."""
     if not USES_PYCAPNP:
         sys.exit(f"generating {LAYOUTS} requires pycapnp, and RAFT_PURE_PYTHON must not be set")
-    Path(__file__).with_name(LAYOUTS).write_bytes(render(layouts()).encode())
+    Path(schema.__file__).with_name(LAYOUTS).write_bytes(render(layouts()).encode())
 
 
 def render(data: dict[str, Any]) -> str:
