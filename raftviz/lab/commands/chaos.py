@@ -90,6 +90,7 @@ class Chaos:
         return self._of(kind, server, other)
 
     def _of(self, kind: str, server: ServerId, other: ServerId) -> Fault:
+        link = f"{server} -> {other}"
         match kind:
             case "kill" | "power":
                 return Fault(f"{kind} {server}", (f"restart {server}",), server)
@@ -97,8 +98,14 @@ class Chaos:
                 return Fault(f"pause {server}", (f"resume {server}",), server)
             case "isolate":
                 return Fault(f"isolate {server}", (f"heal {server}",))
-            case "cut" | "stall" | "reset" | "loss" | "delay" | "duplicate" | "reorder":
-                return self._of_link(kind, f"{server} -> {other}")
+            case "cut" | "stall" | "reset":
+                return Fault(f"{kind} {link}", (f"heal {link}",))
+            case "loss" | "duplicate" | "reorder":
+                return Fault(f"{kind} {link} {self._rng.choice((10, 30, 60))}%", (f"heal {link}",))
+            case "delay":
+                return Fault(
+                    f"delay {link} {self._rng.choice((50, 100, 300))}ms", (f"heal {link}",)
+                )
             case "partition":
                 return Fault(f"partition {self._group()}", ("heal",))
             case "clock":
@@ -112,27 +119,13 @@ class Chaos:
         size = self._rng.randint(1, max(1, len(self._servers) // 2))
         return " ".join(map(str, sorted(self._rng.sample(self._servers, size))))
 
-    def _of_link(self, kind: str, link: str) -> Fault:
-        match kind:
-            case "loss" | "duplicate" | "reorder":
-                how_much = f" {self._rng.choice((10, 30, 60))}%"
-            case "delay":
-                how_much = f" {self._rng.choice((50, 100, 300))}ms"
-            case _:
-                how_much = ""
-        return Fault(f"{kind} {link}{how_much}", (f"heal {link}",))
-
     def _of_disk(self, server: ServerId) -> Fault:
         ok = f"disk {server} ok"
-        match self._rng.choice(("slow", "full", "failsync", "tear")):
-            case "slow":
-                delay = self._rng.choice((20, 50, 100, 300))
-                return Fault(f"disk {server} slow {delay}ms", (ok,))
-            case "full":
-                return Fault(f"disk {server} full", (ok, f"restart {server}"), server)
-            case what:
-                # If the server writes nothing it survives, and the restart is refused.
-                return Fault(f"disk {server} {what}", (ok, f"restart {server}"), server)
+        what = self._rng.choice(("slow", "full", "failsync", "tear"))
+        if what == "slow":
+            return Fault(f"disk {server} slow {self._rng.choice((20, 50, 100, 300))}ms", (ok,))
+        # If the server writes nothing it survives, and the restart is refused.
+        return Fault(f"disk {server} {what}", (ok, f"restart {server}"), server)
 
 
 _DISABLES_SERVER = frozenset({"kill", "power", "pause", "disk"})
@@ -165,10 +158,8 @@ class ChaosHandler:
     def _begin(self, command: cmd.ChaosOn) -> str:
         if self._chaos is not None:
             raise CommandRefused("chaos is already on")
-        kinds, seed = (
-            command.kinds or chaos_kinds(self._context.view.settings.supports),
-            command.seed,
-        )
+        kinds = command.kinds or chaos_kinds(self._context.view.settings.supports)
+        seed = command.seed
         if seed is None:
             seed = host_rng().randint(1, MAX_SEED)  # a replay draws the same seed
         chosen = cmd.ChaosOn(seed, command.kinds, command.every)

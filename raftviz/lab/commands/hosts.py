@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from raft.core.messages import ServerId
@@ -21,10 +22,6 @@ AMNESIA = (
     "it has lost its votes and the entries that it acknowledged. Once its peers report that, it "
     "neither votes nor counts in a majority until they commit an entry without it"
 )
-
-
-_Change = Callable[[DiskChanged], DiskChanged]
-_Harm = Callable[[Disk, Path], str]
 
 
 class HostHandler:
@@ -62,20 +59,13 @@ class HostHandler:
             case DiskFault.WIPE:
                 return f"{self._damage(servers, corruption.wipe)}; {AMNESIA}"
             case cmd.Flip(file, offset):
-                return self._damage(
-                    servers, lambda disk, path: corruption.flip(disk, path, file, offset)
-                )
-            case cmd.Slow(delay):
-                return self._set_faults(servers, lambda disk: replace(disk, delay=delay))
-        return self._set_faults(servers, lambda disk: _with(disk, fault))
-
-    def _set_faults(self, servers: Servers, change: _Change) -> str:
+                return self._damage(servers, partial(corruption.flip, file=file, offset=offset))
         chosen = eligible(servers, self._context.view, self._cannot_set_faults)
         for server in chosen:
-            self._cluster.set_disk(change(self._cluster.host(server).disk))
+            self._cluster.set_disk(_with(self._cluster.host(server).disk, fault))
         return f"the disk of {names(chosen)} {disk_text(self._cluster.host(chosen[0]).disk)}"
 
-    def _damage(self, servers: Servers, harm: _Harm) -> str:
+    def _damage(self, servers: Servers, harm: Callable[[Disk, Path], str]) -> str:
         chosen = eligible(servers, self._context.view, self._cluster.not_dead)
         stream, done = self._context.stream, []
         for server in chosen:
@@ -87,8 +77,10 @@ class HostHandler:
         return "; ".join(done)
 
 
-def _with(disk: DiskChanged, fault: DiskFault) -> DiskChanged:
+def _with(disk: DiskChanged, fault: DiskFault | cmd.Slow) -> DiskChanged:
     match fault:
+        case cmd.Slow(delay):
+            return replace(disk, delay=delay)
         case DiskFault.FULL:
             return replace(disk, full=True)
         case DiskFault.FAIL_SYNC:

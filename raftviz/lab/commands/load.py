@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 import math
 import random
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import AsyncExitStack, suppress
-from itertools import accumulate
+from functools import partial
+from itertools import accumulate, count, cycle, islice
 
 from raft.client.handle import Raft
 from raftviz.commands import load as cmd
@@ -77,27 +79,24 @@ class LoadHandler:
                 rafts = [await stack.enter_async_context(client) for client in clients]
             workers.create_task(meter.run())
             if load.rate:
-                workers.create_task(self._open_loop(load.rate, operations, rafts, meter))
-            for number in range(load.clients):
-                raft = rafts[number % len(rafts)]
+                workers.create_task(self._open_loop(load.rate, operations, cycle(rafts), meter))
+            for raft in islice(cycle(rafts), load.clients):
                 workers.create_task(self._closed_loop(operations, raft, meter))
 
     async def _open_loop(
         self,
         rate: float,
         operations: Iterator[Operation],
-        rafts: Sequence[Raft | None],
+        rafts: Iterator[Raft | None],
         meter: _Meter,
     ) -> None:
         """Start operations at fixed times, whether or not earlier ones have ended."""
         due = self._time.clock.now()
-        number = 0
         while True:
             due = max(due + 1 / rate, self._time.clock.now() - MEASURE_SECONDS)
             await self._time.until(due)
             if meter.waiting < MAX_WAITING:
-                self._begin(next(operations), rafts[number % len(rafts)], meter)
-                number += 1
+                self._begin(next(operations), next(rafts), meter)
 
     async def _closed_loop(
         self, operations: Iterator[Operation], raft: Raft | None, meter: _Meter
@@ -113,10 +112,7 @@ class LoadHandler:
                 await self._time.until(begun + CLIENT_PAUSE)
 
     def _begin(self, operation: Operation, raft: Raft | None, meter: _Meter) -> asyncio.Task[str]:
-        begun = meter.begun()
-        return self._operations.begin(
-            operation, raft, lambda returned: meter.ended(begun, returned)
-        )
+        return self._operations.begin(operation, raft, partial(meter.ended, meter.begun()))
 
 
 class _Meter:
@@ -128,7 +124,7 @@ class _Meter:
         self._stream = stream
         self._since = time.clock.now()
         self._latencies: list[float] = []
-        self._failed = self._unknown = 0
+        self._outcomes: Counter[Outcome] = Counter()
 
     def begun(self) -> float:
         """Count a new operation, and return its start time."""
@@ -138,15 +134,11 @@ class _Meter:
     def ended(self, begun: float, returned: OperationReturned) -> None:
         """Record the outcome of the operation that started at ``begun``."""
         self.waiting -= 1
-        match returned.outcome:
-            case Outcome.OK:
-                self._latencies.append(self._time.clock.now() - begun)
-            case Outcome.FAILED:
-                self._failed += 1
-                self.not_ok += 1
-            case Outcome.UNKNOWN:
-                self._unknown += 1
-                self.not_ok += 1
+        self._outcomes[returned.outcome] += 1
+        if returned.outcome is Outcome.OK:
+            self._latencies.append(self._time.clock.now() - begun)
+        else:
+            self.not_ok += 1
 
     async def run(self) -> None:
         """Emit ``LoadMeasured`` every ``MEASURE_SECONDS``, except while time is frozen."""
@@ -158,10 +150,10 @@ class _Meter:
     def _measure(self) -> None:
         now = self._time.clock.now()
         latencies, self._latencies = sorted(self._latencies), []
-        ends = (len(latencies), self._failed, self._unknown, self.waiting)
+        ends = (self._outcomes[one] for one in (Outcome.OK, Outcome.FAILED, Outcome.UNKNOWN))
         shares = (percentile(latencies, share) for share in (50, 90, 99))
-        self._stream.emit(LoadMeasured(now - self._since, *ends, *shares))
-        self._since, self._failed, self._unknown = now, 0, 0
+        self._stream.emit(LoadMeasured(now - self._since, *ends, self.waiting, *shares))
+        self._since, self._outcomes = now, Counter()
 
 
 def percentile(ordered: Sequence[float], share: int) -> float:
@@ -173,9 +165,7 @@ def _operations(load: Load, rng: random.Random, prefix: bytes) -> Iterator[Opera
     """Yield operations for ever. A key is ``prefix`` and a number; each put has a unique value."""
     kinds = (OperationKind.PUT, OperationKind.GET, OperationKind.DELETE)
     cumulative = list(accumulate((load.mix.put, load.mix.get, load.mix.delete)))
-    number = 0
-    while True:
-        number += 1
+    for number in count(1):
         (kind,) = rng.choices(kinds, cum_weights=cumulative)
         key = b"%s%d" % (prefix, rng.randint(1, load.keys))
         value = (b"%d" % number).ljust(load.size, b".") if kind is OperationKind.PUT else b""

@@ -158,8 +158,11 @@ class MembershipHandler:
         address = self._context.fabric.ports[server]
         try:
             await self._in_time(self._raft.add_learner(server, address, inf), limit)
+        except OutcomeUnknownError as error:  # the server keeps running
+            return f"it is not known whether S{server} is a member: {error}"
         except RaftError as error:
-            return await self._not_added(server, error)
+            await self._end(server)
+            raise CommandRefused(f"S{server} did not join: {error}") from error
         if learner:
             return f"S{server} is a learner: it gets the log, and has no vote"
         try:
@@ -167,16 +170,6 @@ class MembershipHandler:
         except RaftError as error:
             return f"S{server} is a learner, and may or may not be a voter: {error}"
         return f"S{server} is a voter now"
-
-    async def _not_added(self, server: ServerId, error: RaftError) -> str:
-        """Handle a failed ``add``: end the new server's process and raise CommandRefused.
-
-        If the outcome is unknown, the server keeps running, and the returned answer says so.
-        """
-        if isinstance(error, OutcomeUnknownError):
-            return f"it is not known whether S{server} is a member: {error}"
-        await self._end(server)
-        raise CommandRefused(f"S{server} did not join: {error}")
 
     async def _replace(self, old: ServerId, new: ServerId, limit: float) -> str:
         added = await self._add(new, limit, learner=False)
@@ -219,8 +212,7 @@ class MembershipHandler:
         return self._change(change, f"S{servers[0]} is a voter now")
 
     def _demote(self, server: ServerId, *, force: bool) -> Coroutine[Any, Any, str]:
-        known = self._configuration
-        if server in known.learners:
+        if server in self._configuration.learners:
             raise CommandRefused(f"S{server} is a learner already")
         self._keep_a_voter(server)
         change = self._raft.demote(server, inf, force=force)

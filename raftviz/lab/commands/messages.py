@@ -75,7 +75,7 @@ class MessageHandler:
         Messages that are selected by link are ordered by arrival time.
         """
         if isinstance(messages, Links):
-            found = self._on(messages)
+            found = sorted(self._on(self._links(messages), messages.kind))
             if not found:
                 kind = messages.kind or "message"
                 raise CommandRefused(f"no {kind} is in flight there; messages lists what is")
@@ -88,14 +88,9 @@ class MessageHandler:
             raise CommandRefused(f"#{number} is not in flight; messages lists those that are")
         return flight
 
-    def _on(self, links: Links) -> list[Delivery]:
-        wanted = set(self._links(links))
-        flights = self._traffic.flights.values()
-        return sorted(
-            flight
-            for flight in flights
-            if (flight.src, flight.dst) in wanted and links.kind in ("", flight.kind)
-        )
+    def _on(self, links: list[LinkId], kind: str) -> list[Delivery]:
+        wanted, flights = set(links), self._traffic.flights.values()
+        return [f for f in flights if (f.src, f.dst) in wanted and kind in ("", f.kind)]
 
     def _links(self, links: Links) -> list[LinkId]:
         if links.everywhere:
@@ -128,9 +123,7 @@ class MessageHandler:
             found, ended = self._find(messages), False
         else:
             links = list(self._fabric.links) if messages.everywhere else self._links(messages)
-            flights = self._traffic.flights.values()
-            found = [f for f in flights if (f.src, f.dst) in links]
-            found = [f for f in found if messages.kind in ("", f.kind)]
+            found = self._on(links, messages.kind)
             rule = self._fabric.rule
             ended = bool([link for link in links if rule(link, messages.kind, held=False)])
             # Messages on a stalled link are released only by healing it.

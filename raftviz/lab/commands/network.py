@@ -26,6 +26,7 @@ class NetworkHandler:
         self._fabric = context.fabric
 
     async def execute(self, command: cmd.NetworkCommand) -> str:
+        view = self._context.view
         match command:
             case cmd.Cut(links):
                 return self._rule(links, "cut", cut=True)
@@ -46,8 +47,14 @@ class NetworkHandler:
                 return self._rule(links, carries, bandwidth=size)
             case cmd.ShowLinks():
                 return show_links(self._fabric)
-            case cmd.Partition() | cmd.Isolate() | cmd.Ring() | cmd.Bridge():
-                return self._shape(command)
+            case cmd.Partition(groups):
+                return self._partition([resolve(group, view) for group in groups])
+            case cmd.Isolate(servers):
+                return self._isolate(set(resolve(servers, view)))
+            case cmd.Ring(servers):
+                return self._ring(resolve(servers, view))
+            case cmd.Bridge(servers, one, other):
+                return self._bridge(*(resolve(who, view) for who in (servers, one, other)))
 
     def _rule(self, links: Links, what: str, **changes: Any) -> str:
         wanted = between(links, self._context.view)
@@ -56,9 +63,7 @@ class NetworkHandler:
         return f"{what}: {kind}{arrows(changed)}" if changed else f"already {what}"
 
     def _heal(self, links: Links) -> str:
-        wanted = list(self._fabric.links)
-        if not links.everywhere:
-            wanted = self._named(links)
+        wanted = list(self._fabric.links) if links.everywhere else self._named(links)
         changed = [one for one in wanted if self._fabric.heal(one, links.kind)]
         return f"healed: {arrows(changed)}" if changed else "there was nothing to heal"
 
@@ -85,27 +90,18 @@ class NetworkHandler:
 
     # --- Topologies --------------------------------------------------------------------------
 
-    def _shape(self, command: cmd.Partition | cmd.Isolate | cmd.Ring | cmd.Bridge) -> str:
-        view = self._context.view
-        match command:
-            case cmd.Partition(groups):
-                return self._partition([resolve(group, view) for group in groups])
-            case cmd.Isolate(servers):
-                alone = set(resolve(servers, view))
-                for link in self._fabric.server_links:
-                    if alone & set(link):
-                        self._fabric.rule(link, cut=True)
-                verb = "is" if len(alone) == 1 else "are"
-                return f"{names(sorted(alone))} {verb} isolated from all other servers"
-            case cmd.Ring(servers):
-                return self._ring(resolve(servers, view))
-            case cmd.Bridge(servers, one, other):
-                return self._bridge(*(resolve(who, view) for who in (servers, one, other)))
+    def _isolate(self, alone: set[ServerId]) -> str:
+        for link in self._fabric.server_links:
+            if alone & set(link):
+                self._fabric.rule(link, cut=True)
+        verb = "is" if len(alone) == 1 else "are"
+        return f"{names(sorted(alone))} {verb} isolated from all other servers"
 
-    def _connect(self, pairs: set[frozenset[ServerId]], ends: Iterable[ServerId]) -> None:
-        """Among ``ends``, connect exactly the given ``pairs`` and cut all other links."""
-        for src, dst in itertools.permutations(ends, 2):
-            self._fabric.rule((src, dst), cut=frozenset((src, dst)) not in pairs)
+    def _connect(self, groups: Iterable[Iterable[ServerId]], ends: Iterable[ServerId]) -> None:
+        """Among ``ends``, connect the servers that share a group, and cut all other links."""
+        connected = {link for group in groups for link in itertools.permutations(group, 2)}
+        for link in itertools.permutations(ends, 2):
+            self._fabric.rule(link, cut=link not in connected)
 
     def _partition(self, parts: list[tuple[ServerId, ...]]) -> str:
         named = [server for part in parts for server in part]
@@ -116,15 +112,13 @@ class NetworkHandler:
             parts.append(rest)
         if len(parts) == 1:
             raise CommandRefused("that is one group: name those of one side only")
-        ends = [end for part in parts for end in part]
-        pairs = {frozenset(two) for part in parts for two in itertools.combinations(part, 2)}
-        self._connect(pairs, ends)
+        self._connect(parts, (*named, *rest))
         return "groups that cannot reach each other: " + " | ".join(map(names, parts))
 
     def _ring(self, order: tuple[ServerId, ...]) -> str:
         if len(order) < 3:
             raise CommandRefused(f"a ring needs three servers or more, not {len(order)}")
-        self._connect({frozenset(two) for two in itertools.pairwise((*order, order[0]))}, order)
+        self._connect(itertools.pairwise((*order, order[0])), order)
         ring = " — ".join(map(end_text, (*order, order[0])))
         return f"each reaches its neighbours only: {ring}{self._untouched(order)}"
 
@@ -134,10 +128,9 @@ class NetworkHandler:
         both = {*one, *other}
         if set(middle) & both or set(one) & set(other):
             raise CommandRefused("the server between two sides, and the sides, share no server")
-        sides = (*middle, *one), (*middle, *other)
-        pairs = {frozenset(two) for side in sides for two in itertools.combinations(side, 2)}
-        self._connect(pairs, (*middle, *one, *other))
-        untouched = self._untouched((*middle, *one, *other))
+        ends = (*middle, *one, *other)
+        self._connect(((*middle, *one), (*middle, *other)), ends)
+        untouched = self._untouched(ends)
         return f"{names(one)} cannot reach {names(other)}; {names(middle)} reaches both{untouched}"
 
     def _untouched(self, named: Iterable[ServerId]) -> str:

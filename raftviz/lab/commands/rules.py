@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from raft.core.messages import ServerId
 from raft.testing.mutants.catalogue import broken, catalogue
 from raftviz.commands import rules as cmd
@@ -26,9 +28,7 @@ class RuleHandler:
                 return await self._mend(rule, servers)
 
     async def _break(self, rule: str, servers: Servers) -> str:
-        chosen = eligible(
-            servers, self._context.view, lambda server: self._cannot_break(server, rule)
-        )
+        chosen = eligible(servers, self._context.view, partial(self._cannot_break, rule))
         for server in chosen:
             self._cluster.host(server).broken += (rule,)
             self._context.stream.emit(RuleBroken(server, rule))
@@ -37,20 +37,16 @@ class RuleHandler:
         return f"{names(chosen)} broken on purpose: {known.what} ({known.section})"
 
     async def _mend(self, rule: str | None, servers: Servers) -> str:
-        chosen = eligible(
-            servers, self._context.view, lambda server: self._cannot_mend(server, rule)
-        )
+        chosen = eligible(servers, self._context.view, partial(self._cannot_mend, rule))
         for server in chosen:
-            self._keep(server, rule)
+            host = self._cluster.host(server)
+            mended = host.broken if rule is None else (rule,)
+            for one in mended:
+                self._context.stream.emit(RuleMended(server, one))
+            host.broken = tuple(one for one in host.broken if one not in mended)
         await self._restart(chosen)
         keep = "keeps" if len(chosen) == 1 else "keep"
         return f"from now on {names(chosen)} {keep} {'all rules' if rule is None else rule}"
-
-    def _keep(self, server: ServerId, rule: str | None) -> None:
-        host = self._cluster.host(server)
-        for restored in host.broken if rule is None else (rule,):
-            self._context.stream.emit(RuleMended(server, restored))
-        host.broken = () if rule is None else tuple(one for one in host.broken if one != rule)
 
     async def _restart(self, servers: tuple[ServerId, ...]) -> None:
         """Restart those of ``servers`` that are live. Dead ones get the rules when they restart."""
@@ -58,7 +54,7 @@ class RuleHandler:
         await self._cluster.kill_all(live)
         await self._cluster.start_all(live)
 
-    def _cannot_break(self, server: ServerId, rule: str) -> str | None:
+    def _cannot_break(self, rule: str, server: ServerId) -> str | None:
         already = self._cluster.host(server).broken
         if rule in already:
             return f"S{server} breaks {rule} already"
@@ -68,7 +64,7 @@ class RuleHandler:
             return f"S{server}: {error}"
         return self._cluster.not_in_lockstep(server) or self._cluster.paused_objection(server)
 
-    def _cannot_mend(self, server: ServerId, rule: str | None) -> str | None:
+    def _cannot_mend(self, rule: str | None, server: ServerId) -> str | None:
         already = self._cluster.host(server).broken
         if not already or (rule is not None and rule not in already):
             return f"S{server} keeps {rule or 'all rules'}"
