@@ -263,7 +263,7 @@ def _recorded(name: str) -> Lab:
     try:
         if not (raw := file_of_page(name)):
             raise LabError(f"{name}: there is no such file beside this page")
-        return RecordedLab.of(read(BytesIO(raw)))
+        return RecordedLab(read(BytesIO(raw)))
     except RecordingError as error:
         raise LabError(f"{name}: {error}") from None
 

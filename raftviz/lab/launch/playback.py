@@ -41,19 +41,18 @@ class RecordedLab:
     def __init__(
         self,
         chapters: list[Chapter],
-        last: tuple[Event, ...],
         *,
         in_process: bool = True,
         programs: Trusted[tuple[Program, ...]] | None = None,
         maelstrom: bool = False,
     ) -> None:
-        """``last`` holds the last chapter's events. The keywords say how a fork's servers run."""
+        """The keywords say how a fork's servers run. Raises RecordingError."""
         self._in_process = in_process
         self._programs = programs
         self._maelstrom = maelstrom
         self._chapters = chapters
-        self._unread = list(last)
-        self._end = last[-1] if last else None
+        self._unread = list(chapters[-1].events())
+        self._end = self._unread[-1]
         self._live: Lab | None = None
         """The live lab that a ``fork`` command started from the recording; None before that."""
         self._fork_task: asyncio.Task[Answer] | None = None
@@ -72,15 +71,9 @@ class RecordedLab:
         """Open a recording. Raises LabError."""
         try:
             chapters = open_recording(path)
-            last = tuple(chapters[-1].events())
+            return cls(chapters, in_process=in_process, programs=programs, maelstrom=maelstrom)
         except RecordingError as error:
             raise LabError(f"{path}: {error}") from None
-        return cls(chapters, last, in_process=in_process, programs=programs, maelstrom=maelstrom)
-
-    @classmethod
-    def of(cls, chapters: list[Chapter], *, in_process: bool = True) -> RecordedLab:
-        """Return a lab for chapters that have already been read. Raises RecordingError."""
-        return cls(chapters, tuple(chapters[-1].events()), in_process=in_process)
 
     @property
     def name(self) -> str:
@@ -128,7 +121,6 @@ class RecordedLab:
 
     async def _fork(self, fork: Fork) -> Answer:
         """Start a live lab at the moment of ``fork``, with the whole recording as its history."""
-        assert self._end is not None
         try:
             request = ForkRequest(self._plan_for(fork), self._chapters, self._end.sequence)
         except (ValueError, RecordingError) as error:
@@ -152,7 +144,7 @@ class RecordedLab:
 
     def _plan_for(self, fork: Fork) -> ReplayPlan:
         """Return the plan that ``fork`` asks for. Raises ValueError and RecordingError."""
-        if self._end is None or fork.event > self._end.sequence:
+        if fork.event > self._end.sequence:
             raise ValueError(f"event {fork.event} is not in the recording")
         plan = ReplayPlan.recorded(self._chapters, fork)
         plan = plan.with_programs(self._programs, maelstrom=self._maelstrom)
@@ -188,9 +180,7 @@ class RecordedLab:
 
     def now(self) -> float:
         """Return the simulated time of the last recorded event, or that of the live lab."""
-        if self._live is not None:
-            return self._live.now()
-        return 0.0 if self._end is None else self._end.monotonic_time
+        return self._end.monotonic_time if self._live is None else self._live.now()
 
     async def close(self) -> None:
         """Cancel any fork in progress, and close the live lab if there is one."""

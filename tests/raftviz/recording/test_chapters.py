@@ -94,7 +94,7 @@ def test_every_event_is_recorded_once(recorded):
 @pytest.mark.thorough
 async def test_a_viewer_can_save_all_that_was_done_if_its_beginning_is_remembered(recorded):
     chapters = open_recording(recorded[0])
-    (events,) = await clusters_of(RecordedLab(chapters, ()))
+    (events,) = await clusters_of(RecordedLab(chapters))
     told = list(scenario(events))
     assert told == list(scenario(recorded_events(chapters)))
     assert [line for line in told[3:] if "wait until" not in line] == [
@@ -103,7 +103,7 @@ async def test_a_viewer_can_save_all_that_was_done_if_its_beginning_is_remembere
         "load off",
     ]
     with pytest.raises(LabError, match="no longer remembered"):
-        await clusters_of(RecordedLab(chapters[1:], ()))
+        await clusters_of(RecordedLab(chapters[1:]))
 
 
 def test_a_file_that_is_cut_off_is_good_up_to_its_last_whole_event(recorded):
