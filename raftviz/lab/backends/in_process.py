@@ -62,8 +62,6 @@ class HostDisk(SimulatedDisk):
         progress. It is None while no such sync is in progress."""
         self.user: SimulatedServer | None = None
         """The server that is running on this disk, if any. A power cut kills that server."""
-        self.loop: ServerLoop | None = None
-        """The event loop of the server that uses this disk."""
 
     def rig(self, delay: float, full: bool, fail_sync: bool, tear: bool) -> None:
         """Set the disk's faults. A delay of 0 and all flags False make it healthy."""
@@ -73,14 +71,14 @@ class HostDisk(SimulatedDisk):
             self.fail("sync")
         if not delay:
             self._before = None
-        if self.loop is not None:
-            self.loop.reschedule_background(over=not delay)
+        if self.user is not None:
+            self.user.loop.reschedule_background(over=not delay)
 
     def follow(self, clock: VirtualClock) -> None:
         """Measure the delay of a sync on this clock."""
         self._clock = clock
-        if self.loop is not None:
-            self.loop.reschedule_background()
+        if self.user is not None:
+            self.user.loop.reschedule_background()
 
     def cut_power(self, fates: Sequence[Fate] | None = None) -> None:
         """Kill the server. ``fates`` says which unsynced writes survive; by default none does."""
@@ -92,7 +90,7 @@ class HostDisk(SimulatedDisk):
 
     def _begin(self, call: str) -> None:
         host = simulated_host()
-        if isinstance(host, ServerLoop) and host is not self.loop:
+        if isinstance(host, ServerLoop) and (self.user is None or host is not self.user.loop):
             raise OSError(errno.EIO, "the server that used this disk is dead")
         super()._begin(call)
 
@@ -139,7 +137,7 @@ class SimulatedServer(LockstepServer):
         self._disk = disk
         self._task: asyncio.Task[None] | None = None
         self._running: Server | None = None
-        disk.user, disk.loop = self, self.loop
+        disk.user = self
 
     def open(self, running: Server) -> None:
         """Create the task that runs the server. It starts in the first lockstep turn."""
@@ -168,7 +166,7 @@ class SimulatedServer(LockstepServer):
         if self._exit is None:
             self._outbox += self.loop.multiplexer.outbox
             self._exit = how
-            self._disk.user = self._disk.loop = None
+            self._disk.user = None
             # Disk faults belong to a process. The lab sends the next process its own.
             self._disk.rig(0.0, full=False, fail_sync=False, tear=False)
             self._disk.kill()

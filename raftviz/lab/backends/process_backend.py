@@ -92,10 +92,6 @@ class ProcessBackend(Backend):
             process.kill()
             raise
 
-    def close(self) -> None:
-        """Kill the launcher and every server process."""
-        self.launcher.close()
-
     def _arguments(
         self, server: ServerId, peers: Mapping[ServerId, str], broken: Iterable[str]
     ) -> list[str]:

@@ -59,15 +59,12 @@ class RunDirectory:
             if error.errno not in (errno.EMFILE, errno.ENFILE):
                 reason += ". Set TMPDIR to a writable folder with free space"
             raise OSError(reason) from error
+        self.socket = self.path / _SOCKET
+        """The path of the socket to which viewers connect."""
         if not self.uses_tcp and len(os.fsencode(self.socket)) > MAX_UNIX_PATH:
             self.remove()
             raise OSError(f"{self.socket}: too long for a socket; set TMPDIR to a shorter path")
         self.data = self.path if data is None else data.value
-
-    @property
-    def socket(self) -> Path:
-        """The path of the socket to which viewers connect."""
-        return self.path / _SOCKET
 
     def server_directory(self, server: int) -> Path:
         """Return (and create) the directory of one server."""

@@ -35,16 +35,15 @@ def run(options_json: bytes, launcher: Launcher, fork_request: bytes = b"") -> i
     except ValueError as error:
         print(f"unusable options: {error}", file=sys.stderr)
         return 2
-    failures: list[BaseException] = []
+    status = 0
     origin = pickle.loads(fork_request) if fork_request else None  # noqa: S301 - from our parent
     try:
         with closing(launcher):
             run_loop(_serve(options, launcher, origin))
     except* (ServerStartError, LabError, OSError) as errors:
-        failures.append(first_error(errors))
-    for failure in failures:
-        print(failure, file=sys.stderr)
-    return 1 if failures else 0
+        print(first_error(errors), file=sys.stderr)
+        status = 1
+    return status
 
 
 def _report(**fields: object) -> None:

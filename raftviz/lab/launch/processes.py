@@ -34,7 +34,7 @@ class ProcessEnvironments:
 
         def clean_up() -> None:
             if backend.launcher is not self._launcher:  # the backend has replaced a dead launcher
-                backend.close()
+                backend.launcher.close()
             if not is_first:  # the first lab's data may be in a directory that the user chose
                 shutil.rmtree(directory.data, ignore_errors=True)
 
