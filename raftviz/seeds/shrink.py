@@ -15,7 +15,7 @@ from typing import Generic, TypeVar
 from raft.testing.sim.search.shrink import drop_needless
 from raftviz.commands.load import Load
 from raftviz.script.parser import ScriptError
-from raftviz.seeds.plan import BasePlan, Plan
+from raftviz.seeds.plan import BasePlan, Plan, PlannedFault
 from raftviz.seeds.program_plan import REPAIRS, ProgramPlan, TimedStep
 from raftviz.seeds.run import NO_RECOVERY, SeedResult, run
 
@@ -81,7 +81,7 @@ class _BuiltInShrinker(_Shrinker[Plan]):
     def shrink(self) -> SeedResult:
         self._fails(replace(self._plan, recovers=False))
         self._shorten()
-        self._drop_faults()
+        drop_needless(self._plan.faults, self._fails_with)
         self._shorten()
         self._reduce_load()
         return self._best
@@ -94,10 +94,8 @@ class _BuiltInShrinker(_Shrinker[Plan]):
             if end <= 0 or not self._fails(self._plan.until(end)):
                 step //= 2
 
-    def _drop_faults(self) -> None:
-        drop_needless(
-            self._plan.faults, lambda kept: self._fails(replace(self._plan, faults=tuple(kept)))
-        )
+    def _fails_with(self, faults: Sequence[PlannedFault]) -> bool:
+        return self._fails(replace(self._plan, faults=tuple(faults)))
 
     def _reduce_load(self) -> None:
         """Reduce the sessions, keys and clients of the workload as long as the run still fails."""

@@ -43,8 +43,7 @@ class Prefixes:
     """Assigns a number to each distinct log prefix."""
 
     def __init__(self) -> None:
-        no_server = ServerId(0)
-        self._known = {0: PrefixNode(Index(0), Term(0), no_server)}
+        self._known = {0: PrefixNode(Index(0), Term(0), server=ServerId(0))}
         self._first: dict[tuple[Index, Term], Prefix] = {}
         """Maps an (index, term) pair to the first log prefix seen that ends with such an entry."""
         self._others: dict[tuple[Prefix, Entry], Prefix] = {}
@@ -73,9 +72,8 @@ class Prefixes:
         if (known.before, known.entry) == (prefix, entry):
             return first
         if (prefix, entry) not in self._others:
-            self._others[prefix, entry] = self._add(
-                PrefixNode(index, entry.term, server, prefix, entry)
-            )
+            rival = PrefixNode(index, entry.term, server, prefix, entry)
+            self._others[prefix, entry] = self._add(rival)
         return self._others[prefix, entry]
 
     def of_snapshot(self, index: Index, term: Term, server: ServerId) -> Prefix:

@@ -144,8 +144,7 @@ class SafetyChecker:
             f"{entry}, which S{committer} knew to be committed in term {term}, "
             "is no longer in any log"
         )
-        index = self._prefixes[committed].index
-        self._violated(SafetyProperty.LEADER_COMPLETENESS, (committer, server), index, text)
+        self._violated(SafetyProperty.LEADER_COMPLETENESS, (committer, server), committed, text)
 
     # --- Election Safety, Leader Completeness ------------------------------------------------
 
@@ -160,7 +159,7 @@ class SafetyChecker:
         again = term in self._elected and not still_leads
         if winner != server:
             text = f"S{winner} and S{server} both lead term {term}"
-            self._violated(SafetyProperty.ELECTION_SAFETY, (winner, server), Index(0), text)
+            self._violated(SafetyProperty.ELECTION_SAFETY, (winner, server), 0, text)
         elif not still_leads:
             self._elected[term] = (server, self._logs[server].tip)
         if earlier := [known for known in self._committed if known < term + again]:
@@ -185,14 +184,13 @@ class SafetyChecker:
         """Check that the leader of ``term`` started with the entries committed in ``earlier``."""
         leader, log = self._elected[term]
         committer, committed = self._committed[earlier]
-        index = self._prefixes[committed].index
         if self._prefixes.starts_with(log, committed):
             return
         text = (
             f"S{leader} leads term {term} without the entry {self._prefixes.entry(committed)}, "
             f"which S{committer} knew to be committed in term {earlier}"
         )
-        self._violated(SafetyProperty.LEADER_COMPLETENESS, (leader, committer), index, text)
+        self._violated(SafetyProperty.LEADER_COMPLETENESS, (leader, committer), committed, text)
 
     # --- Leader Append-Only, Log Matching ------------------------------------------------------
 
@@ -209,7 +207,6 @@ class SafetyChecker:
         first = self._prefixes.first_like(prefix)
         if first != prefix:
             known = self._prefixes[first]
-            both = (known.server, server)
             logs = f"the logs of S{known.server} and S{server}"
             if known.server == server:
                 logs = f"the log of S{server} and an earlier version of it"
@@ -217,7 +214,7 @@ class SafetyChecker:
                 f"{logs} both have an entry of term {known.term} "
                 f"at index {known.index}, but differ up to that index"
             )
-            self._violated(SafetyProperty.LOG_MATCHING, both, known.index, text)
+            self._violated(SafetyProperty.LOG_MATCHING, (known.server, server), first, text)
 
     def _truncate(self, server: ServerId, from_index: Index) -> None:
         log = self._logs[server]
@@ -230,8 +227,7 @@ class SafetyChecker:
         term = self._leading[server]
         entry = self._prefixes.entry(lost)
         text = f"S{server} leads term {term} and no longer has its own entry {entry}"
-        index = self._prefixes[lost].index
-        self._violated(SafetyProperty.LEADER_APPEND_ONLY, (server,), index, text)
+        self._violated(SafetyProperty.LEADER_APPEND_ONLY, (server,), lost, text)
 
     # --- State Machine Safety ----------------------------------------------------------------
 
@@ -247,8 +243,7 @@ class SafetyChecker:
                     f"S{other} applied {self._prefixes.entry(applied)}, "
                     f"S{server} applied {self._prefixes.entry(mine)}"
                 )
-                servers = (other, server)
-                self._violated(SafetyProperty.STATE_MACHINE_SAFETY, servers, Index(index), text)
+                self._violated(SafetyProperty.STATE_MACHINE_SAFETY, (other, server), mine, text)
 
     # --- Shared helpers ------------------------------------------------------------------------
 
@@ -280,9 +275,11 @@ class SafetyChecker:
         return max(terms, key=lambda term: self._prefixes[self._committed[term][1]].index)
 
     def _violated(
-        self, property_: SafetyProperty, servers: tuple[ServerId, ...], index: Index, text: str
+        self, property_: SafetyProperty, servers: tuple[ServerId, ...], prefix: Prefix, text: str
     ) -> None:
         if property_ not in self.broken:
-            violation = Violation(property_, self._time, servers, index, text)
+            violation = Violation(
+                property_, self._time, servers, self._prefixes[prefix].index, text
+            )
             self.broken[property_] = violation
             self._found.append(violation)
