@@ -1,7 +1,7 @@
 """A pure-Python Cap'n Proto implementation for platforms without pycapnp, such as a browser.
 
 It implements the part of pycapnp's API that ``raft.wire.codec`` uses, and produces the same bytes.
-It reads the schemas as plain data, which ``tests.raft.wire.generate`` writes with pycapnp in advance.
+It reads the schemas as plain data, which ``tests.raft.wire.generate`` writes with pycapnp.
 
 Like every frame of this protocol, a message has a single segment::
 

@@ -46,7 +46,7 @@ class RecordedLab:
         programs: Trusted[tuple[Program, ...]] | None = None,
         maelstrom: bool = False,
     ) -> None:
-        """The keywords say how a fork's servers run. Raises RecordingError."""
+        """Read the last chapter, or raise RecordingError. The keywords say how a fork runs."""
         self._in_process = in_process
         self._programs = programs
         self._maelstrom = maelstrom

@@ -68,7 +68,7 @@ class Place:
         for server in self.started:
             server.kill()
             await self.ended(server)
-        self.servers.close()
+        self.servers.launcher.close()
         self.scheduler.close()
         self.scheduler.inner_loop.shutdown()
 
