@@ -19,6 +19,8 @@ from raftviz.model import faults
 from raftviz.model.capabilities import Capabilities, capabilities
 from raftviz.model.link_rules import Distribution, LinkRules
 
+FULL_SPEED = 10.0
+"""The simulated seconds per real second that viewers assume while the lab runs at ``rate max``."""
 _KILLED = -9
 """The exit status after SIGKILL, which a lab reports on every platform."""
 
@@ -101,6 +103,15 @@ class ClockChanged:
     auto_rate: bool = False
     """Whether the speed follows the events (``raftviz.model.pace``), so that ``rate`` is only
     nominal. While time is frozen, whether it will do so after a thaw."""
+
+    def now(self, monotonic: float) -> float:
+        """Return the cluster's time at a later time on the lab's monotonic clock."""
+        return self.virtual + (monotonic - self.monotonic if self.rate else 0.0)
+
+    @property
+    def speed(self) -> float:
+        """The speed of the lab's monotonic clock relative to real time; 1 while frozen."""
+        return min(self.rate, FULL_SPEED) or 1.0
 
 
 @value

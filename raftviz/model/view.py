@@ -39,31 +39,10 @@ from raftviz.model.server_view import (
     ServerView,
 )
 
-FULL_SPEED = 10.0
-"""The simulated seconds per real second that viewers assume while the lab runs at ``rate max``."""
 OPERATIONS_KEPT = 500
 LANDED_KEPT = 100
 PRINTS_KEPT = 200
 _LEADER = Role.LEADER  # looking up a member of an enum is slow
-
-
-@dataclass(frozen=True, slots=True)
-class ClockView:
-    """The cluster's clock, as the latest ``ClockChanged`` set it; see there for the fields."""
-
-    virtual: float = 0.0
-    monotonic: float = 0.0
-    rate: float = 0.0
-    auto_rate: bool = False
-
-    def now(self, monotonic: float) -> float:
-        """Return the cluster's time at the given time on the lab's monotonic clock."""
-        return self.virtual + (monotonic - self.monotonic if self.rate else 0.0)
-
-    @property
-    def speed(self) -> float:
-        """The speed of the lab's monotonic clock relative to real time; 1 while frozen."""
-        return min(self.rate, FULL_SPEED) or 1.0
 
 
 @value
@@ -144,6 +123,7 @@ class OperationView:
 
 
 _NO_SETTINGS = ev.LabStarted("", (), 0.0, 0.0, 0.0, 0)
+_NO_CLOCK = ev.ClockChanged(0.0, 0.0, 0.0)
 
 
 @dataclass(slots=True)
@@ -161,7 +141,7 @@ class ClusterView:
     """The messages in flight, by id."""
     requests: dict[int, RequestFlight] = field(default_factory=dict)
     """The requests and replies in flight on ``client_links``, by id."""
-    clock: ClockView = ClockView()
+    clock: ev.ClockChanged = _NO_CLOCK
     operations: list[OperationView] = field(default_factory=list)
     """The latest ``OPERATIONS_KEPT`` operations, oldest first."""
     load: str = ""
@@ -305,7 +285,7 @@ class ClusterView:
     def _timed_payloads(self) -> Iterator[tuple[ServerId, ev.Payload, float | None]]:
         """Yield (source, payload, simulated time); a time of None means ``self.time``."""
         yield LAB, replace(self.settings, servers=tuple(self.servers)), None
-        yield LAB, ev.ClockChanged(*astuple(self.clock)), None
+        yield LAB, self.clock, None
         for (src, dst), link in (*self.links.items(), *self.client_links.items()):
             for kind, rules in (("", link), *link.kinds):
                 yield LAB, ev.link_changed(src, dst, rules, kind), None
@@ -373,7 +353,7 @@ class ClusterView:
             self.prints.setdefault(event.source, deque(maxlen=PRINTS_KEPT)).append(event)
 
     def _clock_changed(self, event: ev.Event, what: ev.ClockChanged) -> None:
-        self.clock = ClockView(what.virtual, what.monotonic, what.rate, what.auto_rate)
+        self.clock = what
 
     def _server_changed(self, event: ev.Event, what: Any) -> None:
         if (server := self.servers.get(what.server)) is not None:

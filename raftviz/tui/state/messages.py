@@ -29,7 +29,7 @@ from raftviz.model.events import (
 from raftviz.model.key_value import command_text
 from raftviz.model.maelstrom import body_of
 from raftviz.model.text.messages import MessageKind, entries_in, kind_of
-from raftviz.model.view import ClockView, ClusterView, Flight, RequestFlight
+from raftviz.model.view import ClusterView, Flight, RequestFlight
 
 LINGER = 0.8
 """The real seconds that a message stays visible after it is dropped or, unless it could be followed
@@ -242,10 +242,10 @@ class MessageLooks:
                 self._end(message_id, view, now, None, event.virtual_time)
             case MessageDropped(message_id, reason):
                 self._end(message_id, view, now, reason, event.virtual_time)
-            case ClockChanged(rate=rate) if rate != view.clock.rate:
+            case ClockChanged(rate=rate) as clock if rate != view.clock.rate:
                 if not 0 < view.clock.rate <= SLOW:  # they ended too long ago for the new speed
                     self.ended.clear()
-                self._speed = ClockView(rate=rate).speed
+                self._speed = clock.speed
                 self.rates, self._counted, self._counted_since = {}, Counter(), None
 
     def _end(

@@ -9,11 +9,18 @@ from dataclasses import dataclass, field
 from raft.core.events import CommitAdvanced
 from raft.core.messages import ServerId, Term
 from raft.wire.frames import ServerState
-from raftviz.model.events import Event, LabStarted, OperationInvoked, OperationReturned, Warned
+from raftviz.model.events import (
+    FULL_SPEED,
+    Event,
+    LabStarted,
+    OperationInvoked,
+    OperationReturned,
+    Warned,
+)
 from raftviz.model.explain.causes import Causes
 from raftviz.model.explain.decisions import Decisions
 from raftviz.model.pace import NOMINAL_RATE, Pace, PacePhase, Pacer
-from raftviz.model.view import FULL_SPEED, ClusterView
+from raftviz.model.view import ClusterView
 from raftviz.tui.state.caption import Caption
 from raftviz.tui.state.concealment import concealed, is_injected_loss
 from raftviz.tui.state.feed import History

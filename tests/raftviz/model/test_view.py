@@ -75,7 +75,6 @@ from raftviz.model.link_rules import LinkRules
 from raftviz.model.view import (
     LANDED_KEPT,
     OPERATIONS_KEPT,
-    ClockView,
     ClusterView,
     Flight,
     LinkView,
@@ -209,7 +208,7 @@ def test_a_new_cluster_resets_the_view() -> None:
     view = folded(*cluster(5, leader=2, term=3), *flights, MessageDelivered(1), started(3))
     assert list(view.servers) == [1, 2, 3]
     assert (view.flights, list(view.recent)) == ({}, [])
-    assert view.clock == ClockView()
+    assert view.clock == ClockChanged(0.0, 0.0, 0.0)
     assert view.leader is None
     assert view.servers[S1].pid == 0
 

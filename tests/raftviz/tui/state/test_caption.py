@@ -7,9 +7,9 @@ from itertools import groupby, pairwise
 
 import pytest
 
-from raftviz.model.events import CommandGiven
+from raftviz.model.events import FULL_SPEED, CommandGiven
 from raftviz.model.pace import AUTO, rate_fields
-from raftviz.model.view import FULL_SPEED, ClusterView
+from raftviz.model.view import ClusterView
 from raftviz.tui.state.caption import MIN_CAPTION_SECONDS, Caption
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
