@@ -16,7 +16,6 @@ from raft.core.messages import (
     Term,
     VoteOutcome,
 )
-from raft.core.value import value
 from raft.wire.encoding import MAX_OBSERVATION, DecodeError
 from raft.wire.frames import DiskBusy, FollowerProgress, ServerState
 from raftviz.model import events as ev
@@ -73,11 +72,6 @@ A larger one does not fit in an event and is not sent.
 """
 
 NO_MEMBERS = core.ConfigurationChanged(Index(0), (), (), ())
-
-
-def no_prefix(index: Index, term: Term) -> CompactedPrefix | None:
-    """Return None: the ``PrefixLookup`` of a view without other servers."""
-    return None
 
 
 class LogChange(NamedTuple):
@@ -259,7 +253,7 @@ class ServerView:
 
     # --- Folding -----------------------------------------------------------------------------
 
-    def apply(self, what: object, find_prefix: PrefixLookup = no_prefix) -> None:
+    def apply(self, what: object, find_prefix: PrefixLookup = lambda index, term: None) -> None:
         """Apply an event about this server; ignore any other object.
 
         ``find_prefix`` looks in other servers' logs for the entries that a snapshot replaced.
@@ -268,17 +262,15 @@ class ServerView:
         arrive after its exit update only the persistent state.
         """
         kind = type(what)
-        if isinstance(what, core.SnapshotInstalled):
-            what = Installed(what, find_prefix(what.index, what.term))
-            kind = Installed
         if isinstance(what, ServerState):
             self._state_reported(what)
         elif kind in HOST_HANDLERS:
             HOST_HANDLERS[kind](self, what)
-        elif kind in CORE_HANDLERS and (
-            self.timer_kind is not None or (self.exit is not None and kind in _PERSISTENT)
-        ):
-            CORE_HANDLERS[kind](self, what)
+        elif self.timer_kind is not None or (self.exit is not None and kind in _PERSISTENT):
+            if kind in CORE_HANDLERS:
+                CORE_HANDLERS[kind](self, what)
+            elif isinstance(what, core.SnapshotInstalled):
+                self._installed(what, find_prefix)
 
     def as_events(self) -> Iterator[tuple[ServerId, ev.Payload]]:
         """Yield the (source, payload) pairs from which a new view rebuilds this one."""
@@ -485,7 +477,7 @@ class ServerView:
     # --- Events of the Raft core -------------------------------------------------------------
 
     def _role_changed(self, what: core.RoleChanged) -> None:
-        self._enter_term(what.term)
+        self._enter_term(what)
         self.role = what.role
         if what.role is not core.Role.LEADER:
             self.votes, self.progress, self.transferee = {}, {}, None
@@ -501,12 +493,9 @@ class ServerView:
         self.replaced = {name: text for name, text in self.variables.items() if name in changed}
         self.variables |= changed
 
-    def _term_changed(self, what: core.TermChanged) -> None:
-        self._enter_term(what.term)
-
-    def _enter_term(self, term: Term) -> None:
-        if term != self.term:
-            self.term, self.voted_for = term, None
+    def _enter_term(self, what: core.TermChanged | core.RoleChanged) -> None:
+        if what.term != self.term:
+            self.term, self.voted_for = what.term, None
 
     def _vote_cast(self, what: core.VoteCast) -> None:
         if isinstance(what.outcome, Granted):
@@ -537,11 +526,9 @@ class ServerView:
         self.timer_deadline, self.timer_interval = what.deadline, what.interval
 
     def _entries_appended(self, what: core.EntriesAppended) -> None:
-        self._append(what.first_index, what.entries)
-
-    def _append(self, first_index: Index, entries: Sequence[Entry]) -> None:
-        if self.first_index <= first_index <= self.last_index + 1:  # else a ServerState will follow
-            self.log[first_index - self.first_index :] = map(shared, entries)
+        start = what.first_index - self.first_index
+        if 0 <= start <= len(self.log):  # else a ServerState will follow
+            self.log[start:] = map(shared, what.entries)
 
     def _entries_truncated(self, what: core.EntriesTruncated) -> None:
         deleted = range(what.from_index, self.last_index + 1)
@@ -559,13 +546,13 @@ class ServerView:
         del self.log[:count]
         self.first_index = Index(self.first_index + count)
 
-    def _installed(self, what: Installed) -> None:
-        index, term = what.event.index, what.event.term
-        if what.event.retained and self.has(index):
+    def _installed(self, what: core.SnapshotInstalled, find_prefix: PrefixLookup) -> None:
+        index, term = what.index, what.term
+        if what.retained and self.has(index):
             self._compact(Index(index + 1))
             self.snapshot = (index, term)
         else:
-            self._start_log(index, term, what.prefix)
+            self._start_log(index, term, find_prefix(index, term))
             self._reapply(self.last_applied)
         if self.alive:
             self.commit_index = index
@@ -621,14 +608,6 @@ class ServerView:
         )
 
 
-@value
-class Installed:
-    """An installed snapshot, with the log prefix that it replaces if that is known."""
-
-    event: core.SnapshotInstalled
-    prefix: CompactedPrefix | None
-
-
 _NEW_SERVER = ServerView(LAB)
 _FROM_LOG = "log", "first_index", "compacted", "snapshot", "commit_index", "last_applied", "machine"
 _Handler = Callable[[ServerView, Any], None]
@@ -650,7 +629,7 @@ CORE_HANDLERS: dict[type, _Handler] = {
     core.RoleChanged: ServerView._role_changed,
     ev.RoleGuessed: ServerView._role_guessed,
     ev.VariablesChanged: ServerView._variables_changed,
-    core.TermChanged: ServerView._term_changed,
+    core.TermChanged: ServerView._enter_term,
     core.VoteCast: ServerView._vote_cast,
     core.VoteReceived: ServerView._vote_received,
     core.LeaderChanged: ServerView._leader_changed,
@@ -666,7 +645,6 @@ CORE_HANDLERS: dict[type, _Handler] = {
     core.TransferChanged: ServerView._transfer_changed,
     core.PromisesForgotten: ServerView._promises_forgotten,
     DiskBusy: ServerView._disk_busy,
-    Installed: ServerView._installed,
 }
 """The events about the server that is their source."""
 
@@ -679,6 +657,6 @@ _PERSISTENT = frozenset(
         core.ConfigurationChanged,
         core.LogCompacted,
         core.PromisesForgotten,
-        Installed,
+        core.SnapshotInstalled,
     }
 )
