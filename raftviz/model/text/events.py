@@ -115,10 +115,7 @@ def enabled_options(settings: ev.LabStarted) -> list[str]:
 
 def settings_text(settings: ev.LabStarted) -> str:
     """Describe the settings that a cluster started with."""
-    low, high = (
-        milliseconds(settings.election_timeout_min),
-        milliseconds(settings.election_timeout_max),
-    )
+    low, high = map(milliseconds, (settings.election_timeout_min, settings.election_timeout_max))
     return ", ".join(
         (
             f"seed {settings.seed}",
