@@ -150,7 +150,7 @@ class _Meter:
     def _measure(self) -> None:
         now = self._time.clock.now()
         latencies, self._latencies = sorted(self._latencies), []
-        ends = (self._outcomes[one] for one in (Outcome.OK, Outcome.FAILED, Outcome.UNKNOWN))
+        ends = len(latencies), self._outcomes[Outcome.FAILED], self._outcomes[Outcome.UNKNOWN]
         shares = (percentile(latencies, share) for share in (50, 90, 99))
         self._stream.emit(LoadMeasured(now - self._since, *ends, self.waiting, *shares))
         self._since, self._outcomes = now, Counter()
