@@ -224,6 +224,9 @@ def on_command_line(context: click.Context, given: Mapping[str, Any]) -> dict[st
         raise click.UsageError(f"--go-lab cannot be combined with --{flag}")
     built = build_go_lab(folder.value)
     context.meta[GO_LAB] = built.findings
+    if built.findings.applies and not built.findings.is_confirmed:
+        details = printable(shell.join(["raftviz", "go-lab", str(folder.value)]))
+        click.echo(f"warning: the log is not recognised, so less is checked: {details}", err=True)
     return typed | {
         "programs": Trusted((Program(ServerId(0), shell.join([str(built.binary)])),)),
         "maelstrom": True,

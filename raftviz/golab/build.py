@@ -153,6 +153,7 @@ def _study(binary: Path) -> StudyFindings:
     try:
         output = subprocess.run(
             [binary],
+            cwd=binary.parent,  # some programs write log files
             input=request,
             stdout=subprocess.PIPE,
             stderr=subprocess.DEVNULL,

@@ -18,7 +18,14 @@ from raftviz.commands.language import parse
 from raftviz.lab.commands.chaos import Chaos
 from raftviz.model.view import ClusterView
 from raftviz.script.parser import Line
-from raftviz.seeds.episodes import AFTERMATH, EPISODES, LOST_REPLIES, QUIET_RESTART, UNRELIABLE
+from raftviz.seeds.episodes import (
+    AFTERMATH,
+    EPISODES,
+    LOST_REPLIES,
+    QUIET_RESTART,
+    RIVALS,
+    UNRELIABLE,
+)
 from raftviz.seeds.program_plan import ProgramPlan, TimedStep, wait_until
 from raftviz.seeds.terms import Await, Steps, Terms
 from raftviz.seeds.workload import KEYS, Workload
@@ -34,8 +41,9 @@ CRASH_SHARE = 0.15
 After the nth change of a kind it is 1/n² of that, so rare kinds get as many crashes as common ones.
 It is four times as high if entries were replaced, which takes several faults to bring about.
 """
-STALL_SHARE = 0.25
+STALL_SHARE = 0.3
 """The fraction of commands that a ``stall`` precedes, in a run that has any."""
+RIVALS_SHARE = 0.15
 RANDOM_KINDS = ("kill", "pause", "timeout", "partition", "cut", "stall", "loss", "delay", "reorder")
 MIN_CAST = 3
 """The number of servers that all but the random episodes need."""
@@ -82,6 +90,8 @@ class Driver:
         [kind] = rng.choices(list(KINDS), list(KINDS.values()))
         if kind == "random" or len(self._servers) < MIN_CAST:
             yield from _random_steps(rng, self._servers, timeout)
+        elif self.plan.stalls and rng.random() < RIVALS_SHARE:
+            yield from RIVALS.split(";")
         elif kind == "terms":
             terms = Terms(rng, self._view, timeout)
             if rng.random() < 0.25:
@@ -114,13 +124,17 @@ class Driver:
             else:
                 draws = {"put": workload.put, "get": workload.get, "any": workload.any}
                 drawn = {name: draw() for name, draw in draws.items() if f"{{{name}}}" in text}
+                command = text.format(**drawn, **cast)
                 if self.plan.stalls and self._rng.random() < STALL_SHARE:
-                    yield self._command(self._stall())
-                yield self._command(text.format(**drawn, **cast))
+                    yield self._command(self._stall(command))
+                yield self._command(command)
 
-    def _stall(self) -> str:
-        """Return a command that stalls threads for long enough to overlap a few messages."""
-        victim = self._rng.choice((self._view.leader, None)) or self._rng.choice(self._servers)
+    def _stall(self, before: str) -> str:
+        """Return a stall, a few messages long, of the next command's server or of a bystander."""
+        subjects = (
+            before.replace("@", "").split()[-1:] if "@" in before or "timeout" in before else []
+        )
+        victim = self._rng.choice([*subjects, self._view.leader or "all", "all"])
         return f"stall {victim} {round(1000 * self._delay * self._rng.uniform(1, 10))}ms"
 
     def _cast(self) -> dict[str, str]:

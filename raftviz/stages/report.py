@@ -22,7 +22,7 @@ def stage_line(result: StageResult) -> str:
         return f"{start}  not applicable: {run.skipped}"
     if not run.skipped:
         return f"{start}  passed"
-    passed = [one.scenario for one in result.runs if one.status is StageStatus.PASSED]
+    passed = {one.scenario: 1 for one in result.runs if one.status is StageStatus.PASSED}
     part = f"in part (only {' and '.join(passed)} ran, and passed): " if passed else ""
     return f"{start}  skipped  {part}{run.skipped}"
 

@@ -170,8 +170,8 @@ func (l raftLog) after(index int) raftLog {
 }
 
 // contradiction returns what is wrong with a log that was read, or "". It must follow the
-// Persister's snapshot, and have each command at the index and in the term that origin returns.
-func (l raftLog) contradiction(snapshot machine, origin func(Op) (index, term int)) string {
+// Persister's snapshot, and have each command at the index and in the term that Start returned.
+func (l raftLog) contradiction(snapshot machine) string {
 	follows := snapshot.Index + 1
 	isDummy := l.first == follows && follows > 1 && len(l.entries) > 0 && l.entries[0].Op == nil
 	isStale := l.first < snapshot.Index && l.get(snapshot.Index).Term != snapshot.Term
@@ -180,7 +180,7 @@ func (l raftLog) contradiction(snapshot machine, origin func(Op) (index, term in
 	}
 	for at := follows; at <= l.last(); at++ {
 		e := l.get(at)
-		if index, term := origin(e.op()); e.Term == 0 {
+		if index, term := e.op().origin(); e.Term == 0 {
 			return fmt.Sprintf("its entry %d has no term", at)
 		} else if (index != 0 && index != at) || (term != 0 && term != e.Term) {
 			return fmt.Sprintf("it has %v at index %d in term %d, which Start() did not return", e.Op, at, e.Term)

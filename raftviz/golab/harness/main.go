@@ -9,6 +9,7 @@ import (
 	"bytes"
 	cryptorand "crypto/rand"
 	"encoding/json"
+	"maps"
 	"math"
 	"math/rand"
 	"os"
@@ -36,23 +37,25 @@ var advice = map[string]string{
 	"State Machine Safety": "send only committed entries on applyCh, and only the snapshot that Snapshot() got for that index",
 	"Majority of Copies":   "set matchIndex from the request that was answered, and truncate a follower's log only at a conflict",
 	"Majority of Votes":    "after Call returns, check that currentTerm and the role are still those of the request",
-	"Log Matching":         "check that the server still leads under the same lock that builds AppendEntries, and copy the entries",
+	"Log Matching":         "delete all entries after a conflict, also in InstallSnapshot; build AppendEntries under the lock that checks the role",
 }
 
 type body = map[string]any
 
 type message struct {
-	Dest   string  `json:"dest"`
-	Body   body    `json:"body"`
-	Packet *packet `json:"rpc,omitempty"`
+	Dest    string         `json:"dest"`
+	Body    body           `json:"body"`
+	Packet  *packet        `json:"rpc,omitempty"`
+	Origins map[int][2]int `json:"origins,omitempty"`
 }
 
 func toLab(b body) message { return message{Dest: "lab", Body: b} }
 
 // An input is a line from the lab, with the fields of all types of message.
 type input struct {
-	Src    string
-	Packet *packet `json:"rpc"`
+	Src     string
+	Packet  *packet `json:"rpc"`
+	Origins map[int][2]int
 }
 
 type inputBody struct {
@@ -65,10 +68,11 @@ type inputBody struct {
 	Key, Value, From, To json.RawMessage
 }
 
-// stored is what survives a restart: the Persister, and the vote that the harness last saw.
+// stored is what survives a restart: the Persister, and what the harness knows of its own.
 type stored struct {
-	Disk disk
-	Vote ballot
+	Disk    disk
+	Vote    ballot
+	Origins map[int][2]int
 }
 
 type server struct {
@@ -132,6 +136,7 @@ func newServer(init inputBody) *server {
 	s := &server{file: filepath.Join(init.Data, "persister.json")}
 	load(os.Args[0]+".json", &s.findings)
 	load(s.file, &s.saved)
+	maps.Copy(origins, s.saved.Origins)
 	now, s.names, s.vote = duration(init.Now), init.Names, s.saved.Vote
 	s.node = newNode(slices.Index(s.names, init.Me), len(s.names), s.saved.Disk, init.SnapshotEvery)
 	return s
@@ -140,6 +145,7 @@ func newServer(init inputBody) *server {
 func (s *server) handle(in input, b inputBody) {
 	switch {
 	case in.Packet != nil:
+		maps.Copy(origins, in.Origins)
 		s.node.deliver(slices.Index(s.names, in.Src), in.Packet)
 	case b.Type == "tick":
 		to := max(duration(b.Now), now)
@@ -190,11 +196,12 @@ func (s *server) publish(hadInput bool) {
 	} else if hasActed && s.reported != nil {
 		s.doubt("the server sends messages while GetState() blocks")
 		s.reportVotes()
-	} else if !isObserved && now-n.askedAt > deadlockTime {
+	}
+	if !isObserved && now-n.askedAt >= deadlockTime {
 		exitDeadlocked("GetState() has not returned for " + deadlockTime.String())
 	}
 	if hasWritten || s.vote != s.saved.Vote {
-		s.saved = stored{current, s.vote}
+		s.saved = stored{current, s.vote, origins}
 		data, _ := json.Marshal(s.saved)
 		if err := os.WriteFile(s.file, data, 0o600); err != nil {
 			exit("cannot save the Persister: %v", err)
@@ -205,7 +212,7 @@ func (s *server) publish(hadInput bool) {
 	}
 	s.output, n.service.output = nil, nil
 	for _, p := range packets {
-		write(message{s.names[p.to], shown(p), p})
+		write(message{s.names[p.to], shown(p), p, origins})
 	}
 }
 
@@ -239,6 +246,9 @@ func (s *server) endTurn() {
 		// Each poll costs the lab a turn, so those of a quiet follower are run late, several at once.
 		// To the other servers, that is a slightly longer election timeout.
 		wait = max(wait, min(now-s.activeAt, maxLateness/2+time.Duration(s.node.random.Int63n(int64(maxLateness/2)))))
+	}
+	if s.node.isAsked { // in a deadlock, nothing else may wake the server
+		wait = min(wait, s.node.askedAt+deadlockTime-now)
 	}
 	if s.wakeAt = now + wait; wait < never {
 		idle["next"] = s.wakeAt.Seconds()

@@ -87,7 +87,8 @@ func (n *node) observe() bool {
 		go func() {
 			runtime.RaftvizObserve()
 			<-n.made
-			n.witness.update(n.rf.GetState())
+			term, isLeader := n.rf.GetState()
+			n.witness.update(n.me, term, isLeader)
 			n.isAsked = false
 		}()
 		settle()

@@ -41,10 +41,7 @@ func (r *reporter) submit(client string, op Op) {
 	if r.findings.IsConfirmed && n.witness.isLeader && n.service.starting == 0 && !n.isAsked {
 		op.Index = max(r.findings.Layout.read(n.rf).last(), r.snapshot) + 1
 	}
-	index, term := n.service.submit(client, op)
-	if index != 0 && (term != op.Term || (op.Index != 0 && index != op.Index)) {
-		r.doubt(fmt.Sprintf("Start() returned index %d in term %d, which was unexpected", index, term))
-	}
+	n.service.submit(client, op)
 }
 
 // doubt marks the log as a guess, if there is a reason.
@@ -70,25 +67,18 @@ func (r *reporter) report() {
 }
 
 func (r *reporter) standing() body {
-	w, me := &r.node.witness, r.node.me
-	state := body{"role": w.role(), "term": w.term, "election_at": "unknown"}
-	state["leader"], state["votes"] = r.nameIn(w.leader), []string{}
-	if w.isLeader {
-		state["leader"] = r.names[me]
-	}
-	if own := (ballot{w.term, me}); w.hasCampaigned() && w.role() != "follower" {
-		votes := []string{r.names[me]}
+	w := &r.node.witness
+	votes := []string{}
+	if w.role() != "follower" {
+		votes = append(votes, r.names[r.node.me])
 		for _, voter := range w.voters {
 			votes = append(votes, r.names[voter.Server])
 		}
-		if state["votes"] = votes; r.vote.Term < w.term {
-			r.vote = own
-		}
-	} else if r.vote == own && w.leader.Term == w.term {
-		r.vote = ballot{} // it has lost the election, so it does no harm if it votes again
 	}
-	state["voted_for"] = r.nameIn(r.vote)
-	return state
+	return body{
+		"role": w.role(), "term": w.term, "leader": r.nameIn(w.leader), "election_at": "unknown",
+		"votes": votes, "voted_for": r.nameIn(r.vote),
+	}
 }
 
 // reportVotes reports each vote separately, so that none hides another of the same term.
@@ -118,7 +108,7 @@ func (r *reporter) addLog(state body) {
 	if !r.findings.IsConfirmed {
 		r.doubt("it was never confirmed")
 	}
-	r.doubt(log.contradiction(snapshot, func(op Op) (int, int) { return op.Index, op.Term }))
+	r.doubt(log.contradiction(snapshot))
 	if applied != r.applied {
 		r.doubt(log.lacks(snapshot, applied, n.service.last))
 	}

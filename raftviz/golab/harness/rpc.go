@@ -16,6 +16,8 @@ import (
 // Without a reply, Call returns false after a random time in this range.
 const minCallTime, maxCallTime = 200 * time.Millisecond, time.Second
 
+const requestVote, requestPreVote = "RequestVote", "RequestPreVote"
+
 // A packet is a request or a reply. Its exported fields travel beside the body of a message.
 type packet struct {
 	ID         uint64
@@ -106,7 +108,7 @@ func (n *node) dispatch(from int, request *packet) {
 	reply := *request
 	reply.IsReply, reply.to = true, from
 	// A pre-vote, however it is marked, asks about a term that its sender has not entered.
-	if request.Kind == "RequestVote" && 0 < request.Term && request.Term <= request.SenderTerm {
+	if request.Kind == requestVote && 0 < request.Term && request.Term <= request.SenderTerm {
 		reply.IsGranted = isTrue(fieldLike(result.Interface(), grantedField))
 	}
 	n.send(&reply, result.Interface())
@@ -116,9 +118,9 @@ func (n *node) dispatch(from int, request *packet) {
 func kindOf(method string, args any) string {
 	switch name := strings.ToLower(method); {
 	case strings.Contains(name, "prevote") || isTrue(fieldLike(args, preVoteField)):
-		return "RequestPreVote"
+		return requestPreVote
 	case strings.Contains(name, "vote"):
-		return "RequestVote"
+		return requestVote
 	case strings.Contains(name, "snapshot"):
 		return "InstallSnapshot"
 	case strings.Contains(name, "append") || strings.Contains(name, "heartbeat"):

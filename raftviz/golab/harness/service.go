@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 const notLeader, noSuchKey, otherValue = 11, 20, 22 // Maelstrom's error codes
@@ -22,9 +23,22 @@ type Op struct {
 	Index, Term int
 }
 
+// origins has the index and term that Start returned, by ID, for each Op that states others. Those
+// are few: their Start was stalled. The servers pass the map on with every packet, and store it.
+var origins = map[int][2]int{}
+
+// origin returns the index and the term that Start gave the command. Either is 0 if it is unknown.
+func (op Op) origin() (index, term int) {
+	if actual, ok := origins[op.ID]; ok {
+		return actual[0], actual[1]
+	}
+	return op.Index, op.Term
+}
+
 func (op Op) String() string {
 	verb := map[string]string{"write": "put %s %[3]s", "read": "get %[1]s", "cas": "cas %s %s %s"}
-	return fmt.Sprintf(verb[op.Type], op.Key, op.From, op.Value) + fmt.Sprintf(" #%d", op.ID)
+	text := fmt.Sprintf(verb[op.Type], op.Key, op.From, op.Value)
+	return fmt.Sprintf("%s #%d", strings.ReplaceAll(text, `"`, "'"), op.ID)
 }
 
 // MarshalJSON returns the client's request, which the lab knows how to show.
@@ -62,8 +76,8 @@ type service struct {
 	output        []message // for the clients and the lab
 }
 
-// submit passes an operation to Start, and returns its index and term, or zeros if it is refused.
-func (s *service) submit(client string, op Op) (index, term int) {
+// submit passes an operation to Start.
+func (s *service) submit(client string, op Op) {
 	<-s.node.made
 	r := &request{client: client, id: op.ID}
 	s.waiting = append(s.waiting, r)
@@ -72,9 +86,9 @@ func (s *service) submit(client string, op Op) (index, term int) {
 	s.starting--
 	if r.index = index; !isLeader {
 		s.answer(r, failure(notLeader))
-		return 0, 0
+	} else if term != op.Term || (op.Index != 0 && index != op.Index) {
+		origins[op.ID] = [2]int{index, term}
 	}
-	return index, term
 }
 
 func (s *service) receive(applyCh reflect.Value) {
@@ -125,7 +139,8 @@ func (s *service) apply(index int, op Op) {
 		return
 	}
 	result := s.state.execute(op)
-	s.state.Index, s.state.Term, s.last = index, op.Term, op
+	_, term := op.origin()
+	s.state.Index, s.state.Term, s.last = index, term, op
 	for _, r := range slices.Clone(s.waiting) {
 		if r.id == op.ID {
 			s.answer(r, result)
@@ -133,7 +148,7 @@ func (s *service) apply(index int, op Op) {
 			s.answer(r, failure(notLeader))
 		}
 	}
-	if s.snapshotEvery > 0 && index >= s.snapshotAt+s.snapshotEvery && op.Term > 0 {
+	if s.snapshotEvery > 0 && index >= s.snapshotAt+s.snapshotEvery && term > 0 {
 		s.snapshot()
 	}
 }

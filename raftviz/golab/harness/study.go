@@ -33,18 +33,18 @@ type findings struct {
 
 type study struct {
 	findings
-	nodes   []*node
-	isCut   [studySize]bool
-	heardAt [studySize]time.Duration // when each server last received a request
-	askedAt [studySize]time.Duration // when it first sent one after that
-	layouts []layout
-	commits []string
-	origins map[int][2]int // for each Op's ID, the index and term that Start returned
-	isIdle  bool
+	nodes    []*node
+	isCut    [studySize]bool
+	heardAt  [studySize]time.Duration // when each server last received a request
+	askedAt  [studySize]time.Duration // when it first sent one after that
+	layouts  []layout
+	commits  []string
+	commands int
+	isIdle   bool
 }
 
 func runStudy() {
-	s := &study{origins: map[int][2]int{}}
+	s := &study{}
 	for me := range studySize {
 		s.nodes = append(s.nodes, newNode(me, studySize, disk{}, 0))
 	}
@@ -77,12 +77,8 @@ func (s *study) replicate(round int) {
 	}
 	for range 5 {
 		if leader := s.leader(); leader != nil {
-			op := Op{ID: len(s.origins) + 1, Type: "write", Key: "1", Value: "1", Term: leader.witness.term}
-			s.origins[op.ID] = [2]int{}
-			go func() {
-				index, term := leader.service.submit("", op)
-				s.origins[op.ID] = [2]int{index, term}
-			}()
+			s.commands++ // it states no term, so origins gets what Start returns
+			go leader.service.submit("", Op{ID: s.commands, Type: "write", Key: "1", Value: "1"})
 		}
 		s.run(100*time.Millisecond, nil)
 	}
@@ -104,12 +100,11 @@ func (s *study) examine(n *node) {
 	snapshot, isCompacted := decodeSnapshot(saved.Snapshot)
 	s.Applies, s.Compacts = s.Applies || n.service.last.ID > 0, s.Compacts || isCompacted
 	s.Persists = s.Persists || len(saved.State) > 0
-	origin := func(op Op) (int, int) { return s.origins[op.ID][0], s.origins[op.ID][1] }
 	var survivors []layout
 	var refutation string
 	for _, l := range s.layouts {
 		log := l.read(n.rf)
-		problem := log.contradiction(snapshot, origin)
+		problem := log.contradiction(snapshot)
 		if problem == "" {
 			problem = log.lacks(snapshot, applied, n.service.last)
 		}

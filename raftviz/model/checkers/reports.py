@@ -32,6 +32,7 @@ ADVICE = "a program must save its term, vote and log in the `data` directory bef
 NOTHING_SAVED = f"{ADVICE}, and programs written for Maelstrom keep nothing on disk"
 KEEP_ENTRY = "an entry must stay as its leader created it"
 KEEP_VOTE = "votedFor may be reset only when the term rises, or a server may vote twice in a term"
+DISCARD_LOG = "InstallSnapshot must discard the whole log unless that has the snapshot's last entry"
 _PRE_VOTES = "RequestPreVote", "RequestPreVoteReply"
 """The messages that may state a term which their sender has not entered."""
 _CAUSES = {"term": core.TermChanged, "vote": core.VoteCast}
@@ -162,6 +163,8 @@ class ReportChecker:
                 known.vote, known.cleared_at = what, None
             case core.RoleChanged(core.Role.LEADER, term) if term:
                 violation = self._elected(server, term)
+            case core.EntriesAppended() if self._knows_logs:
+                violation = self._keeps_conflict(server, what)
             case core.EntriesTruncated(index) if self._knows_logs:
                 violation = self._truncates(server, index)
                 known.promises.pop("entry", None)
@@ -296,6 +299,19 @@ class ReportChecker:
         text = f"S{server.id} has commitIndex {server.commit_index}, but {ends}"
         proof = known.proof(core.EntriesAppended, core.EntriesTruncated, core.CommitAdvanced)
         return ProtocolViolation(Rule.ORDER, text, proof)
+
+    def _keeps_conflict(
+        self, server: ServerView, added: core.EntriesAppended
+    ) -> ProtocolViolation | None:
+        """Check that no entry of an earlier term follows a snapshot (Figure 13, step 7)."""
+        first, term = added.first_index, added.entries[0].term if added.entries else 0
+        index, last_term = server.snapshot or (0, 0)
+        if first != index + 1 or not 0 < term < last_term:
+            return None
+        kept = f"entry {first} of term {term}"
+        text = f"S{server.id} keeps {kept} after a snapshot that ends in term {last_term}"
+        proof = self._records[server.id].proof(core.SnapshotInstalled)
+        return ProtocolViolation(SafetyProperty.LOG_MATCHING, text, proof, DISCARD_LOG)
 
     def _commits(self, server: ServerView, index: int, event: ev.Event) -> ProtocolViolation | None:
         me, term, known = f"S{server.id}", server.term, self._records[server.id]
