@@ -178,7 +178,8 @@ def test_different_options_give_different_first_events():
     told["maelstrom"] = started_event(replace(plain, programs=for_all, maelstrom=True))
     assert len({started_event(plain), *told.values()}) == len(told) + 1
     untold = {field.name for field in fields(LabOptions)} - told.keys()
-    assert untold == {"directory", "record", "simulation"}, "none changes what happens"
+    harmless = {"directory", "record", "simulation", "program_flags"}
+    assert untold == harmless, "none changes what happens"
 
 
 @pytest.mark.parametrize(

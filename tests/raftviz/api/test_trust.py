@@ -184,7 +184,7 @@ def without_screen(monkeypatch):
 
 def test_every_subcommand_is_tried():
     tried = {words[0] for words in INVOCATIONS}
-    assert set(main.commands) - tried == {"share", "quiz", "check"}, "these take no file"
+    assert set(main.commands) - tried == {"share", "quiz", "check", "go-lab"}, "these take no file"
 
 
 @pytest.mark.parametrize("file", [*TEXTS, *RECORDED])
