@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from functools import partial
 
+from raft.testing.mutants.names import mutants_of
 from raft.testing.sim.cluster.node import Node
 from raft.testing.sim.faults import Fault
 from raft.testing.sim.nemesis import Nemesis
@@ -26,7 +27,5 @@ class OldCopyRestored(Nemesis):
         self.start(node)
 
 
-OPERATOR_MUTANTS: dict[str, type[Nemesis]] = {
-    "old-copy-restored": OldCopyRestored,
-}
+OPERATOR_MUTANTS = mutants_of(Nemesis, __name__)
 """The simulated operators that make one deliberate mistake each, keyed by the mutant's name."""

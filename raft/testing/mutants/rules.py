@@ -27,6 +27,7 @@ from raft.core.messages import (
     VoteOutcome,
 )
 from raft.core.rules import Rules
+from raft.testing.mutants.names import mutants_of
 from raft.testing.safety import NoProgress, SafetyViolation
 
 # --- Elections ---------------------------------------------------------------------------------
@@ -454,53 +455,7 @@ class HintNotUsed(Rules):
         return conflict.prev_log_index
 
 
-MUTANTS: dict[str, type[Rules]] = {
-    "vote-twice": VoteTwice,
-    "vote-forgotten": VoteForgotten,
-    "term-forgotten": TermForgotten,
-    "answered-before-saved": AnsweredBeforeSaved,
-    "half-is-a-quorum": HalfIsAQuorum,
-    "even-half-is-a-quorum": EvenHalfIsAQuorum,
-    "log-not-compared": LogNotCompared,
-    "log-compared-by-length": LogComparedByLength,
-    "log-compared-as-vector": LogComparedAsVector,
-    "timer-reset-by-any-request": TimerResetByAnyRequest,
-    "stale-requests-accepted": StaleRequestsAccepted,
-    "stale-replies-honoured": StaleRepliesHonoured,
-    "higher-terms-ignored": HigherTermsIgnored,
-    "term-not-raised": TermNotRaised,
-    "gaps-accepted": GapsAccepted,
-    "conflict-kept": ConflictKept,
-    "always-truncates": AlwaysTruncates,
-    "match-up-to-last-index": MatchUpToLastIndex,
-    "next-taken-for-match": NextTakenForMatch,
-    "older-terms-committed": OlderTermsCommitted,
-    "commit-beyond-match": CommitBeyondMatch,
-    "commit-goes-back": CommitGoesBack,
-    "applied-twice": AppliedTwice,
-    "read-without-quorum": ReadWithoutQuorum,
-    "read-before-noop": ReadBeforeNoop,
-    "lease-from-reply": LeaseFromReply,
-    "joint-elected-by-new-alone": JointElectedByNewAlone,
-    "joint-committed-by-new-alone": JointCommittedByNewAlone,
-    "changed-before-noop": ChangedBeforeNoop,
-    "changed-in-one-step": ChangedInOneStep,
-    "joint-left-early": JointLeftEarly,
-    "pre-vote-raises-term": PreVoteRaisesTerm,
-    "pre-vote-despite-leader": PreVoteDespiteLeader,
-    "disruption-obeyed": DisruptionObeyed,
-    "lagging-takes-over": LaggingTakesOver,
-    "term-lowered-by-snapshot": TermLoweredBySnapshot,
-    "recovery-not-awaited": RecoveryNotAwaited,
-    "forgetting-ignored": ForgettingIgnored,
-    "forgetful-counted": ForgetfulCounted,
-    "forgiven-at-once": ForgivenAtOnce,
-    "stale-configuration-kept": StaleConfigurationKept,
-    "fixed-timeouts": FixedTimeouts,
-    "repeated-vote-refused": RepeatedVoteRefused,
-    "conflict-one-by-one": ConflictOneByOne,
-    "hint-not-used": HintNotUsed,
-}
+MUTANTS = mutants_of(Rules, __name__)
 """The variants of Raft that each break one rule, keyed by the name that tests and commands use."""
 
 CAUGHT = (AssertionError, SafetyViolation, InvariantViolation, NoProgress)

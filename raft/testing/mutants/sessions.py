@@ -7,6 +7,7 @@ of its docstring is shown to users.
 from __future__ import annotations
 
 from raft.machine.sessions import Sessions, _Session, _SessionState
+from raft.testing.mutants.names import mutants_of
 
 
 class TableNotInSnapshot(Sessions):
@@ -37,10 +38,5 @@ class NothingExpires(Sessions):
         """Keep every session."""
 
 
-SESSION_MUTANTS: dict[str, type[Sessions]] = {
-    "table-not-in-snapshot": TableNotInSnapshot,
-    "retry-applied-twice": RetryAppliedTwice,
-    "expired-reopened": ExpiredReopened,
-    "nothing-expires": NothingExpires,
-}
+SESSION_MUTANTS = mutants_of(Sessions, __name__)
 """The variants of ``Sessions`` that each have one deliberate bug, keyed by the mutant's name."""

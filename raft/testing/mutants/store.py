@@ -15,6 +15,7 @@ from raft.storage.disk import UNFINISHED, write_all
 from raft.storage.formats.log_file import DamagedError, Reader, SnapshotMark, used_bytes
 from raft.storage.reading import SNAPSHOT_NAME
 from raft.storage.wal import Wal
+from raft.testing.mutants.names import mutants_of
 
 
 class FsyncSkipped(Wal):
@@ -97,14 +98,5 @@ class VoteKeptOnce(Wal):
         """Skip the write to the vote file, so that only the log holds the term and vote."""
 
 
-STORE_MUTANTS: dict[str, type[Wal]] = {
-    "fsync-skipped": FsyncSkipped,
-    "fsync-error-ignored": FsyncErrorIgnored,
-    "torn-tail-accepted": TornTailAccepted,
-    "torn-tail-refused": TornTailRefused,
-    "names-not-synced": NamesNotSynced,
-    "named-before-synced": NamedBeforeSynced,
-    "old-snapshot-removed-first": OldSnapshotRemovedFirst,
-    "vote-kept-once": VoteKeptOnce,
-}
+STORE_MUTANTS = mutants_of(Wal, __name__)
 """The variants of the write-ahead log that each omit one precaution, keyed by the mutant's name."""
