@@ -532,7 +532,7 @@ class Root:
 
 
 def load(layouts: dict[str, Any]) -> dict[str, Plain]:
-    """Return what each schema file defines, from the data of ``raft.wire.schema.layouts``."""
+    """Return what each schema file defines, from the data in ``layouts.json``."""
     schemas: dict[str, Schema] = {}
     for key, layout in layouts["structs"].items():
         schemas[key] = Schema(schemas, key, layout)

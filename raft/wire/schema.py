@@ -31,9 +31,6 @@ def _import_pycapnp() -> Any:
 
 capnp = _import_pycapnp()
 
-USES_PYCAPNP = capnp is not None
-"""Whether pycapnp is the implementation in use."""
-
 KjException: type[Exception] = capnp.KjException if capnp else in_python.MalformedError
 """The exception class that the Cap'n Proto implementation in use raises for malformed bytes.
 
@@ -50,7 +47,7 @@ def _parser() -> Any:
     return capnp.SchemaParser()
 
 
-def _folder() -> Path:
+def schema_folder() -> Path:
     """Return the schema directory: in the installed package, or else in the source tree."""
     package = Path(__file__).parent.parent
     installed = package / "schemas"
@@ -62,7 +59,7 @@ def load_schema(name: str) -> Any:
     """Load ``schemas/<name>.capnp``."""
     if capnp is None:
         return _in_python()[name]
-    folder = _folder()
+    folder = schema_folder()
     with _usable_working_directory():
         return _parser().load(str(folder / f"{name}.capnp"), imports=[str(folder)])
 
@@ -95,44 +92,3 @@ def _usable_working_directory() -> Iterator[None]:
             os.close(here)
         if pwd is not None:
             os.environ["PWD"] = pwd
-
-
-# --- The schemas as plain data ---------------------------------------------------------------
-
-
-def layouts() -> dict[str, Any]:
-    """Return the layout of all structs, for ``raft.wire.in_python``. Requires pycapnp."""
-    structs: dict[str, Any] = {}
-    files = {}
-    for path in sorted(_folder().glob("*.capnp")):
-        module = load_schema(path.stem)
-        roots = {name: one for name, one in vars(module).items() if hasattr(one, "new_message")}
-        files[path.stem] = {name: _describe(one.schema, structs) for name, one in roots.items()}
-    return {"files": files, "structs": structs}
-
-
-def _describe(schema: Any, structs: dict[str, Any]) -> str:
-    """Add a struct and the structs that it contains to ``structs``. Return its key."""
-    node, key = schema.node, str(schema.node.id)
-    if key not in structs:
-        union = 2 * node.struct.discriminantOffset if node.struct.discriminantCount else None
-        words, pointers = node.struct.dataWordCount, node.struct.pointerCount
-        layout = {"name": node.displayName, "words": words, "pointers": pointers, "tag": union}
-        structs[key] = layout
-        layout["fields"] = [_describe_field(field, structs) for field in schema.fields.values()]
-    return key
-
-
-def _describe_field(field: Any, structs: dict[str, Any]) -> list[Any]:
-    """Return a field's name, union discriminant, type, offset, and struct or element type."""
-    proto = field.proto
-    if proto.which() == "group":
-        return [proto.name, proto.discriminantValue, "group", 0, _describe(field.schema, structs)]
-    kind, more = proto.slot.type.which(), None
-    if kind == "struct":
-        more = _describe(field.schema, structs)
-    elif kind == "list":
-        more = proto.slot.type.list.elementType.which()
-        if more == "struct":
-            more = _describe(field.schema.elementType, structs)
-    return [proto.name, proto.discriminantValue, kind, proto.slot.offset, more]

@@ -11,7 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from raft.wire import schema
-from raft.wire.schema import LAYOUTS, USES_PYCAPNP, layouts
+from raft.wire.schema import LAYOUTS, load_schema, schema_folder
+
+USES_PYCAPNP = schema.capnp is not None
 
 
 def main() -> None:
@@ -19,6 +21,44 @@ def main() -> None:
     if not USES_PYCAPNP:
         sys.exit(f"generating {LAYOUTS} requires pycapnp, and RAFT_PURE_PYTHON must not be set")
     Path(schema.__file__).with_name(LAYOUTS).write_bytes(render(layouts()).encode())
+
+
+def layouts() -> dict[str, Any]:
+    """Return the layout of all structs, for ``raft.wire.in_python``. Requires pycapnp."""
+    structs: dict[str, Any] = {}
+    files = {}
+    for path in sorted(schema_folder().glob("*.capnp")):
+        module = load_schema(path.stem)
+        roots = {name: one for name, one in vars(module).items() if hasattr(one, "new_message")}
+        files[path.stem] = {name: _describe(one.schema, structs) for name, one in roots.items()}
+    return {"files": files, "structs": structs}
+
+
+def _describe(schema: Any, structs: dict[str, Any]) -> str:
+    """Add a struct and the structs that it contains to ``structs``. Return its key."""
+    node, key = schema.node, str(schema.node.id)
+    if key not in structs:
+        union = 2 * node.struct.discriminantOffset if node.struct.discriminantCount else None
+        words, pointers = node.struct.dataWordCount, node.struct.pointerCount
+        layout = {"name": node.displayName, "words": words, "pointers": pointers, "tag": union}
+        structs[key] = layout
+        layout["fields"] = [_describe_field(field, structs) for field in schema.fields.values()]
+    return key
+
+
+def _describe_field(field: Any, structs: dict[str, Any]) -> list[Any]:
+    """Return a field's name, union discriminant, type, offset, and struct or element type."""
+    proto = field.proto
+    if proto.which() == "group":
+        return [proto.name, proto.discriminantValue, "group", 0, _describe(field.schema, structs)]
+    kind, more = proto.slot.type.which(), None
+    if kind == "struct":
+        more = _describe(field.schema, structs)
+    elif kind == "list":
+        more = proto.slot.type.list.elementType.which()
+        if more == "struct":
+            more = _describe(field.schema.elementType, structs)
+    return [proto.name, proto.discriminantValue, kind, proto.slot.offset, more]
 
 
 def render(data: dict[str, Any]) -> str:

@@ -11,10 +11,10 @@ from raft.wire import schema
 from tests.raft.wire import generate
 
 
-@pytest.mark.skipif(not schema.USES_PYCAPNP, reason="pycapnp parses the schemas")
+@pytest.mark.skipif(not generate.USES_PYCAPNP, reason="pycapnp parses the schemas")
 def test_the_layouts_are_current():
     stored = files("raft.wire").joinpath(schema.LAYOUTS).read_text("utf-8")
-    assert stored == generate.render(schema.layouts()), "run: python -m tests.raft.wire.generate"
+    assert stored == generate.render(generate.layouts()), "run: python -m tests.raft.wire.generate"
 
 
 def test_generating_without_pycapnp_is_refused(monkeypatch):

@@ -13,10 +13,10 @@ from raft.wire import in_python
 from raft.wire.codec import DecodeError, UnionCodec
 from raft.wire.encoding import decode, encode
 from raft.wire.frames import Frame
-from raft.wire.schema import layouts
 from raftviz.api.frames import VIEWER_FRAMES, ViewerFrame
 from tests import sample
 from tests.fake_lab import Stream, cluster
+from tests.raft.wire.generate import layouts
 from tests.raft.wire.samples import ENTRIES, SAMPLES, any_value
 
 SCHEMAS = in_python.load(json.loads(json.dumps(layouts())))
