@@ -15,7 +15,6 @@ from importlib.machinery import ModuleSpec
 from typing import Any, TypeVar, cast
 
 _Callable = TypeVar("_Callable", bound=Callable[..., Any])
-_Class = TypeVar("_Class", bound=type)
 
 
 def _deprecated(module: str) -> Any:
@@ -67,18 +66,6 @@ def keep_old_names(module: str) -> None:
     If the module defined that function itself, type checkers would accept every misspelled name.
     """
     vars(sys.modules[module])["__getattr__"] = old_names(module)
-
-
-def old_attributes(cls: _Class) -> _Class:
-    """Decorate a class whose instances have deprecated attributes or methods."""
-
-    def find(self: object, name: str) -> Any:
-        if name.startswith("_") or hasattr(type(self), name):
-            return object.__getattribute__(self, name)  # raises the original error
-        return _deprecated("lookup").instance_attribute(self, name)
-
-    cast("Any", cls).__getattr__ = find
-    return cls
 
 
 def old_arguments(

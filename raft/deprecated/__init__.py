@@ -2,10 +2,10 @@
 
 ====================  =============================================================
 ``table``             every deprecated name with its replacement
-``rows``              the kinds of row, and the hook of ``raft.core.compat`` for each
+``rows``              the kinds of row, and the hook that each needs
 ``lookup``            resolves a deprecated name or call, and warns
 ``modules``           imports a module by its old path
-``members``           a faster hook for the renamed attributes of hot classes
+``members``           the hook for the renamed attributes of a class
 ``adapters``          translates old calls that a renaming cannot express
 ``attended``          ``raft serve --attended``
 ``network``           ``Network.cut`` as a set

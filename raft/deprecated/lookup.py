@@ -89,23 +89,12 @@ def _star_names(module: str, target: dict[str, Any]) -> list[str]:
     return [*map(StarOnly, kept), *(StarOnly(name) for home, _, name in renamed if home == module)]
 
 
-def instance_attribute(instance: object, name: str) -> Any:
-    """Return the value of the deprecated attribute ``instance.name``. Raises AttributeError."""
-    for cls in type(instance).__mro__:
-        if row := find(Attribute, f"{cls.__module__}.{cls.__qualname__}.{name}"):
-            warn(row)
-            if row.adapter:
-                return row.adapter(instance)
-            return getattr(instance, row.new.rpartition(".")[2])
-    return object.__getattribute__(instance, name)
-
-
-def renamed_member(cls: type, name: str) -> str:
-    """Warn about a deprecated member of a class, and return the name of its replacement."""
+def old_member(cls: type, name: str) -> Attribute:
+    """Warn about a deprecated member of a class, and return its row."""
     row = find(Attribute, f"{cls.__module__}.{cls.__qualname__}.{name}")
     assert row is not None, name
     warn(row)
-    return row.new.rpartition(".")[2]
+    return row
 
 
 def call(

@@ -1,7 +1,7 @@
-"""A hook for the deprecated attributes of classes that are too hot for ``@old_attributes``.
+"""The hook for the deprecated attributes of a class.
 
-That hook defines ``__getattr__``, which slows down every attribute access on the class. This one
-adds a property for each old name instead. It loads the table only when such a name is used.
+It adds a property for each old name, because ``__getattr__`` would slow down every attribute access
+on the class. It loads the table only when such a name is used.
 """
 
 from __future__ import annotations
@@ -26,9 +26,13 @@ def old_members(*names: str) -> Callable[[_Class], _Class]:
 
 def _forwarding_property(cls: type, old: str) -> property:
     def read(instance: object) -> Any:
-        return import_module("raft.deprecated.lookup").instance_attribute(instance, old)
+        row = import_module("raft.deprecated.lookup").old_member(cls, old)
+        return (
+            row.adapter(instance) if row.adapter else getattr(instance, row.new.rpartition(".")[2])
+        )
 
     def write(instance: object, value: object) -> None:
-        setattr(instance, import_module("raft.deprecated.lookup").renamed_member(cls, old), value)
+        row = import_module("raft.deprecated.lookup").old_member(cls, old)
+        setattr(instance, row.new.rpartition(".")[2], value)
 
     return property(read, write, doc="Deprecated.")

@@ -1,7 +1,7 @@
 """The kinds of row in the deprecation table. Every row unpacks as ``(old, replacement)``.
 
-A row names a class or function by the module that defines it today. Each kind says which hook of
-``raft.core.compat`` the code needs; one hook serves all rows of its module, class or function.
+A row names a class or function by the module that defines it today. Each kind says which hook the
+code needs; one hook serves all rows of its module, class or function.
 """
 
 from __future__ import annotations
@@ -48,8 +48,7 @@ class Name(Row):
 class Attribute(Row):
     """A renamed attribute or method, as ``module.Class.name``.
 
-    The class must be decorated with ``@old_attributes``, or with ``members.old_members`` if it is
-    on a hot path.
+    The class must list the name in ``@old_members``.
     """
 
     adapter: Callable[[Any], Any] | None = None

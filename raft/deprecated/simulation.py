@@ -7,7 +7,8 @@ every step. When the faults end, the cluster must recover. ``raft.testing.sim`` 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
+from functools import partial
 from random import Random
 
 from raft.core.events import Role
@@ -67,12 +68,12 @@ class Simulation:
             self._restart: 2,
             self._complete_saves: 3,
             self._compact: 1,
-            self._heal: 1,
+            self.network.heal: 1,
         }
         faults: dict[Callable[[], None], float] = {
-            self._deliver_any: 5,
-            self._drop: 1,
-            self._duplicate: 2,
+            partial(self._with_any_flight, self.network.deliver): 5,
+            partial(self._with_any_flight, self.network.drop): 1,
+            partial(self._with_any_flight, self.network.duplicate): 2,
             self._slow_down_disk: 1,
             self._crash: 0.4,
             self._cut: 0.4,
@@ -106,7 +107,8 @@ class Simulation:
             core = self.network.cores[leader]
             if core.configuration_index > core.commit_index:
                 continue
-            self._switch_off(set(self.network.cores) - set(core.configuration.members))
+            for server in set(self.network.cores) - set(core.configuration.members):
+                self.network.crash(server)
             if wanted is None or wanted[1] != core.term:
                 index = self.network.propose(leader, b"last")
                 if isinstance(index, Declined):
@@ -141,15 +143,6 @@ class Simulation:
             self.network.drop(flights[0])
         if flights:
             self.network.deliver(flights[0])
-
-    def _deliver_any(self) -> None:
-        self._with_any_flight(self.network.deliver)
-
-    def _drop(self) -> None:
-        self._with_any_flight(self.network.drop)
-
-    def _duplicate(self) -> None:
-        self._with_any_flight(self.network.duplicate)
 
     def _with_any_flight(self, act: Callable[[Packet], object]) -> None:
         if self.network.in_flight:
@@ -233,21 +226,14 @@ class Simulation:
             if (a in side and b not in side) or (both_ways and a not in side and b in side)
         }
 
-    def _heal(self) -> None:
-        self.network.cuts.clear()
-
     def _end_faults(self) -> None:
-        self.network.cuts.clear()
+        self.network.heal()
         self.network.slow.clear()
         for server in self.network.servers:
             if server in self.network.cores:
                 self.network.save(server)
             else:
                 self.network.restart(server)
-
-    def _switch_off(self, servers: Iterable[ServerId]) -> None:
-        for server in servers:
-            self.network.crash(server)
 
     def _calm(self) -> None:
         self.network.advance(CALM_STEP)

@@ -19,7 +19,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from raft.clock import VirtualClock, host_rng, simulated_host
-from raft.core.compat import old_arguments, old_attributes
+from raft.core.compat import old_arguments
 from raft.core.config import Config
 from raft.core.core import Core
 from raft.core.events import CoreEvent, Role
@@ -28,6 +28,7 @@ from raft.core.membership import Configuration
 from raft.core.messages import Message, ServerId, Term
 from raft.core.ready import Ready
 from raft.core.rules import Rules
+from raft.deprecated.members import old_members
 from raft.machine.base import StateMachine
 from raft.machine.batch import EntryMachine
 from raft.machine.checked import CheckedMachine
@@ -79,7 +80,7 @@ _log = logging.getLogger(__name__)
 
 
 @old_arguments()
-@old_attributes
+@old_members("attended")
 @dataclass(frozen=True, slots=True)
 class ServerConfig:
     """The settings of one server.
