@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import AsyncIterator, Callable
-from types import TracebackType
 
 from raft.client.handle import Raft
 from raft.client.routing import Limit
@@ -80,12 +79,7 @@ class Member(Raft):
             if self._block is not None:
                 self._interrupted = self._block.cancel()
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         block, self._block = self._block, None
         running = self._started()
         self.close()

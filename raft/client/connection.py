@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -18,6 +19,7 @@ from raft.wire.frames import (
     ClientRequest,
     DiskBusy,
     Frame,
+    FromClient,
     FromServer,
     Observation,
     ObservationsLost,
@@ -260,7 +262,7 @@ class Channel:
         self._on_configuration = heard
         self._clock = clock
         self._connection: Connection | None = None
-        self._next_id = 1
+        self._ids = itertools.count(1)
         self._waiting: dict[int, Exchange] = {}
         """The groups of requests that await replies, keyed by the first request id of each."""
         self._timer: asyncio.TimerHandle | None = None
@@ -273,64 +275,50 @@ class Channel:
             address, identity, Caller.CLIENT, self._server, self._receive, self._fail
         )
 
+    def frame_for(self, columns: Columns, datas: Sequence[bytes]) -> FromClient:
+        """Return a frame of commands or queries with new ids. A single one is a ClientRequest."""
+        if len(datas) == 1:
+            return self._numbered(Propose(datas[0]) if columns is Proposals else Read(datas[0]))
+        return columns(tuple(itertools.islice(self._ids, len(datas))), tuple(datas))
+
+    def _numbered(self, request: Request) -> ClientRequest:
+        return ClientRequest(next(self._ids), request)
+
     async def ask(self, request: Request, patience: float | None = None) -> Reply:
         """Send a request and return its reply.
 
         Raises UnreachableError or InvalidRequestError if the request was not sent. Raises LostError
         if it was sent, but the connection broke or no reply came within ``patience`` seconds.
         """
-        (ident,) = ids = self._new_ids(1)
-        (reply,) = await self._replies(ids, ClientRequest(ident, request), patience)
+        (reply,) = await self.ask_all(self._numbered(request), patience)
         return Result(reply) if isinstance(reply, bytes) else reply
 
     async def ask_all(
-        self, columns: Columns, datas: Sequence[bytes], patience: float | None, early: Early
+        self, frame: FromClient, patience: float | None, early: Early | None = None
     ) -> Answers:
-        """Send commands or queries in one frame, and return the replies in request order.
+        """Send a frame from ``frame_for``, and return the replies in request order.
 
         ``early`` receives each reply that arrives while others are missing. Raises as ``ask`` does;
         only the outcomes that were passed to ``early`` are then known.
         """
-        ids = self._new_ids(len(datas))
-        return await self._replies(ids, _frame_for(columns, ids, datas), patience, early)
-
-    def begin_all(
-        self,
-        columns: Columns,
-        datas: Sequence[bytes],
-        patience: float | None,
-        then: Callable[[Answers | LostError], None],
-        early: Early,
-    ) -> Exchange:
-        """Send commands or queries in one frame, without waiting: ``ask_all`` with a callback.
-
-        ``then`` is called once, with all replies in request order or with a LostError.
-        """
-        ids = self._new_ids(len(datas))
-        return self._begin(ids, _frame_for(columns, ids, datas), patience, then, early)
-
-    async def _replies(
-        self, ids: tuple[int, ...], frame: Frame, patience: float | None, early: Early | None = None
-    ) -> Answers:
         replied: asyncio.Future[Answers] = self._loop.create_future()
-        exchange = self._begin(ids, frame, patience, partial(_resolve, replied), early)
+        exchange = self.begin_all(frame, patience, partial(_resolve, replied), early)
         try:
             return await replied
         finally:
             self.forget(exchange)
 
-    def _new_ids(self, count: int) -> tuple[int, ...]:
-        first, self._next_id = self._next_id, self._next_id + count
-        return tuple(range(first, self._next_id))
-
-    def _begin(
+    def begin_all(
         self,
-        ids: tuple[int, ...],
-        frame: Frame,
+        frame: FromClient,
         patience: float | None,
         then: Callable[[Answers | LostError], None],
         early: Early | None,
     ) -> Exchange:
+        """Send a frame from ``frame_for``, without waiting: ``ask_all`` with a callback.
+
+        ``then`` is called once, with all replies in request order or with a LostError.
+        """
         assert self._connection is not None
         try:
             sent = self._connection.send(frame, at_once=True)
@@ -338,6 +326,7 @@ class Channel:
             raise InvalidRequestError(str(error)) from None
         if not sent:
             raise UnreachableError(self._server, "it is not reading from the connection")
+        ids = (frame.id,) if isinstance(frame, ClientRequest) else frame.ids
         deadline = math.inf if patience is None else self._loop.time() + patience
         exchange = self._waiting[ids[0]] = Exchange(ids, patience, deadline, then, early)
         if self._timer is None or deadline < self._timer.when():
@@ -357,8 +346,7 @@ class Channel:
     def tell(self, request: Request) -> None:
         """Send a request without waiting for a reply. It may be lost."""
         assert self._connection is not None
-        (ident,) = self._new_ids(1)
-        self._connection.send(ClientRequest(ident, request))
+        self._connection.send(self._numbered(request))
 
     def close_when_idle(self) -> None:
         """Close the connection once no request is pending."""
@@ -435,14 +423,6 @@ class Channel:
         for exchange in list(self._waiting.values()):
             self._end(exchange, LostError(reason))
         self._on_closed(self)
-
-
-def _frame_for(columns: Columns, ids: tuple[int, ...], datas: Sequence[bytes]) -> Frame:
-    """Return the frame for commands or queries. A single one is sent as a ClientRequest."""
-    if len(ids) > 1:
-        return columns(ids, tuple(datas))
-    (data,) = datas
-    return ClientRequest(ids[0], Propose(data) if columns is Proposals else Read(data))
 
 
 def _resolve(replied: asyncio.Future[Answers], outcome: Answers | LostError) -> None:

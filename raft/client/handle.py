@@ -5,18 +5,10 @@ from __future__ import annotations
 import asyncio
 import math
 from collections.abc import AsyncIterator, Callable, Iterable, Mapping
-from types import TracebackType
 from typing import TypeVar
 
 from raft.client.connection import observe
-from raft.client.membership import (
-    LOOK_SECONDS,
-    Changes,
-    Deadline,
-    added_as_learner,
-    reach,
-    wait_until_caught_up,
-)
+from raft.client.membership import LOOK_SECONDS, Changes, Deadline, reach, wait_until_caught_up
 from raft.client.queue import RequestQueue
 from raft.client.routing import Limit, Router
 from raft.client.session import Session
@@ -28,14 +20,16 @@ from raft.errors import (
     AccessDeniedError,
     ImpossibleError,
     InvalidRequestError,
+    LaggingError,
     NotInTimeError,
+    OutcomeUnknownError,
     RaftError,
     UnknownServerError,
 )
 from raft.events import Event, Events
 from raft.machine.base import too_long
 from raft.security.certificate import Certificate
-from raft.transport import Connection, Identity
+from raft.transport import Connection, Identity, parse_address
 from raft.wire.frames import (
     ChangeMembers,
     Consistency,
@@ -114,12 +108,7 @@ class Raft:
     async def __aenter__(self) -> Raft:
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         self.close()
 
     def close(self) -> None:
@@ -142,7 +131,8 @@ class Raft:
 
     def moved(self, server: ServerId, address: str) -> None:
         """Dial a server at ``HOST:PORT`` from now on. Raises ValueError, UnknownServerError."""
-        self._router.move(server, address)
+        parse_address(address)
+        self._router.connection(server).move(address)
 
     def prefer(self, server: ServerId) -> None:
         """Ask this server first, until another one is known to lead. Raises UnknownServerError.
@@ -251,7 +241,7 @@ class Raft:
                 raise NotInTimeError(timeout, status, why)
             await asyncio.sleep(LOOK_SECONDS)
 
-    def events(self, server: ServerId | None = None) -> AsyncIterator[Event]:
+    async def events(self, server: ServerId | None = None) -> AsyncIterator[Event]:
         """Return the events of a server, or of the leader, from the first ``anext`` on.
 
         ``async for event in raft.events()`` gives the events of :mod:`raft.core.events`:
@@ -260,14 +250,12 @@ class Raft:
         raises UnreachableError when the connection is lost, AccessDeniedError if the server refuses
         observers, and NoLeaderError. It ends when this client is closed.
         """
-        return self._observed(server)
-
-    async def _observed(self, server: ServerId | None) -> AsyncIterator[Event]:
         if server is None:
             await self.members()
             server = self._router.leader
             assert server is not None
-        connection, events = await observe(server, self._router.addresses(server), self._identity)
+        addresses = self._router.connection(server).addresses
+        connection, events = await observe(server, addresses, self._identity)
         self._observing[connection] = events
         try:
             if self._closed:
@@ -321,9 +309,7 @@ class Raft:
 
     async def members(self, timeout: Limit = 5.0) -> Members:  # noqa: ASYNC109
         """Return the configuration, and the replication progress of each member."""
-        members = await self._ask(Members, MembersQuery(), timeout)
-        self._router.learn(members)
-        return members
+        return await self._ask(Members, MembersQuery(), timeout)
 
     async def change_membership(
         self,
@@ -350,9 +336,7 @@ class Raft:
         compare, index = expected_index is not None, expected_index or Index(0)
         request = ChangeMembers(tuple(changes), compare, index, force)
         _require_ids(change.server for change in request.changes)
-        members = await self._ask(Members, request, timeout)
-        self._router.learn(members)
-        return members
+        return await self._ask(Members, request, timeout)
 
     async def add_learner(
         self,
@@ -383,9 +367,13 @@ class Raft:
         if server in (await self.members(deadline.left)).voters:
             return await self.promote(server, deadline.left)
         await self.add_learner(server, address, deadline.left)
-        with added_as_learner(server):
+        try:
             await wait_until_caught_up(self, server, deadline)
             return await self.promote(server, deadline.left)
+        except (LaggingError, OutcomeUnknownError):
+            raise
+        except RaftError as error:
+            raise LaggingError(f"server {server} was added as a learner; then: {error}") from None
 
     async def promote(
         self,

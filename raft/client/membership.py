@@ -8,12 +8,11 @@ index of the configuration that was read.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
-from typing import Protocol
+from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from raft.core.membership import Change
-from raft.core.messages import Index, ServerId
+from raft.core.messages import ServerId
 from raft.core.ready import Refusal
 from raft.errors import (
     ChangeInProgressError,
@@ -24,6 +23,9 @@ from raft.errors import (
     SilentError,
 )
 from raft.wire.frames import Members
+
+if TYPE_CHECKING:
+    from raft.client.handle import Raft
 
 LOOK_SECONDS = 0.05
 """The pause between two polls of the cluster's membership, in real seconds."""
@@ -51,23 +53,6 @@ _RETRIED = ChangeInProgressError, ConfigurationMovedError, OutcomeUnknownError, 
 """Errors after which ``reach`` reads the configuration again and retries."""
 
 
-class Cluster(Protocol):
-    """The methods of the client class ``raft.Raft`` that this module calls."""
-
-    async def members(self, timeout: float) -> Members:  # noqa: ASYNC109
-        """Return the configuration, and the replication progress of each member."""
-
-    async def change_membership(
-        self,
-        changes: Iterable[Change],
-        timeout: float,  # noqa: ASYNC109
-        expected_index: Index | None,
-        *,
-        force: bool,
-    ) -> Members:
-        """Make these changes, if the configuration is still the one at ``expected_index``."""
-
-
 class Deadline:
     """The deadline of an operation that takes several requests."""
 
@@ -85,7 +70,7 @@ class Deadline:
 
 
 async def reach(
-    cluster: Cluster,
+    cluster: Raft,
     plan: Plan,
     timeout: float,  # noqa: ASYNC109
     *,
@@ -108,10 +93,13 @@ async def reach(
                     changes, deadline.left, members.index, force=force
                 )
         except RaftError as error:
-            asked = asked or isinstance(error, OutcomeUnknownError)
+            unknown = isinstance(error, OutcomeUnknownError)
+            asked = asked or unknown
             left = silence.left if isinstance(error, SilentError) else deadline.left
             if not (isinstance(error, _RETRIED) and left > LOOK_SECONDS):
-                raise _outcome_unknown(error) if asked else error from None
+                if unknown or not asked:
+                    raise
+                raise OutcomeUnknownError(f"the change may have been made; then: {error}") from None
         else:
             if members.committed and not plan(members):
                 return members
@@ -132,28 +120,7 @@ def _in_progress(members: Members) -> ChangeInProgressError:
     return ChangeInProgressError(who, Refusal.CHANGE_IN_PROGRESS, detail)
 
 
-def _outcome_unknown(error: RaftError) -> OutcomeUnknownError:
-    """Convert ``error`` to OutcomeUnknownError, because an earlier attempt may have succeeded."""
-    if isinstance(error, OutcomeUnknownError):
-        return error
-    return OutcomeUnknownError(f"the change may have been made; then: {error}")
-
-
-@contextmanager
-def added_as_learner(server: ServerId) -> Iterator[None]:
-    """Convert a RaftError in the block to LaggingError, which says that ``server`` is a learner.
-
-    OutcomeUnknownError passes unchanged.
-    """
-    try:
-        yield
-    except (LaggingError, OutcomeUnknownError):
-        raise
-    except RaftError as error:
-        raise LaggingError(f"server {server} was added as a learner; then: {error}") from None
-
-
-async def wait_until_caught_up(cluster: Cluster, server: ServerId, deadline: Deadline) -> None:
+async def wait_until_caught_up(cluster: Raft, server: ServerId, deadline: Deadline) -> None:
     """Wait until a learner has caught up with the leader (thesis §4.2.1). Raises LaggingError.
 
     In each round the learner receives all entries that existed when the round began. A long round
@@ -175,6 +142,6 @@ async def wait_until_caught_up(cluster: Cluster, server: ServerId, deadline: Dea
             return
 
 
-async def _matched(cluster: Cluster, server: ServerId, deadline: Deadline) -> int:
+async def _matched(cluster: Raft, server: ServerId, deadline: Deadline) -> int:
     members = await cluster.members(deadline.left)
     return max((p.match_index for p in members.progress if p.follower == server), default=0)

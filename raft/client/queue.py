@@ -118,8 +118,8 @@ class Batch(PendingRequest):
         self.waiters = [waiter for waiter in self.waiters if not waiter.answer.done()]
         if not self.waiters:
             return _ANSWERED
-        answers = await channel.ask_all(self.columns, self.requests(), patience, self.take_early)
-        return self.take(answers)
+        frame = channel.frame_for(self.columns, self.requests())
+        return self.take(await channel.ask_all(frame, patience, self.take_early))
 
     def take_early(self, place: int, answer: Answer) -> None:
         """Deliver the reply to request number ``place`` without waiting for the whole batch.
@@ -299,10 +299,9 @@ class RequestQueue:
         batch.sent_to = server
         patience = routing.PATIENCE if batch.may_go_elsewhere else None
         then = partial(self._replied, batch, server)
+        frame = channel.frame_for(batch.columns, batch.requests())
         try:
-            exchange = channel.begin_all(
-                batch.columns, batch.requests(), patience, then, batch.take_early
-            )
+            exchange = channel.begin_all(frame, patience, then, batch.take_early)
         except UnreachableError as error:
             self._settle(batch, server, error)
         except RaftError as error:

@@ -137,18 +137,15 @@ class Router:
         """The known servers and their addresses."""
         return {server: known.address for server, known in self._connections.items()}
 
-    def addresses(self, server: ServerId) -> tuple[str, ...]:
-        """Return the possible addresses of a server. Raises UnknownServerError."""
-        return self._connection(server).addresses
-
-    def move(self, server: ServerId, address: str) -> None:
-        """Dial a server at ``HOST:PORT`` from now on. Raises ValueError, UnknownServerError."""
-        parse_address(address)
-        self._connection(server).move(address)
+    def connection(self, server: ServerId) -> ServerConnection:
+        """Return the connection to a server. Raises UnknownServerError."""
+        if server not in self._connections:
+            raise UnknownServerError(server, self._connections)
+        return self._connections[server]
 
     def prefer(self, server: ServerId) -> None:
         """Ask this server first, until another one is known to lead. Raises UnknownServerError."""
-        self._connection(server)
+        self.connection(server)
         self.leader = server
 
     async def ask(self, body: Request, timeout: Limit, server: ServerId | None = None) -> Reply:  # noqa: ASYNC109 - its end decides the outcome
@@ -169,10 +166,8 @@ class Router:
         """Find the leader, ask it once, and return its answer."""
         request = PendingRequest(MembersQuery())
         async with self.limited(request, timeout):
-            members = await self.search(request)
-            assert isinstance(members, Members)
+            await self.search(request)
             assert self.leader is not None
-            self.learn(members)
             request.body = body
             return await self._ask_one(self.leader, request)
 
@@ -276,7 +271,7 @@ class Router:
         Without a reply, raises UnreachableError if a retry is safe and OutcomeUnknownError if it is
         not. For a refusal, raises the matching error.
         """
-        connection = self._connection(server)
+        connection = self.connection(server)
         outcome: Reply | RaftError
         try:
             channel = connection.ready or await connection.open(to_connect)
@@ -296,6 +291,8 @@ class Router:
             raise outcome
         request.sent_to = None
         if isinstance(outcome, _ANSWERS[type(request.body)]):
+            if isinstance(outcome, Members):
+                self._record_members(outcome)
             return outcome
         if isinstance(outcome, NotLeader):
             self._follow(server, outcome)
@@ -307,11 +304,6 @@ class Router:
             self._add(reply.leader, reply.address)
         if self.leader == server:
             self.leader = reply.leader if reply.leader in self._connections else None
-
-    def _connection(self, server: ServerId) -> ServerConnection:
-        if server not in self._connections:
-            raise UnknownServerError(server, self._connections)
-        return self._connections[server]
 
     def distrust(self, server: ServerId) -> None:
         """Move an unresponsive server to the end of the order, and reconnect to it.
@@ -349,13 +341,11 @@ class Router:
         try:
             # A failure does not matter: the next reply tries again.
             with contextlib.suppress(RaftError):
-                members = await self.ask(MembersQuery(), LEARN_SECONDS)
-                assert isinstance(members, Members)
-                self.learn(members)
+                await self.ask(MembersQuery(), LEARN_SECONDS)
         finally:
             self._learning = None
 
-    def learn(self, members: Members) -> None:
+    def _record_members(self, members: Members) -> None:
         """Record the members' addresses, and try members before servers that are not members."""
         for known in members.addresses:
             self._add(known.server, known.address)
