@@ -17,6 +17,7 @@ from __future__ import annotations
 
 import errno
 import os
+from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -71,14 +72,6 @@ class _File:
         os.ftruncate(self.handle, self.durable_size)
 
 
-@dataclass(frozen=True, slots=True)
-class _DirectoryChange:
-    """An unsynced change to a directory's entries, and how to undo it."""
-
-    directory: Path
-    undo: Callable[[], None]
-
-
 def needs_room(before: bytes, length: int) -> bool:
     """Return whether writing ``length`` bytes over ``before`` needs free disk space.
 
@@ -114,7 +107,8 @@ class FaultyDisk(RealDisk):
         self._delay = 0.0
         self._full = self._fails = self._tears = False
         self._files: dict[tuple[int, int], _File] = {}
-        self._directory_changes: list[_DirectoryChange] = []
+        self._undo_names = defaultdict[Path, list[Callable[[], None]]](list)
+        """For each directory, the functions that undo the unsynced changes to its entries."""
 
     # --- Fault injection, called by the observer ---------------------------------------------
 
@@ -145,9 +139,7 @@ class FaultyDisk(RealDisk):
     def create(self, path: Path) -> int:
         """Open a new, empty file."""
         file = super().create(path)
-        self._directory_changes.append(
-            _DirectoryChange(path.parent, lambda: path.unlink(missing_ok=True))
-        )
+        self._undo_names[path.parent].append(lambda: path.unlink(missing_ok=True))
         return file
 
     def write_at(self, file: int, data: bytes | memoryview, offset: int) -> int:
@@ -185,18 +177,17 @@ class FaultyDisk(RealDisk):
             if replaced is not None:
                 _put_back(new, replaced)
 
-        self._directory_changes.append(_DirectoryChange(new.parent, undo))
+        self._undo_names[new.parent].append(undo)
 
     def remove(self, path: Path) -> None:
         """Unlink a file."""
         removed = self._durable_content(path) or b""
         super().remove(path)
-        undo = _DirectoryChange(path.parent, lambda: _put_back(path, removed))
-        self._directory_changes.append(undo)
+        self._undo_names[path.parent].append(lambda: _put_back(path, removed))
 
     def sync_directory(self, path: Path) -> None:
         """Mark the directory's entries as durable, unless the sync is set to fail."""
-        self._sync(lambda: self._settle_names(path))
+        self._sync(self._undo_names[path].clear)
 
     # --- The undo log ------------------------------------------------------------------------
 
@@ -227,12 +218,6 @@ class FaultyDisk(RealDisk):
             del self._files[identity]
             os.close(known.handle)
 
-    def _settle_names(self, directory: Path) -> None:
-        """Discard the undo log of a directory's entries."""
-        self._directory_changes = [
-            change for change in self._directory_changes if change.directory != directory
-        ]
-
     def _durable_content(self, path: Path) -> bytes | None:
         """Return what a power cut would leave of a file, or None if it does not exist.
 
@@ -252,8 +237,9 @@ class FaultyDisk(RealDisk):
     def _undo(self) -> None:
         for known in self._files.values():
             known.undo()
-        for change in reversed(self._directory_changes):
-            change.undo()
+        for changes in self._undo_names.values():
+            for undo in reversed(changes):
+                undo()
 
 
 def _identity(file: int) -> tuple[int, int]:
