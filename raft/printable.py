@@ -20,8 +20,6 @@ MAX_MARKS = 4
 _DOTTED_CIRCLE = "◌"
 _ELLIPSIS = "…"
 
-_NAMED = {"\n": r"\n", "\r": r"\r", "\t": r"\t"}
-
 # Controls (Cc: C0, DEL, C1), format characters (Cf: bidi controls, zero-width joiners, tags),
 # lone surrogates, private use and unassigned characters (whose width no terminal knows), and
 # the separators of lines and paragraphs.
@@ -67,7 +65,7 @@ def _visible_pieces(text: str) -> Iterator[str]:
         category = unicodedata.category(character)
         if category in _UNSAFE_CATEGORIES or character in _INVISIBLE:
             marks = 0
-            yield _escaped(character)
+            yield ascii(character)[1:-1]  # its escape sequence, without the quotes
         elif not category.startswith("M"):
             marks = 0
             yield character
@@ -79,15 +77,6 @@ def _visible_pieces(text: str) -> Iterator[str]:
                 yield character
             elif marks == MAX_MARKS + 1:
                 yield _ELLIPSIS
-
-
-def _escaped(character: str) -> str:
-    code = ord(character)
-    if character in _NAMED:
-        return _NAMED[character]
-    if code <= 0xFF:
-        return f"\\x{code:02x}"
-    return f"\\u{code:04x}" if code <= 0xFFFF else f"\\U{code:08x}"
 
 
 def _shortened(pieces: Iterable[str], limit: int) -> list[str]:

@@ -6,6 +6,7 @@ import argparse
 import math
 import re
 
+from raft.cli.arguments import count
 from raft.testing.sim import MOST_SERVERS, SHORT
 
 EPILOG = """\
@@ -57,7 +58,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add = parser.add_argument_group("reproducing a shrunk failure").add_argument
     add("--keep", type=_numbers, metavar="N,...", help="inject only these faults, or 'none'")
     add("--until", type=_seconds, metavar="S", help="end the faults after S simulated seconds")
-    add("--operations", type=_count, metavar="N", help="start at most N client operations")
+    add("--operations", type=count, metavar="N", help="start at most N client operations")
 
 
 def main(options: argparse.Namespace) -> int:
@@ -105,12 +106,6 @@ def _seconds(text: str) -> float:
     if not 0 <= seconds < math.inf:
         raise argparse.ArgumentTypeError(f"{text!r} is not a number of seconds; expected 4 or 0.5")
     return seconds
-
-
-def _count(text: str) -> int:
-    if not _is_number(text):
-        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0")
-    return int(text)
 
 
 def _jobs(text: str) -> int:

@@ -42,6 +42,7 @@ from raft.errors import (
 )
 from raft.machine.base import MAX_ANSWER_BYTES
 from raft.transport import Identity, parse_address
+from raft.transport.addresses import is_address
 from raft.wire.frames import (
     AnswerTooLong,
     ChangeMembers,
@@ -320,9 +321,7 @@ class Router:
 
     def _add(self, server: ServerId, address: str) -> None:
         """Add a server, or its new address, unless the address is invalid."""
-        try:
-            parse_address(address)
-        except ValueError:
+        if not is_address(address):
             return
         if (known := self._connections.get(server)) is not None:
             known.told(address)

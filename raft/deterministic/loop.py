@@ -370,10 +370,6 @@ class Transport(asyncio.Transport):
         if data and not self._closing:
             self.peer.arrive(bytes(data))
 
-    def writelines(self, list_of_data: Any) -> None:
-        """Send bytes to the other end."""
-        self.write(b"".join(list_of_data))
-
     def can_write_eof(self) -> bool:
         """Return False: half-closed connections are not supported."""
         return False
@@ -431,8 +427,6 @@ class Transport(asyncio.Transport):
                 _deliver(self.protocol, data)
 
     def _connection_lost(self) -> None:
-        if self._lost:
-            return
         self._lost = True
         self._inbox.clear()
         if self.protocol is not None:

@@ -40,6 +40,15 @@ def parse_address(text: str) -> tuple[str, int]:
     return bracketed[1] if bracketed else host, int(port)
 
 
+def is_address(text: str) -> bool:
+    """Return whether ``parse_address`` accepts ``text``."""
+    try:
+        parse_address(text)
+    except ValueError:
+        return False
+    return True
+
+
 def _is_name(host: str) -> bool:
     try:
         name = host if host.isascii() else host.encode("idna").decode()
@@ -70,11 +79,8 @@ def require_loopback(host: str) -> str:
     """
     if host == "localhost":
         return "127.0.0.1"
-    try:
-        if ipaddress.ip_address(host).is_loopback:
-            return host
-    except ValueError:
-        pass
+    if _is_ip(host) and ipaddress.ip_address(host).is_loopback:
+        return host
     raise ValueError(
         f"{host!r} is not a loopback address: without a certificate, connections are not "
         "encrypted, so only 127.0.0.1 or ::1 is allowed"

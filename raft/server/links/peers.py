@@ -29,8 +29,8 @@ from raft.printable import printable
 from raft.security.handshake import Identity
 from raft.server.links.discovery import find_leader
 from raft.server.links.route import Route
-from raft.transport import PeerLink, parse_address
-from raft.transport.addresses import are_aliases, may_be_aliases
+from raft.transport import PeerLink
+from raft.transport.addresses import are_aliases, is_address, may_be_aliases
 from raft.transport.peer_link import report_bug
 from raft.wire.encoding import AppendEncoder
 from raft.wire.frames import BATCHES
@@ -198,7 +198,7 @@ class Links:
         if self._identity is None or peer == self._me:
             return
         route = self._route(peer)
-        addresses = list(filter(_is_address, route.addresses))
+        addresses = list(filter(is_address, route.addresses))
         if (link := self._links.get(peer)) is not None:
             link.addresses = addresses or link.addresses
         elif addresses:
@@ -283,11 +283,3 @@ class Links:
         if route.reported != address or leader not in self._discovered:
             route.reported, self._discovered = address, {leader}
             self._open_and_close()
-
-
-def _is_address(text: str) -> bool:
-    try:
-        parse_address(text)
-    except ValueError:
-        return False
-    return True
