@@ -25,14 +25,14 @@ def old_members(*names: str) -> Callable[[_Class], _Class]:
 
 
 def _forwarding_property(cls: type, old: str) -> property:
+    def look_up() -> Any:
+        return import_module("raft.deprecated.lookup").old_member(cls, old)
+
     def read(instance: object) -> Any:
-        row = import_module("raft.deprecated.lookup").old_member(cls, old)
-        return (
-            row.adapter(instance) if row.adapter else getattr(instance, row.new.rpartition(".")[2])
-        )
+        row = look_up()
+        return row.adapter(instance) if row.adapter else getattr(instance, row.new.split(".")[-1])
 
     def write(instance: object, value: object) -> None:
-        row = import_module("raft.deprecated.lookup").old_member(cls, old)
-        setattr(instance, row.new.rpartition(".")[2], value)
+        setattr(instance, look_up().new.split(".")[-1], value)
 
     return property(read, write, doc="Deprecated.")

@@ -94,7 +94,7 @@ def test_a_class_with_old_attributes_has_its_hook(row):
     owner, _, name = row.old.rpartition(".")
     cls = pkgutil.resolve_name(owner)
     assert f"{cls.__module__}.{cls.__qualname__}" == owner
-    assert hasattr(cls, "__getattr__") or isinstance(vars(cls)[name], property)
+    assert isinstance(vars(cls)[name], property)
 
 
 def test_the_deterministic_loop_and_the_clock_have_their_old_members():
