@@ -27,7 +27,7 @@ class Election:
         The RequestVote RPCs are sent once the candidate's own vote is on disk. If it lost that vote
         in a crash, it could vote for another candidate in the same term.
         """
-        self.granted: set[ServerId] = set()
+        self.granted = {state.me}
         self._state = state
         state.enter_term(state.rules.next_term(state.term))
         state.role = Role.CANDIDATE
@@ -46,7 +46,7 @@ class Election:
                     transfer,
                 )
             )
-        self._count(state.me)
+        state.emit(VoteReceived(state.term, state.me, Granted()))
 
     @property
     def won(self) -> bool:
@@ -60,22 +60,17 @@ class Election:
         return stored and state.is_quorum(self.granted)
 
     def on_reply(self, reply: RequestVoteReply) -> None:
-        """Count a granted vote, or report a denied one."""
+        """Report a vote, and count it if it is granted."""
         if isinstance(reply.outcome, Granted):
-            self._count(reply.src)
-        else:
-            self._state.emit(VoteReceived(self._state.term, reply.src, reply.outcome))
-
-    def _count(self, voter: ServerId) -> None:
-        self.granted.add(voter)
-        self._state.emit(VoteReceived(self._state.term, voter, Granted()))
+            self.granted.add(reply.src)
+        self._state.emit(VoteReceived(self._state.term, reply.src, reply.outcome))
 
 
 class PreElection:
     """One round of pre-votes. It changes neither currentTerm nor votedFor."""
 
     def __init__(self, state: State, now: float, reason: RoleReason) -> None:
-        self.granted: set[ServerId] = set()
+        self.granted = {state.me}
         self._state = state
         self._term: Term = state.rules.next_term(state.term)
         state.set_leader(None)
@@ -88,7 +83,7 @@ class PreElection:
                     state.me, peer, self._term, state.log.last_index, state.log.last_term
                 )
             )
-        self._count(state.me)
+        state.emit(PreVoteReceived(self._term, state.me, Granted()))
 
     @property
     def won(self) -> bool:
@@ -99,14 +94,10 @@ class PreElection:
         """Count a pre-vote reply, unless it is for another term."""
         if reply.election_term != self._term:
             self._state.ignore(reply, f"it is about term {reply.election_term}")
-        elif isinstance(reply.outcome, Granted):
-            self._count(reply.src)
-        else:
-            self._state.emit(PreVoteReceived(self._term, reply.src, reply.outcome))
-
-    def _count(self, voter: ServerId) -> None:
-        self.granted.add(voter)
-        self._state.emit(PreVoteReceived(self._term, voter, Granted()))
+            return
+        if isinstance(reply.outcome, Granted):
+            self.granted.add(reply.src)
+        self._state.emit(PreVoteReceived(self._term, reply.src, reply.outcome))
 
 
 def _voters(state: State) -> tuple[ServerId, ...]:

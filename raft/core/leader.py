@@ -464,14 +464,11 @@ class Leadership:
 
     def _release_read(self, read: PendingRead) -> None:
         state = self._state
-        if read.request.server == state.me:
-            state.outbox.read_states.append(ReadState(read.request.context, read.index))
+        server, context = read.request.server, read.request.context
+        if server == state.me:
+            state.outbox.read_states.append(ReadState(context, read.index))
         else:
-            state.send(
-                ReadIndexReply(
-                    state.me, read.request.server, state.term, read.request.context, read.index
-                )
-            )
+            state.send(ReadIndexReply(state.me, server, state.term, context, read.index))
 
     def lease_read(self, now: float) -> Index | None:
         """Return the index for a local read, or None without a valid lease (thesis §6.4.1).

@@ -17,11 +17,10 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
-from typing import TypeVar
 
 from raft.core.bounds import MAX_SERVER
 from raft.core.messages import Index, ServerId
-from raft.core.quorum import is_quorum, quorum_value
+from raft.core.quorum import Number, is_quorum, quorum_value
 from raft.core.value import value
 
 MAX_CONFIGURATION_BYTES = 128 * 1024
@@ -35,8 +34,6 @@ _NOT_A_CONFIGURATION = (
     OverflowError,  # JSON can hold an infinite number,
     RecursionError,  # and arbitrarily nested lists
 )
-
-Number = TypeVar("Number", int, float)
 
 
 class ConfigurationError(ValueError):
@@ -179,13 +176,11 @@ class Configuration:
                         raise ConfigurationError(f"S{server} is not a voter")
                     voters.remove(server)
                     learners.add(server)
+                case Move() | Remove() if server not in voters and server not in learners:
+                    raise ConfigurationError(f"S{server} is not a member")
                 case Move(address=address):
-                    if server not in voters and server not in learners:
-                        raise ConfigurationError(f"S{server} is not a member")
                     addresses[server] = address
                 case Remove():
-                    if server not in voters and server not in learners:
-                        raise ConfigurationError(f"S{server} is not a member")
                     voters.discard(server)
                     learners.discard(server)
                     removed.add(server)

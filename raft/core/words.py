@@ -169,7 +169,18 @@ def _content(message: Message) -> str:
             return f"{position}, {content}{', recovered' if message.recovered else ''}"
         case AppendEntriesReply(outcome=outcome):
             return _append_outcome(outcome) + (_FORGOTTEN if message.recovery else "")
-    return _other_content(message)
+        case InstallSnapshot(last_index=index, last_term=term, offset=offset, size=size):
+            end = offset + len(message.data)
+            chunk = "asks for the offset" if message.asks else f"bytes {offset} to {end} of {size}"
+            return f"snapshot up to {index}/{term}, {chunk}"
+        case InstallSnapshotReply(last_index=index, next_offset=offset, installed=installed):
+            wants = f"needs the snapshot up to {index} from byte {offset}"
+            has = f"has the snapshot up to {index}" if installed else wants
+            return has + (_FORGOTTEN if message.recovery else "")
+        case ReadIndex(context=context):
+            return f"asks for the index of read {context}"
+        case ReadIndexReply(context=context, index=index):
+            return f"read {context} must wait until entry {index} is applied"
 
 
 def _log_end(index: int, term: int) -> str:
@@ -186,24 +197,6 @@ def _append_outcome(outcome: AppendOutcome) -> str:
             return f"refused after {prev}: its log ends at {first - 1}"
         case Mismatch(prev, term, first):
             return f"refused after {prev}: it has term {term} there, from {first} on"
-
-
-def _other_content(
-    message: InstallSnapshot | InstallSnapshotReply | ReadIndex | ReadIndexReply,
-) -> str:
-    match message:
-        case InstallSnapshot(last_index=index, last_term=term, offset=offset, size=size):
-            end = offset + len(message.data)
-            chunk = "asks for the offset" if message.asks else f"bytes {offset} to {end} of {size}"
-            return f"snapshot up to {index}/{term}, {chunk}"
-        case InstallSnapshotReply(last_index=index, next_offset=offset, installed=installed):
-            wants = f"needs the snapshot up to {index} from byte {offset}"
-            has = f"has the snapshot up to {index}" if installed else wants
-            return has + (_FORGOTTEN if message.recovery else "")
-        case ReadIndex(context=context):
-            return f"asks for the index of read {context}"
-        case ReadIndexReply(context=context, index=index):
-            return f"read {context} must wait until entry {index} is applied"
 
 
 # --- Events ------------------------------------------------------------------------------------
