@@ -9,6 +9,7 @@ import logging
 import os
 import signal
 from collections.abc import Sequence
+from contextlib import closing
 from pathlib import Path
 
 from raft.core.rules import Rules
@@ -69,38 +70,31 @@ def serve(
             asyncio.run(require_free(config.listen, config.secret))
     except (OSError, ValueError) as error:
         return _cannot_listen(config, error)
+    me, members = config.core.server, config.core.members
+    size = HELD_SEGMENT_BYTES if config.held else SEGMENT_BYTES
     try:
-        me = config.core.server
-        size = HELD_SEGMENT_BYTES if config.held else SEGMENT_BYTES
-        wal = store(data, config.cluster, me, disk, members=config.core.members, segment_bytes=size)
-    except StorageError as error:
-        _log.error("%s", error)
-        return STORAGE_UNUSABLE
-    try:
-        server = Server(config, wal, KeyValue(), rules, disk)
-        check_founders(data, server.core, disk)
-        _report_recovery(server, wal)
-        gc.freeze()  # exclude the modules and the loaded log from garbage collection
-        if lockstep:
-            return _run_in_lockstep(server, config)
-        with asyncio.Runner(loop_factory=None if attended else new_event_loop) as runner:
-            return runner.run(_run(server, config, attended=attended))
+        wal = store(data, config.cluster, me, disk, members=members, segment_bytes=size)
+        with closing(wal):
+            server = Server(config, wal, KeyValue(), rules, disk)
+            check_founders(data, server.core, disk)
+            _report_recovery(server, wal)
+            gc.freeze()  # exclude the modules and the loaded log from garbage collection
+            if lockstep:
+                return _run_in_lockstep(server, config)
+            with asyncio.Runner(loop_factory=None if attended else new_event_loop) as runner:
+                return runner.run(_run(server, config, attended=attended))
     except StorageError as error:
         _log.error("%s", error)
         return STORAGE_UNUSABLE
     except StateMachineError as error:
-        _log.critical(
-            "server %d cannot continue: %s", config.core.server, error, exc_info=error.__cause__
-        )
+        _log.critical("server %d cannot continue: %s", me, error, exc_info=error.__cause__)
         return FAILED
     except Exception as error:
         # This is a bug. Continuing could violate Raft's safety properties.
-        _log.critical("server %d cannot continue", config.core.server, exc_info=True)
+        _log.critical("server %d cannot continue", me, exc_info=True)
         if config.held:  # The lab shows the last line to the user, who may have broken a rule.
             _log.critical("%s", str(error).partition("\n")[0])
         return FAILED
-    finally:
-        wal.close()
 
 
 def _flush_and_die() -> None:
@@ -122,12 +116,9 @@ def _run_in_lockstep(server: Server, config: ServerConfig) -> int:
         _log.error("--held requires standard input to be a socket that is connected to a lab")
         return FAILED
     try:
-        loop = LockstepLoop(lab, config.seed or 0)
-        asyncio.set_event_loop(loop)
-        try:
+        with closing(LockstepLoop(lab, config.seed or 0)) as loop:
+            asyncio.set_event_loop(loop)
             return loop.run_until_complete(_run(server, config))
-        finally:
-            loop.close()
     except (LabGoneError, OSError):
         return STOPPED
 
@@ -173,21 +164,16 @@ async def _run(server: Server, config: ServerConfig, *, attended: bool = False) 
     # The leadership transfer may take two election timeouts.
     grace = max(SECONDS_TO_END, 3 * config.core.election_timeout_max)
     with ended_by(STOP_SIGNALS, server.leave, grace):
-        status = _announce(config, address)
-        if status != STOPPED:
+        announcement = {"server": config.core.server, "pid": os.getpid(), "address": address}
+        status = STOPPED
+        try:
+            print(json.dumps(announcement), flush=True)
+        except OSError as error:
+            _log.error("cannot write the server's address to standard output: %s", error.strerror)
+            status = FAILED
             server.stop()
         await server.run()
     return status
-
-
-def _announce(config: ServerConfig, address: str) -> int:
-    announcement = {"server": config.core.server, "pid": os.getpid(), "address": address}
-    try:
-        print(json.dumps(announcement), flush=True)
-    except OSError as error:
-        _log.error("cannot write the server's address to standard output: %s", error.strerror)
-        return FAILED
-    return STOPPED
 
 
 def _cannot_listen(config: ServerConfig, error: OSError | ValueError) -> int:

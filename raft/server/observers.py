@@ -48,10 +48,7 @@ def server_state(core: Core, address: str, disk_busy_until: float = 0.0) -> Serv
         commit_index=core.commit_index,
         last_applied=core.last_applied,
         votes=tuple(sorted(core.votes)),
-        progress=tuple(
-            FollowerProgress(peer, known.next_index, known.match_index, known.rejoin_id > 0)
-            for peer, known in core.progress.items()
-        ),
+        progress=follower_progress(core),
         timer_kind=core.timer_kind,
         timer_deadline=core.deadline,
         timer_interval=core.timer_interval,
@@ -64,6 +61,14 @@ def server_state(core: Core, address: str, disk_busy_until: float = 0.0) -> Serv
         ),
         forgotten=core.has_forgotten,
         disk_busy_until=disk_busy_until,
+    )
+
+
+def follower_progress(core: Core) -> tuple[FollowerProgress, ...]:
+    """Return what a leader knows of each follower's log; nothing for another role."""
+    return tuple(
+        FollowerProgress(peer, known.next_index, known.match_index, known.rejoin_id > 0)
+        for peer, known in core.progress.items()
     )
 
 

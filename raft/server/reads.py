@@ -63,9 +63,11 @@ class Reads:
         self._context: int | None = None
 
     def __len__(self) -> int:
-        confirmed = sum(read.count for _, read in self._confirmed)
-        requested = sum(_count(request.reads) for request in self._requests.values())
-        return _count(self._new) + confirmed + requested
+        return sum(read.count for read in self._all())
+
+    def _all(self) -> list[WaitingRead]:
+        requested = [read for request in self._requests.values() for read in request.reads]
+        return self._new + [read for _, read in self._confirmed] + requested
 
     def begin(self, read: WaitingRead) -> None:
         """Queue a linearizable read. The next ``ask`` requests its read index."""
@@ -101,7 +103,8 @@ class Reads:
         if core.read_index(context):
             self._requests[context] = _IndexRequest(core.term, core.leader, now, timeout, reads)
         else:
-            _refuse(reads)
+            for read in reads:
+                read.refuse()
 
     def _next_context(self) -> int:
         """Return a request id that neither this process nor an earlier one has used.
@@ -140,17 +143,6 @@ class Reads:
 
     def close(self) -> None:
         """Refuse all reads."""
-        _refuse(self._new)
-        _refuse(read for _, read in self._confirmed)
-        for request in self._requests.values():
-            _refuse(request.reads)
+        for read in self._all():
+            read.refuse()
         self._new, self._confirmed, self._requests = [], [], {}
-
-
-def _count(reads: Iterable[WaitingRead]) -> int:
-    return sum(read.count for read in reads)
-
-
-def _refuse(reads: Iterable[WaitingRead]) -> None:
-    for read in reads:
-        read.refuse()

@@ -54,8 +54,7 @@ def reasoned(rules: Rules, tell: Callable[[RuleApplied], None], now: Callable[[]
 
     ``now`` returns the server's time in seconds.
     """
-    reasons = _Instrumenter(type(rules), tell, now)
-    return reasons.rules()
+    return _Instrumenter(type(rules), tell, now).rules()
 
 
 class _Instrumenter:
@@ -76,17 +75,14 @@ class _Instrumenter:
     def rules(self) -> Rules:
         """Return an instance of the instrumented subclass."""
         methods = {name: self._reporting(name, matters) for name, matters in DECISIVE.items()}
-        for name in vars(Rules):
-            if not name.startswith("_") and self._is_broken(name):
+        for name, correct in vars(Rules).items():
+            if not name.startswith("_") and getattr(self._base, name) is not correct:
                 methods[name] = self._comparing(name, DECISIVE.get(name, lambda *_: False))
         methods["first_new"] = self._reporting_matches(
             methods.get("first_new", self._base.first_new)
         )
         rules: Rules = type("Reasoned", (self._base,), methods)()
         return rules
-
-    def _is_broken(self, name: str) -> bool:
-        return getattr(self._base, name) is not getattr(Rules, name)
 
     def _reporting(self, name: str, matters: Callable[..., bool]) -> Callable[..., Any]:
         method = getattr(self._base, name)

@@ -27,6 +27,7 @@ from raft.core.membership import AddLearner, AddVoter
 from raft.core.messages import Index, ServerId
 from raft.core.ready import Declined, Refusal
 from raft.machine.batch import EntryMachine
+from raft.server.observers import follower_progress
 from raft.server.proposals import Proposals
 from raft.server.reads import MAX_WAITING, READ_BYTES, Reads, WaitingRead
 from raft.server.replies import Client, Replies
@@ -252,12 +253,7 @@ class Requests:
             outgoing=configuration.outgoing,
             learners=configuration.learners,
             addresses=tuple(frames.Address(server, at) for server, at in addresses if at),
-            progress=tuple(
-                frames.FollowerProgress(
-                    peer, known.next_index, known.match_index, known.rejoin_id > 0
-                )
-                for peer, known in core.progress.items()
-            ),
+            progress=follower_progress(core),
             last_index=core.log.last_index,
             leader=core.leader,
         )

@@ -325,7 +325,7 @@ class Server:
             self._turn_scheduled = True
             self._loop.call_soon(self._guarded, self._turn)
 
-    def _guarded(self, work: Callable[[], None]) -> None:
+    def _guarded(self, work: Callable[[], object]) -> None:
         """Call ``work``, and stop the server if it raises: Raft assumes fail-stop servers.
 
         ImpossibleMessage propagates instead, because it is the sender's fault.
@@ -528,7 +528,7 @@ class Server:
                 if (host := simulated_host()) is not None:
                     host.reschedule_background(over=True)
             case Campaign():
-                self._guarded(self._campaign)
+                self._guarded(lambda: self.core.campaign(self.clock.now()))
                 self._schedule_turn()
             case SetDisk() | CutPower():
                 self._inject_disk_fault(connection, control)
@@ -540,9 +540,6 @@ class Server:
             self._disk.rig(control.delay, control.full, control.fail_sync, control.tear)
         else:
             self._disk.cut_power()
-
-    def _campaign(self) -> None:
-        self.core.campaign(self.clock.now())
 
     def connection_lost(self, connection: Connection) -> None:
         """Release the state of a client or observer that has disconnected."""
