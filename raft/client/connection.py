@@ -102,22 +102,18 @@ class ServerConnection:
         """
         try:
             async with asyncio.timeout(patience):
-                return await self._wait_until_open()
+                while not self._closed:
+                    if (ready := self.ready) is not None:
+                        return ready
+                    if (opening := self._opening) is None:
+                        opening = self._opening = asyncio.create_task(self._open())
+                        opening.add_done_callback(self._opened)
+                    await asyncio.wait([opening])
+                    if not opening.cancelled():
+                        return opening.result()
         except TimeoutError:
             raise UnreachableError(self._server, f"no connection within {patience:g} s") from None
-
-    async def _wait_until_open(self) -> Channel:
-        while True:
-            if self._closed:
-                raise RaftError("the client is closed")
-            if (ready := self.ready) is not None:
-                return ready
-            if (opening := self._opening) is None:
-                opening = self._opening = asyncio.create_task(self._open())
-                opening.add_done_callback(self._opened)
-            await asyncio.wait([opening])
-            if not opening.cancelled():
-                return opening.result()
+        raise RaftError("the client is closed")
 
     @property
     def addresses(self) -> tuple[str, ...]:

@@ -331,7 +331,7 @@ def carry_out(values: dict[bytes, bytes], command: Command) -> Answer:
         case Delete(key):
             values.pop(key, None)
         case Cas(key, expected, value):
-            current = _value_of(values, key)
+            current = Value(key in values, values.get(key, b""))
             if current != expected:
                 return current
             values[key] = value
@@ -344,11 +344,6 @@ def carry_out(values: dict[bytes, bytes], command: Command) -> Answer:
         case Increment(key, amount):
             return _increment(values, key, amount)
     return Done()
-
-
-def _value_of(values: dict[bytes, bytes], key: bytes) -> Value:
-    value = values.get(key)
-    return NOTHING if value is None else Value(True, value)
 
 
 def _increment(values: dict[bytes, bytes], key: bytes, amount: int) -> Answer:

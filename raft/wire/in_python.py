@@ -22,7 +22,7 @@ NO_TAG = 0xFFFF
 _POINTER = struct.Struct("<Q")
 _TAG = struct.Struct("<H")
 _TABLE = struct.Struct("<II")
-_FORMS = {
+FORMS = {
     "uint8": "B",
     "uint16": "H",
     "uint32": "I",
@@ -103,7 +103,7 @@ class Field:
         self.is_pointer = kind in ("text", "data", "list", "struct")
         self._schemas = schemas
         self._more = more
-        element = Plain(more if more in _FORMS or more in ("text", "data") else "struct")
+        element = Plain(more if more in FORMS or more in ("text", "data") else "struct")
         type_ = Plain(kind, list=Plain(elementType=element))
         slot = Plain(type=type_, offset=offset)
         which = "group" if kind == "group" else "slot"
@@ -238,8 +238,8 @@ class Reader:
 
 def _reader_of(field: Field, kind: str, more: str | None) -> Callable[[Reader], Any]:
     """Return the function that reads a field."""
-    if kind in _FORMS:
-        return _number_reader(struct.Struct(f"<{_FORMS[kind]}"), field.offset)
+    if kind in FORMS:
+        return _number_reader(struct.Struct(f"<{FORMS[kind]}"), field.offset)
     if kind == "bool":
         position, bit = divmod(field.offset, 8)
 
@@ -301,8 +301,8 @@ def _read_list(message: _Message, at: int, element: str | None, field: Field) ->
     if pointer == 0:
         return ()
     size_code, count = pointer >> 32 & 7, pointer >> 35
-    if element in _FORMS:
-        form = _FORMS[element]
+    if element in FORMS:
+        form = FORMS[element]
         size = struct.calcsize(f"<{form}")
         wanted, size = 1 + size.bit_length(), size * count
     elif element in ("data", "text"):
@@ -340,7 +340,7 @@ def _read_other_list(
     Another version of the schema may encode the list this way.
     """
     size_code, count = pointer >> 32 & 7, pointer >> 35
-    is_number, is_bytes = element in _FORMS, element in ("data", "text")
+    is_number, is_bytes = element in FORMS, element in ("data", "text")
     schema = field.owner if is_number or is_bytes else field.schema.elementType
     if size_code == _STRUCTS:
         begin = message.target(at, pointer, _LIST, WORD * count + WORD)
@@ -356,11 +356,11 @@ def _read_other_list(
         for one in structs:
             one.pointers += size
             one.end += size
-    wanted = struct.calcsize(f"<{_FORMS[element or '']}") if is_number else 0
+    wanted = struct.calcsize(f"<{FORMS[element or '']}") if is_number else 0
     if size_code == _BITS or size < wanted or pointers < is_bytes:
         raise MalformedError("a list's element type does not match the schema")
     if is_number:
-        unpack = struct.Struct(f"<{_FORMS[element or '']}").unpack_from
+        unpack = struct.Struct(f"<{FORMS[element or '']}").unpack_from
         return [unpack(message.data, one.numbers)[0] for one in structs]
     if is_bytes:
         read = message.read_bytes if element == "data" else message.read_text
@@ -421,8 +421,8 @@ class Builder:
 
 def _writer_of(field: Field, kind: str, more: str | None) -> Callable[[Builder, Any], None]:
     """Return the function that writes a field. It assumes that the field's bytes are zero."""
-    if kind in _FORMS:
-        form = struct.Struct(f"<{_FORMS[kind]}")
+    if kind in FORMS:
+        form = struct.Struct(f"<{FORMS[kind]}")
         position = field.offset * form.size
         return lambda builder, value: _pack(form, builder.frame, builder.numbers + position, value)
     if kind == "bool":
@@ -440,8 +440,8 @@ def _writer_of(field: Field, kind: str, more: str | None) -> Callable[[Builder, 
 
 
 def _list_writer(element: str | None) -> Callable[[bytearray, int, Any], None]:
-    if element in _FORMS:
-        form = _FORMS[element]
+    if element in FORMS:
+        form = FORMS[element]
         size_code = 1 + struct.calcsize(f"<{form}").bit_length()
 
         def write_numbers(frame: bytearray, at: int, values: Sequence[Any]) -> None:

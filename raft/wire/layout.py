@@ -11,13 +11,10 @@ import struct
 from dataclasses import dataclass
 from typing import Any
 
+from raft.wire.in_python import FORMS, NO_TAG
 from raft.wire.schema import load_schema
 
 WORD = 8
-
-_NUMBERS = {"uint64": "Q", "uint32": "I", "uint16": "H", "int64": "q", "float64": "d"}
-_NO_TAG = 0xFFFF
-"""The discriminant value of a field that is not in a union."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,14 +55,14 @@ class _Layout:
 
         The struct has ``numbers`` data words, followed by ``pointers`` pointers.
         """
-        chosen, place = _NO_TAG, begin * WORD + 2 * schema.node.struct.discriminantOffset
+        chosen, place = NO_TAG, begin * WORD + 2 * schema.node.struct.discriminantOffset
         if schema.node.struct.discriminantCount and numbers:
             (chosen,) = self._read("H", place)
         for field in schema.fields.values():
             number = field.proto.discriminantValue
-            if number == chosen != _NO_TAG:
+            if number == chosen != NO_TAG:
                 self._annotate(place // WORD, f"it is {field.proto.name} ({number})")
-            if number not in (chosen, _NO_TAG):
+            if number not in (chosen, NO_TAG):
                 continue
             if field.proto.which() == "group":
                 self._fields(field.schema, begin, numbers, pointers)
@@ -79,7 +76,7 @@ class _Layout:
         """
         name, slot = field.proto.name, field.proto.slot
         kind = slot.type.which()
-        if kind in _NUMBERS or kind == "bool":
+        if kind in FORMS or kind == "bool":
             place = slot.offset // 8 if kind == "bool" else slot.offset * _size(kind)
             if place < numbers * WORD:
                 self._annotate(
@@ -98,7 +95,7 @@ class _Layout:
         if kind == "bool":
             (byte,) = self._read("B", begin * WORD + offset // 8)
             return "yes" if byte >> offset % 8 & 1 else "no"
-        (number,) = self._read(_NUMBERS[kind], begin * WORD + offset * _size(kind))
+        (number,) = self._read(FORMS[kind], begin * WORD + offset * _size(kind))
         return f"{number}"
 
     def _list(self, at: int, name: str, kind: Any) -> None:
@@ -111,7 +108,7 @@ class _Layout:
         self._annotate(at, f"→ {name}: a list of {count}")
         element = kind.list.elementType
         for place in range(count):
-            if element.which() in _NUMBERS:
+            if element.which() in FORMS:
                 word = begin + place * _size(element.which()) // WORD
                 self._annotate(
                     word, f"{name}[{place}] {self._number(element.which(), begin, place)}"
@@ -128,7 +125,7 @@ class _Layout:
 
 
 def _size(kind: str) -> int:
-    return struct.calcsize(f"<{_NUMBERS[kind]}")
+    return struct.calcsize(f"<{FORMS[kind]}")
 
 
 def _count(number: int, what: str) -> str:

@@ -26,6 +26,7 @@ import traceback
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Any, NoReturn
 
 from raft.system.children import SignalName, essential_environment
@@ -294,27 +295,22 @@ class _Parent:
             match json.loads(line):
                 case {"start": arguments, "program": program, "env": environment}:
                     streams, self._files = self._files[:3], self._files[3:]
-                    self._start(arguments, program, environment, streams)
+                    run = partial(_run_child, self._main, arguments, program, environment, streams)
+                    self._start(run, streams)
                 case {"signal": number, "to": pid}:
                     if pid in self._children:
                         signal_group(pid, number)
                     self._reply({"signalled": pid})
         return bool(data)
 
-    def _start(
-        self,
-        arguments: list[str],
-        program: list[str],
-        environment: dict[str, str],
-        streams: list[int],
-    ) -> None:
+    def _start(self, run: Callable[[], NoReturn], streams: list[int]) -> None:
         try:
             pid = os.fork()
         except OSError as error:
             self._reply({"failed": error.errno})
         else:
             if pid == 0:
-                _run_child(self._main, arguments, program, environment, streams)
+                run()
             with suppress(OSError):  # the child does the same; either may be first
                 os.setpgid(pid, pid)
             self._children.add(pid)

@@ -14,7 +14,6 @@ from raft.core.messages import EntryKind
 from raft.machine.base import StateMachine
 from raft.machine.sessions import (
     AnswerForgotten,
-    OpenSession,
     Perform,
     Performed,
     SessionOpened,
@@ -22,7 +21,6 @@ from raft.machine.sessions import (
     UnknownSession,
     decode_answer,
     decode_request,
-    encode_request,
     is_session_request,
 )
 from raft.printable import printable
@@ -52,16 +50,6 @@ class Tally(StateMachine):
     def restore(self, snapshot: bytes) -> None:
         """Raise ValueError: transcripts compute the state from the log."""
         raise ValueError("a tally is computed from the log")
-
-
-def open_session() -> bytes:
-    """Return the command that opens a session."""
-    return encode_request(OpenSession())
-
-
-def perform(session: int, number: int, command: str) -> bytes:
-    """Encode ``command`` as the request with sequence number ``number`` in a client session."""
-    return encode_request(Perform(session, number, 1, command.encode()))
 
 
 def answers(core: Core) -> Iterator[str]:

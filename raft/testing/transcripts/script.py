@@ -61,10 +61,11 @@ from raft.core.messages import Entry, Index, InstallSnapshot, Message, ServerId,
 from raft.core.ready import Declined
 from raft.core.rules import Rules
 from raft.core.words import role_name
+from raft.machine.sessions import OpenSession, Perform, encode_request
 from raft.printable import printable
 from raft.testing.network import ImpossibleRequest, Network, Packet, entries_of
 from raft.testing.safety import Disk, Safety, Strict
-from raft.testing.transcripts.counter import answers, open_session, perform
+from raft.testing.transcripts.counter import answers
 from raft.testing.transcripts.words import cell, full_message_line, happening_lines, state_lines
 
 KINDS = {kind.__name__: kind for kind in get_args(Message)}
@@ -224,11 +225,12 @@ class Script:
         return self._submit(server, command.encode(), printable(command))
 
     def _open_session(self, server: str) -> list[str]:
-        return self._submit(server, open_session(), "the opening of a session")
+        return self._submit(server, encode_request(OpenSession()), "the opening of a session")
 
     def _request(self, server: str, session: str, number: str, command: str) -> list[str]:
         words = f"command {number} of session {session}, {printable(command)},"
-        return self._submit(server, perform(int(session), int(number), command), words)
+        perform = Perform(int(session), int(number), 1, command.encode())
+        return self._submit(server, encode_request(perform), words)
 
     def _submit(self, server: str, data: bytes, description: str) -> list[str]:
         index = self.network.propose(int(server), data)
