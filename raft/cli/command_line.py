@@ -84,16 +84,12 @@ def main(arguments: Sequence[str] | None = None) -> int:
     except KeyboardInterrupt:
         return INTERRUPTED
     except OSError as error:
-        _drop_output()
+        # Discard output that cannot be written. Otherwise Python prints an error at exit.
+        os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
         if is_broken_pipe(error):
             return FAILED
         return fail(options, f"{error.filename or 'standard output'}: {error.strerror}")
     return status
-
-
-def _drop_output() -> None:
-    """Discard output that cannot be written. Otherwise Python prints an error at exit."""
-    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
 def load_server() -> None:

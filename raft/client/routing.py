@@ -442,18 +442,15 @@ class PendingRequest:
             case Declined(reason, detail):
                 return DECLINED.get(reason, DeclinedError)(server, reason, detail)
             case AnswerTooLong(size):
-                return self._too_long(size)
+                detail = f"the answer has {size} bytes, and at most {MAX_ANSWER_BYTES} are sent"
+                if isinstance(self.body, Propose):
+                    return OutcomeUnknownError(f"the command was applied, but {detail}")
+                return InvalidRequestError(detail)
             case OutcomeUnknown(detail) if self.numbered:
                 return self.unanswered(server, detail)
             case OutcomeUnknown(detail):
                 return OutcomeUnknownError(f"server {server}: {detail}")
         return self.unanswered(server, f"it answered with {type(reply).__name__}")
-
-    def _too_long(self, size: int) -> RaftError:
-        detail = f"the answer has {size} bytes, and at most {MAX_ANSWER_BYTES} are sent"
-        if isinstance(self.body, Propose):
-            return OutcomeUnknownError(f"the command was applied, but {detail}")
-        return InvalidRequestError(detail)
 
 
 def _rounds() -> Iterator[tuple[float, float]]:

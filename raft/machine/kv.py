@@ -366,20 +366,6 @@ diverge.
 """
 
 
-def _answer_size(answer: Answer) -> int:
-    match answer:
-        case Done():
-            return _DONE_SIZE
-        case Number():
-            return _NUMBER_SIZE
-        case Value(value=value):
-            return _VALUE_SIZE + _whole_words(value)
-        case Malformed(detail) | Failed(detail):
-            return _DETAIL_SIZE + _whole_words(detail.encode() + b"\0")
-        case Pairs():
-            return 0  # only queries return Pairs, and sessions do not cache their answers
-
-
 class KeyValue:
     """A ``StateMachine`` that maps keys to values, both any bytes."""
 
@@ -431,7 +417,17 @@ class KeyValue:
             return _DONE_SIZE
         if answer[:-8] == _NUMBER_HEAD:
             return _NUMBER_SIZE
-        return _answer_size(decode_answer(answer))
+        match decode_answer(answer):
+            case Done():
+                return _DONE_SIZE
+            case Number():
+                return _NUMBER_SIZE
+            case Value(value=value):
+                return _VALUE_SIZE + _whole_words(value)
+            case Malformed(detail) | Failed(detail):
+                return _DETAIL_SIZE + _whole_words(detail.encode() + b"\0")
+            case Pairs():
+                return 0  # only queries return Pairs, and sessions do not cache their answers
 
     def query(self, query: bytes) -> bytes:
         """Answer a Get or a Scan."""

@@ -238,14 +238,13 @@ class _Union:
         self._by_type: dict[type[Any], tuple[Any, _Record | None]] = {}
         for member in classes:
             field = schema.fields[_tag(member)]
+            layout = None
             if dataclasses.fields(member):
                 layout = _record(_struct_of(field, member), member)
-                self._by_tag[_tag(member)] = (field, layout, None)
-                self._by_type[member] = (field, layout)
             else:
                 _expect(field, member, {"void"})
-                self._by_tag[_tag(member)] = (field, None, member())
-                self._by_type[member] = (field, None)
+            self._by_tag[_tag(member)] = (field, layout, None if layout else member())
+            self._by_type[member] = (field, layout)
 
     def read(self, reader: Any) -> Any:
         try:
@@ -372,11 +371,8 @@ def _struct_kind(layout: _Layout, field: Any) -> _Kind:
 
 def _tuple_kind(element: Any, field: Any) -> _Kind:
     if _wire_type(field) == "struct":
-        columns = _Columns(field.schema, element)
-        return _Kind(
-            columns.read,
-            lambda builder, values: columns.write(builder._init_by_field(field), values),
-        )
+        kind = _struct_kind(_Columns(field.schema, element), field)
+        return dataclasses.replace(kind, required=False)  # absent columns are an empty tuple
     _expect(field, tuple, {"list"})
     if _plain_type(element) in (int, bytes):
         return _plain_list_kind(element, field)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from raft.core.membership import Change, Remove
+from raft.core.membership import Remove
 from raft.core.messages import Index
 from raft.machine.sessions import Sessions
 from raft.testing.invariants.facts import Violation
@@ -130,8 +130,7 @@ class _Settling:
         if not damaged:
             self._stop_removed(leader)
             return True
-        changes: list[Change] = [Remove(damaged[0])]
-        core.propose_change(changes, leader.now)
+        core.propose_change([Remove(damaged[0])], leader.now)
         leader.turn()
         return False
 
@@ -186,10 +185,8 @@ class _Settling:
         for node in self._members():
             if most and isinstance(node.machine, Sessions) and node.machine.open_sessions > most:
                 raise Violation("L4 bounded sessions", f"S{node.server} remembers more than {most}")
-        in_flight, saving = (
-            world.network.in_flight,
-            sum(len(node.pending) for node in self._members()),
-        )
+        in_flight = world.network.in_flight
+        saving = sum(len(node.pending) for node in self._members())
         if in_flight > 2 * len(world.nodes) or saving:
             raise Violation(
                 "L4 bounded queues", f"{in_flight} messages, {saving} saves in progress"

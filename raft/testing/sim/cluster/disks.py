@@ -113,7 +113,7 @@ class WalDisk:
         disk = self._disk
         refusals = disk.refusals
         disk.calls_left, self._calls_left = self._calls_left, None
-        self._before = self._files()
+        self._before = self.copy()
         try:
             self._store = self._wal(
                 _DIRECTORY,
@@ -141,9 +141,6 @@ class WalDisk:
     def save(self, ready: Ready) -> None:
         self._store.save(ready.hard_state, ready.first_index, ready.entries, ready.snapshot)
 
-    def _files(self) -> dict[Path, bytes]:
-        return {path: self._disk.content(path) for path in self._disk.paths()}
-
     def power_loss(self, in_progress: Ready | None) -> None:
         if in_progress is not None:
             self._disk.calls_left = self._random.randrange(4)
@@ -157,7 +154,7 @@ class WalDisk:
 
     def _flip_bit(self, place: float) -> None:
         """Flip a bit of a random file."""
-        files = self._files()
+        files = self.copy()
         if not files:
             return
         path = self._random.choice(sorted(files))
@@ -173,7 +170,7 @@ class WalDisk:
         if how == "damage":
             self._flip_bit(place)
             return True
-        files = {path: content for path, content in self._files().items() if content}
+        files = {path: content for path, content in self.copy().items() if content}
         if not files:
             return False
         path = self._random.choice(sorted(files))
@@ -200,8 +197,8 @@ class WalDisk:
         self.harm = Harm.UNNOTICED
         return True
 
-    def copy(self) -> object:
-        return self._files()
+    def copy(self) -> dict[Path, bytes]:
+        return {path: self._disk.content(path) for path in self._disk.paths()}
 
     def replace(self, copy: object) -> None:
         assert isinstance(copy, dict)
