@@ -53,7 +53,9 @@ def test_the_wheel_runs_a_scenario_in_an_empty_environment(tmp_path: Path) -> No
     assert {f"raft/schemas/{p.name}" for p in ROOT.glob("schemas/*.capnp")} <= packed
     assert {f"raftviz/lessons/{p.name}" for p in ROOT.glob("lessons/*.md")} <= packed
     kits = [path for path in ROOT.glob("raftviz/kits/*/*") if path.suffix not in ("", ".pyc")]
-    assert {path.relative_to(ROOT).as_posix() for path in kits} <= packed
+    harness = list(ROOT.glob("raftviz/golab/**/*.go"))
+    assert harness
+    assert {path.relative_to(ROOT).as_posix() for path in kits + harness} <= packed
     assert {name.split("/")[0] for name in packed} == {
         "raft",
         "raftviz",

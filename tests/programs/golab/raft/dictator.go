@@ -1,0 +1,160 @@
+package raft
+
+// The dictator is not Raft. Server 0 always leads the same term, and sends its whole log in every
+// message. An entry is committed once all servers have it. Reflection sees only a shape (shapes.go).
+
+import (
+	"sync"
+	"time"
+)
+
+const reign = 7 // the only term
+
+// A Decree is all that a server stores and sends. Commands are never discarded.
+type Decree struct {
+	Term     int
+	Commands []interface{}
+	Base     int // the index of the snapshot
+	Snapshot []byte
+	Commit   int
+}
+
+type dictator struct {
+	mu          sync.Mutex
+	changed     *sync.Cond
+	peers       []*ClientEnd
+	me          int
+	persister   *Persister
+	state       Decree
+	lengths     []int // of each server's log
+	isRestarted bool
+	shape       shape
+}
+
+// A facade has the methods of a dictator, but hides its fields from reflection.
+type facade struct{ hidden func() *dictator }
+
+func newDictator(peers []*ClientEnd, me int, persister *Persister, applyCh chan ApplyMsg) Peer {
+	d := &dictator{peers: peers, me: me, persister: persister, lengths: make([]int, len(peers))}
+	decode(persister.ReadRaftState(), &d.state)
+	d.isRestarted, d.state.Term = d.state.Term != 0, reign
+	d.changed, d.shape = sync.NewCond(&d.mu), newShape(facade{func() *dictator { return d }})
+	d.publish()
+	go d.apply(applyCh, d.state.Base)
+	for server := 1; me == 0 && server < len(peers); server++ {
+		go d.heartbeat(server)
+	}
+	return d.shape
+}
+
+func (d *dictator) publish() {
+	save(d.persister, encode(d.state), d.state.Snapshot)
+	s := d.state
+	d.shape.mirror(view{s.Base, s.Commit, s.Commands[s.Base:], d.isRestarted})
+	d.changed.Broadcast()
+}
+
+// change runs a function under the lock.
+func (d *dictator) change(update func(*Decree)) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	before := d.state
+	update(&d.state)
+	if s := d.state; len(s.Commands) != len(before.Commands) || s.Base != before.Base || s.Commit != before.Commit {
+		d.publish()
+	}
+}
+
+func (d *dictator) heartbeat(server int) {
+	for {
+		go d.send(server)
+		time.Sleep(250 * time.Millisecond)
+	}
+}
+
+func (d *dictator) send(server int) {
+	var decree Decree
+	var length int
+	d.change(func(s *Decree) { decree = *s })
+	if !d.peers[server].Call("Raft.AppendAll", &decree, &length) {
+		return
+	}
+	d.change(func(s *Decree) {
+		d.lengths[server] = length
+		for _, other := range d.lengths[1:] {
+			if other < length {
+				length = other
+			}
+		}
+		if length > s.Commit {
+			s.Commit = length
+		}
+	})
+}
+
+func (d *dictator) apply(applyCh chan ApplyMsg, applied int) {
+	for {
+		d.mu.Lock()
+		for applied >= d.state.Commit {
+			d.changed.Wait()
+		}
+		s := d.state
+		d.mu.Unlock()
+		if applied < s.Base {
+			applied = s.Base
+			applyCh <- ApplyMsg{SnapshotValid: true, Snapshot: s.Snapshot, SnapshotIndex: s.Base, SnapshotTerm: reign}
+			continue
+		}
+		applied++
+		message := ApplyMsg{CommandValid: true, Command: s.Commands[applied-1], CommandIndex: applied}
+		switch isVictim := d.me == 1 && applied == 2; {
+		case isVictim && has("skips"):
+			continue
+		case isVictim && has("repeats"):
+			applyCh <- message
+		case isVictim && has("diverges"):
+			message.Command = s.Commands[0]
+		}
+		applyCh <- message
+	}
+}
+
+func (f facade) GetState() (int, bool) { return reign, f.hidden().me == 0 }
+
+func (f facade) Start(command interface{}) (index, term int, isLeader bool) {
+	d := f.hidden()
+	if d.me != 0 {
+		return 0, reign, false
+	}
+	d.change(func(s *Decree) {
+		s.Commands = append(s.Commands, command)
+		index = len(s.Commands)
+	})
+	for server := 1; server < len(d.peers); server++ {
+		go d.send(server)
+	}
+	return index, reign, true
+}
+
+func (f facade) Snapshot(index int, data []byte) {
+	f.hidden().change(func(s *Decree) {
+		if index > s.Base {
+			s.Base, s.Snapshot = index, data
+		}
+	})
+}
+
+func (f facade) AppendAll(decree *Decree, length *int) {
+	f.hidden().change(func(s *Decree) {
+		if len(decree.Commands) > len(s.Commands) {
+			s.Commands = decree.Commands
+		}
+		if decree.Base > s.Commit {
+			s.Base, s.Snapshot = decree.Base, decree.Snapshot
+		}
+		if decree.Commit > s.Commit {
+			s.Commit = decree.Commit
+		}
+		*length = len(s.Commands)
+	})
+}

@@ -1,0 +1,185 @@
+package raft
+
+// The elector elects leaders and does nothing else: it has no log, and refuses every command.
+
+import (
+	"fmt"
+	"math/rand"
+	"runtime"
+	"sync"
+	"time"
+)
+
+const nobody = -1
+
+type Ballot struct{ Term, Server int }
+
+type Answer struct {
+	Term        int
+	VoteGranted bool
+}
+
+type elector struct {
+	mu        sync.Mutex
+	peers     []*ClientEnd
+	me        int
+	persister *Persister
+	vote      Ballot
+	isLeader  bool
+	deadline  time.Time
+}
+
+func newElector(peers []*ClientEnd, me int, persister *Persister) Peer {
+	e := &elector{peers: peers, me: me, persister: persister}
+	decode(persister.ReadRaftState(), &e.vote)
+	if has("forgets-vote") {
+		e.vote.Server = nobody
+	}
+	if has("forgets-term") {
+		e.vote.Term = 0
+	}
+	e.resetTimer()
+	go e.tick()
+	go e.spin()
+	return e
+}
+
+// scaled returns a number of milliseconds, or four times as many in the variant "slow".
+func scaled(milliseconds int) time.Duration {
+	if has("slow") {
+		milliseconds *= 4
+	}
+	return time.Duration(milliseconds) * time.Millisecond
+}
+
+func (e *elector) resetTimer() { e.deadline = time.Now().Add(scaled(300 + rand.Intn(200))) }
+
+func (e *elector) setVote(vote Ballot) {
+	if e.vote = vote; !has("saves-nothing") {
+		save(e.persister, encode(vote), nil)
+	}
+}
+
+func (e *elector) notice(term int) {
+	if term > e.vote.Term {
+		e.isLeader = false
+		e.setVote(Ballot{term, nobody})
+	}
+}
+
+func (e *elector) GetState() (int, bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.vote.Term, e.isLeader
+}
+
+func (e *elector) Start(command interface{}) (int, int, bool) { return 0, 0, false }
+
+func (e *elector) tick() {
+	for {
+		e.mu.Lock()
+		wait := time.Until(e.deadline)
+		if e.isLeader {
+			e.resetTimer()
+			e.sendHeartbeats()
+			wait = scaled(100)
+		} else if wait <= 0 {
+			e.campaign()
+		}
+		e.mu.Unlock()
+		if wait > scaled(100) {
+			wait = scaled(100)
+		}
+		time.Sleep(wait)
+	}
+}
+
+func (e *elector) campaign() {
+	if has("prints") {
+		for key := range map[int]bool{1: true, 2: true, 3: true} {
+			fmt.Println("key", key)
+		}
+	}
+	e.setVote(Ballot{e.vote.Term + 1, e.me})
+	e.resetTimer()
+	votes := 1
+	e.broadcast("Raft.RequestVote", func(answer Answer) {
+		if answer.VoteGranted {
+			votes++
+			e.isLeader = votes > len(e.peers)/2
+		}
+	})
+}
+
+func (e *elector) sendHeartbeats() {
+	isAnswered, answered := false, make(chan bool)
+	e.broadcast("Raft.Heartbeat", func(Answer) {
+		if isAnswered {
+			return
+		}
+		if has("races") { // two answers can both get here, and the second closes a closed channel
+			e.mu.Unlock()
+			e.mu.Lock() // place: race
+		}
+		isAnswered = true
+		close(answered)
+	})
+}
+
+// broadcast calls all others, and handles each answer under the lock if the term is still the same.
+func (e *elector) broadcast(method string, handle func(Answer)) {
+	request := Ballot{e.vote.Term, e.me}
+	ask := func(peer *ClientEnd) {
+		var answer Answer
+		if peer.Call(method, &request, &answer) {
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			if e.notice(answer.Term); e.vote.Term == request.Term {
+				handle(answer)
+			}
+		}
+	}
+	for server, peer := range e.peers {
+		if server != e.me {
+			go ask(peer)
+		}
+	}
+}
+
+func (e *elector) RequestVote(request *Ballot, answer *Answer) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if has("panics") {
+		answer.Term = []int{}[request.Server] // place: panic
+	}
+	if has("deadlocks") {
+		e.GetState() // place: deadlock
+	}
+	e.notice(request.Term)
+	answer.VoteGranted = e.vote == *request || e.vote == Ballot{request.Term, nobody}
+	if answer.VoteGranted {
+		e.setVote(*request)
+		e.resetTimer()
+	}
+	answer.Term = e.vote.Term
+}
+
+func (e *elector) Heartbeat(request *Ballot, answer *Answer) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.notice(request.Term); request.Term == e.vote.Term {
+		e.resetTimer()
+	}
+	answer.Term = e.vote.Term
+}
+
+// spin is a busy loop, like that of a student who polls without sleeping, until the first election.
+func (e *elector) spin() {
+	if has("spins-on-lock") {
+		for term := 0; term == 0; term, _ = e.GetState() {
+		}
+	}
+	for has("spins-on-gosched") && e.vote.Term == 0 {
+		runtime.Gosched()
+	}
+}

@@ -1,0 +1,97 @@
+"""A real Go, a fake one, and a cache of binaries for each test."""
+
+import os
+import shlex
+import shutil
+import subprocess
+from functools import cache
+
+import pytest
+
+from raftviz.golab import overlay
+from raftviz.golab.build import build_lab
+from tests.raftviz.golab.trees import write_tree
+
+
+@pytest.fixture(autouse=True)
+def _own_cache_and_folder(tmp_path, monkeypatch):
+    """The study is cached for each binary, but a ``VARIANT`` changes what it finds."""
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.fixture(scope="session")
+def _go_cache():
+    if shutil.which("go") is None:
+        pytest.skip("Go is not installed")
+    return subprocess.check_output(["go", "env", "GOCACHE"], text=True).strip()
+
+
+@pytest.fixture
+def real_go(_go_cache, monkeypatch):
+    """Require Go, and keep its build cache, which would otherwise move with ``XDG_CACHE_HOME``."""
+    monkeypatch.setenv("GOCACHE", _go_cache)
+
+
+@pytest.fixture
+def fake_go(tmp_path, monkeypatch):
+    """Return a function that installs a ``go`` command whose build copies a given program.
+
+    Its library has one file, for the one patch that remains. It appends the arguments and the
+    environment of each call to ``go.log``.
+    """
+
+    def install(program, *, version="go1.24.1", system="linux", library="old", fails=""):
+        goroot = tmp_path / "goroot"
+        (goroot / "src").mkdir(parents=True, exist_ok=True)
+        (goroot / "src" / "file.go").write_text(library)
+        monkeypatch.setattr(overlay, "PATCHES", {"only": overlay.Patch("file.go", "old", "new")})
+        (goroot / "go").write_text(f"""#!/bin/sh
+            {{ echo "$@"; env; }} >> {shlex.quote(str(tmp_path / "go.log"))}
+            case "$*" in {fails or "never"}) echo './raft.go:1:2: broken' >&2; exit 1;; esac
+            case $1 in env) printf '%s\\n' {shlex.join([version, str(goroot), system])};; esac
+            for word; do
+                case $word in -o=*) cp {shlex.quote(str(program))} "${{word#-o=}}";; esac
+            done
+        """)
+        (goroot / "go").chmod(0o755)
+        monkeypatch.setenv("PATH", str(goroot), prepend=os.pathsep)
+
+    return install
+
+
+@pytest.fixture(scope="session")
+def built(_go_cache, tmp_path_factory):
+    """Return a function that builds the tree of a year once, and returns its Raft and binary."""
+
+    @cache
+    def build(year):
+        root = tmp_path_factory.mktemp(f"lab-{year}")
+        raft = write_tree(root / "tree", year)
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setenv("GOCACHE", _go_cache)
+            patch.setenv("XDG_CACHE_HOME", str(root / "cache"))
+            patch.setenv("VARIANT", "saves-nothing")
+            return raft, build_lab(raft, lambda _: None).binary
+
+    return build
+
+
+@pytest.fixture
+def lab(built, fake_go, tmp_path, monkeypatch):
+    """Return a function that chooses a ``VARIANT``, and returns the option that runs it.
+
+    The binary is real, but the fake ``go`` delivers it, which saves linking it for every command.
+    """
+    path, patches = os.environ["PATH"], overlay.PATCHES
+
+    def choose(variant="", year=2026):
+        monkeypatch.setenv("PATH", path)
+        monkeypatch.setattr(overlay, "PATCHES", patches)
+        raft, binary = built(year)
+        fake_go(binary)
+        monkeypatch.setenv("VARIANT", variant)
+        monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / f"cache-{year}-{variant}"))
+        return f"--go-lab={raft}"
+
+    return choose

@@ -1,0 +1,44 @@
+"""Runs the ``raftviz`` command on a Go lab."""
+
+import json
+from dataclasses import dataclass
+
+from tests.raftviz.cli.test_main import raftviz
+
+
+@dataclass(frozen=True)
+class Run:
+    status: int
+    events: list[dict]
+    transcript: str
+
+    def of_type(self, kind):
+        return [one for one in self.events if one["event"]["type"] == kind]
+
+    def printed(self, server=None):
+        prints = self.of_type("Printed")
+        return [one["event"]["text"] for one in prints if server in (None, one["source"])]
+
+
+def run(option, script, *options, seed=1, servers=3):
+    """Run a script on the lab that a ``--go-lab`` option names."""
+    settings = f"--seed={seed}", f"--servers={servers}", *options
+    result = raftviz("run", "-", "--comparable", option, *settings, given=script)
+    assert isinstance(result.exception, SystemExit | None), result.exc_info
+    events = [json.loads(line) for line in result.stdout.splitlines()]
+    return Run(result.exit_code, events, result.stderr)
+
+
+def passes(option, script, *options, **settings):
+    """Run a script that must pass."""
+    result = run(option, script, *options, **settings)
+    assert result.status == 0, result.transcript
+    return result
+
+
+def findings(option):
+    """Return the table that ``raftviz go-lab`` prints, as a dict."""
+    result = raftviz("go-lab", option.removeprefix("--go-lab="))
+    assert result.exit_code == 0, result.stderr
+    table = result.stdout.partition("\n\n")[0]
+    return {row[:21].strip(): row[21:] for row in table.splitlines()}

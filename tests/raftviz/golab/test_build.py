@@ -1,0 +1,97 @@
+"""Real builds: the course's layouts, the cache, compiler errors, and the harness's style."""
+
+import json
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from raftviz.golab.build import build_lab
+from raftviz.golab.overlay import HARNESS, go_overlay, lab_overlay
+from raftviz.golab.skeleton import Skeleton
+from tests.paths import ROOT
+from tests.raftviz.cli.test_main import raftviz
+from tests.raftviz.golab.runs import findings, passes
+from tests.raftviz.golab.trees import LAYOUTS, SOURCES, contents, edit, write_tree
+
+pytestmark = pytest.mark.thorough
+
+
+@pytest.mark.parametrize("year", LAYOUTS)
+def test_each_layout_replicates_and_survives_a_restart(year, lab):
+    script = "put x 1\nkill all\nrestart all\nget x\nexpect s3.commit == 2 within 1s"
+    assert "x is 1" in passes(lab("dictator", year), script).transcript
+
+
+@pytest.mark.parametrize(("year", "variable"), [(2021, "shared"), (2026, "fresh")])
+def test_the_go_line_of_the_student_decides_the_language(year, variable, lab):
+    printed = passes(lab("probe", year), "wait 1ms", servers=1).printed()
+    assert f"loop variable: {variable}" in printed
+
+
+@pytest.mark.parametrize("year", [2020, 2026])
+def test_a_repository_with_spaces_in_its_path_runs_and_stays_unchanged(year, real_go, tmp_path):
+    root = tmp_path / "my labs" / "6.5840 (é)"
+    write_tree(root, year)
+    before = contents(root)
+    passes(f"--go-lab={root}", "wait leader != 0")
+    assert contents(root) == before
+
+
+def test_a_file_that_the_lab_opens_during_the_study_stays_out_of_its_tree(real_go, monkeypatch):
+    raft = write_tree(Path("tree").absolute())
+    (raft / "log.go").write_text('package raft\nimport "os"\nvar _, _ = os.Create("log.txt")\n')
+    before = contents(raft)
+    monkeypatch.chdir(raft)
+    assert findings("--go-lab=.")["part A, elections"] == "a leader was elected"
+    assert contents(raft) == before
+
+
+def test_a_second_build_reuses_the_study_and_an_edit_does_not(real_go, tmp_path):
+    def build():
+        steps = []
+        return build_lab(raft, steps.append), len(steps)
+
+    raft = write_tree(tmp_path / "tree")
+    first, steps = build()
+    again, fewer_steps = build()
+    assert (again.binary, again.findings.line) == (first.binary, first.findings.line)
+    assert fewer_steps == steps - 1
+
+    edit(raft / "elector.go", "300 + rand.Intn(200)", "600 + rand.Intn(200)")
+    edited, _ = build()
+    assert edited.findings.settings["election_timeout"] == (0.6, 0.8)
+    assert edited.binary != first.binary
+    assert first.binary.exists(), "a lab that still runs needs it for a restart"
+
+
+@pytest.mark.parametrize("year", [2020, 2026])
+def test_a_compiler_error_names_the_students_file_and_line(year, real_go, tmp_path):
+    raft = write_tree(tmp_path / "tree", year)
+    (raft / "log.go").write_text("package raft\n\nvar last = lastIndex()\n")
+    result = raftviz("seeds", "--go-lab", "tree")
+    assert result.exit_code == 2
+    assert "the lab does not compile:" in result.stderr
+    assert f"\n{raft / 'log.go'}:3:12: undefined: lastIndex\n" in result.stderr
+
+
+def test_the_go_sources_are_formatted(real_go):
+    command = ["gofmt", "-l", ROOT / "raftviz" / "golab", SOURCES]
+    assert subprocess.check_output(command, text=True) == ""
+
+
+def test_the_harness_passes_go_vet(real_go, tmp_path):
+    """The lab's files are written to disk, because ``go vet`` cannot enter a folder that is not."""
+    raft = write_tree(tmp_path / "tree", 2024)
+    (raft / HARNESS).mkdir()
+    for file, text in lab_overlay(Skeleton.find(raft)).items():
+        file.write_text(text)
+    goroot = subprocess.check_output(["go", "env", "GOROOT"], text=True).strip()
+    copies = {}
+    for number, (file, text) in enumerate(go_overlay(Path(goroot)).items()):
+        copies[str(file)] = str(copy := tmp_path / f"{number}.go")
+        copy.write_text(text)
+    (listing := tmp_path / "overlay.json").write_text(json.dumps({"Replace": copies}))
+    command = ["go", "vet", "-tags=faketime", f"-overlay={listing}"]
+    subprocess.run(command, cwd=raft / HARNESS, env=os.environ | {"CGO_ENABLED": "0"}, check=True)

@@ -1,0 +1,122 @@
+"""``--go-lab`` in each command that runs programs: timeouts, unfinished parts and repeated runs."""
+
+import asyncio
+
+import pytest
+
+from raftviz.api.client import LabClient
+from tests.raftviz.cli.test_main import raftviz
+from tests.raftviz.conftest import PATIENCE
+from tests.raftviz.golab.runs import findings, passes
+from tests.raftviz.tui.harness import explorer, show, text_of
+
+pytestmark = pytest.mark.thorough
+
+FAULTS = """
+    wait leader != 0
+    stall leader 80ms
+    loss all 20%
+    wait 200ms
+    kill leader
+    wait leader != 0
+    restart all
+    wait 1s
+"""
+
+
+def test_a_seed_repeats_exactly(lab):
+    option = lab()
+    first, again, other = (passes(option, FAULTS, seed=seed) for seed in (1, 1, 2))
+    assert first.events == again.events
+    assert first.of_type("RoleChanged") != other.of_type("RoleChanged")
+
+
+def test_a_print_that_ranges_over_a_map_changes_no_run(lab):
+    def messages(result):
+        return [(one["time"], one["event"]) for one in result.of_type("MessageSent")]
+
+    silent, printing = passes(lab(), FAULTS), passes(lab("prints"), FAULTS)
+    assert "key 3" in printing.printed()
+    assert len(messages(silent)) > 20
+    assert messages(printing) == messages(silent)
+
+
+@pytest.mark.parametrize("variant", ["spins-on-lock", "spins-on-gosched"])
+def test_time_passes_despite_a_busy_loop(variant, lab):
+    passes(lab(variant), "wait 50ms\ntimeout 1\nexpect leader == 1 within 100ms")
+
+
+def timing(result):
+    started = result.of_type("LabStarted")[0]["event"]
+    names = "election_timeout_min", "election_timeout_max", "heartbeat_interval"
+    return [started[name] for name in names]
+
+
+def test_the_timeouts_are_measured_unless_they_are_stated(lab):
+    option = lab("slow")
+    low, high, heartbeat = timing(passes(option, "wait 1ms"))
+    assert 1.2 <= low < 1.4
+    assert 1.8 < high <= 2.0
+    assert heartbeat == 0.4
+    assert timing(passes(option, "wait 1ms", "--election-timeout=3s..4s"))[:2] == [3, 4]
+
+
+@pytest.mark.parametrize(
+    ("variant", "working"), [("saves-nothing", "A"), ("", "AC"), ("dictator", "ABCD")]
+)
+def test_go_lab_lists_the_parts_that_work(variant, working, lab):
+    rows = [text for subject, text in findings(lab(variant)).items() if subject.startswith("part")]
+    parts = [part for part, text in zip("ABCD", rows, strict=True) if not text.startswith("no")]
+    assert "".join(parts) == working
+
+
+@pytest.mark.parametrize(("variant", "persists"), [("saves-nothing", False), ("", True)])
+def test_seeds_leave_out_the_parts_that_are_missing(variant, persists, lab):
+    result = raftviz("seeds", "1..2", "--jobs=1", lab(variant))
+    assert result.exit_code == 0, result.stderr
+    assert "(part B), so the seeds check only elections" in result.stderr
+    assert ("(part C), so the seeds crash no server" in result.stderr) != persists
+    (faults,) = (line for line in result.stderr.splitlines() if line.startswith("faults:"))
+    assert ("kill" in faults) == persists
+
+
+def test_check_passes_the_election_stage(lab):
+    result = raftviz("check", "election", lab())
+    assert (result.exit_code, result.stdout.split()) == (0, ["election", "passed"])
+
+
+def test_check_explains_a_failure_with_a_command_for_the_lab(lab):
+    option = lab("panics")
+    result = raftviz("check", "election", option)
+    assert result.exit_code == 1
+    assert option.replace("=", " ", 1) in result.output
+    assert "--program" not in result.output
+
+
+def test_a_recording_forks_only_with_the_lab_on_the_command_line(lab):
+    option = lab()
+    passes(option, "wait leader != 0\nkill leader\nwait 1s", "--record=run.raftviz")
+    fork = "compare", "run.raftviz", "--if", "without kill leader"
+    assert raftviz(*fork).exit_code == 2
+    result = raftviz(*fork, option)
+    assert result.exit_code == 1, result.output
+    assert "kill" in result.stdout
+
+
+def test_the_explorer_shows_the_lab(lab, monkeypatch):
+    async def first_screen_with_a_leader(options):
+        running = await LabClient.spawn(options)
+        try:
+            async with explorer(running) as pilot, asyncio.timeout(PATIENCE):
+                assert (await running.command("advance 50ms")).ok
+                while "LEADER" not in text_of(pilot):
+                    await show(pilot)
+                return text_of(pilot)
+        finally:
+            await running.close()
+
+    opened = []
+    monkeypatch.setattr("raftviz.cli.console.has_terminal", lambda: True)
+    monkeypatch.setattr("raftviz.tui.app.run", lambda options, *_, **__: opened.append(options))
+    raftviz("--servers=3", "--rate=0", lab("dictator"))
+    assert "term 7" in asyncio.run(first_screen_with_a_leader(*opened))

@@ -1,0 +1,107 @@
+"""Bugs at the course's interface are reported in its words, and at the student's lines."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from raft.system import shell
+from tests.raftviz.cli.test_main import raftviz
+from tests.raftviz.golab.runs import passes, run
+from tests.raftviz.golab.trees import place
+
+pytestmark = pytest.mark.thorough
+
+TWO_CANDIDATES = """
+    cut 1 3
+    timeout 1
+    wait 25ms
+    kill 2
+    restart 2
+    timeout 3
+    wait 50ms
+"""
+THREE_PUTS = "put x 1\nput x 2\nput x 3\nwait 600ms"
+
+
+def violation(result):
+    """Return the first violation that a failed run has printed."""
+    assert result.status == 1, result.transcript
+    return re.search(r"  ([\w ]+ is violated: .*)", result.transcript)[1]
+
+
+def test_an_elector_that_persists_is_not_accused(lab):
+    passes(lab(), f"{TWO_CANDIDATES}\nexpect leader == 1 && s3.term == 1 && leaders == 1")
+
+
+def test_a_vote_that_is_not_persisted(lab):
+    text = violation(run(lab("forgets-vote"), TWO_CANDIDATES))
+    assert text.startswith("One Vote a Term is violated: S2 votes for S1 and S3 in term 1")
+    assert "persist()" in text
+
+
+def test_a_term_that_is_not_persisted(lab):
+    text = violation(run(lab("forgets-term"), TWO_CANDIDATES))
+    assert text.startswith("Stable Storage is violated: S2 restarts in term 0")
+    assert "persist()" in text
+
+
+@pytest.mark.parametrize("year", [2020, 2026])
+def test_a_gap_on_apply_ch(year, lab):
+    text = violation(run(lab("dictator skips", year), THREE_PUTS))
+    assert "S2 sends CommandIndex 3 on applyCh, but the service expects 2" in text
+
+
+@pytest.mark.parametrize(
+    ("year", "snapshots", "is_rejected"), [(2026, 5, True), (2026, 0, False), (2020, 5, False)]
+)
+def test_a_repeat_on_apply_ch_fails_only_where_the_course_rejects_it(
+    year, snapshots, is_rejected, lab
+):
+    result = run(lab("dictator repeats", year), THREE_PUTS, f"--snapshot-entries={snapshots}")
+    if is_rejected:
+        assert "S2 sends CommandIndex 2 on applyCh, but the service expects 3" in violation(result)
+    else:
+        assert result.status == 0, result.transcript
+
+
+@pytest.mark.parametrize("shape", ["dummy", "map"])
+def test_different_commands_at_one_index_need_no_log(shape, lab):
+    text = violation(run(lab(f"dictator diverges {shape}"), THREE_PUTS))
+    assert re.match(r"State Machine Safety is violated: S2 applied .* at index 2, but S1", text)
+    assert "applyCh" in text
+
+
+def test_a_panic_names_the_students_line(lab):
+    result = run(lab("panics"), "timeout 1\nwait 20ms")
+    assert result.status == 1
+    assert f"panic at {place('panic')} (RequestVote): runtime error: index" in result.transcript
+
+
+@pytest.mark.parametrize("candidates", ["1", "all"], ids=["others-run", "all-hang"])
+def test_a_deadlock_names_the_lines_at_which_goroutines_wait(candidates, lab):
+    result = run(lab("deadlocks"), f"timeout {candidates}\nwait 12s", servers=2)
+    *places, reason = result.printed(2)
+    assert result.status == 1
+    assert reason.startswith("deadlock: GetState() has not returned")
+    assert any(f"(GetState) from {place('deadlock')} (RequestVote)" in line for line in places)
+
+
+def test_seeds_find_a_race_by_a_stall_and_print_commands_that_work(lab):
+    option = lab("races")
+    result = raftviz("seeds", "1..40", "--servers=3", "--jobs=1", "--json", option)
+    assert result.exit_code == 1, result.stderr
+    assert "close of closed channel" in result.stderr
+    file = Path(json.loads(result.stdout)["failure"]["file"])
+
+    commands = re.findall(r"^to .*: raftviz ((?:play|seeds) .*)", result.stderr, re.MULTILINE)
+    assert [shell.split(command)[-2:] for command in commands] == [option.split("=", 1)] * 2
+
+    replayed = raftviz("run", str(file), option)
+    assert replayed.exit_code == 1
+    assert f"before Lock at {place('race')} " in replayed.output
+
+    script, stalls = re.subn(r"(?m)^stall \w+ \d+ms\n", "", file.read_text())
+    assert 1 <= stalls <= 2
+    assert raftviz("run", "-", option, given=script).exit_code == 0

@@ -1,0 +1,61 @@
+"""Students' trees in each of the course's layouts, made of the stand-ins in ``programs/golab``."""
+
+import shutil
+
+from tests.paths import ROOT
+
+SOURCES = ROOT / "tests" / "programs" / "golab"
+
+_REQUIREMENT = "\nrequire example.invalid/charts v1.0.0\n"
+LAYOUTS = {
+    2020: ("..", None),
+    2021: ("6.824", "module 6.824\n\ngo 1.15\n"),
+    2022: ("6.824", 'module "6.824"\n\ngo 1.15\n'),
+    2024: ("6.5840", "module 6.5840\n\ngo 1.21\n"),
+    2026: ("6.5840", f"module 6.5840\n\ngo 1.22\n{_REQUIREMENT}"),
+}
+"""For a year, the prefix of its imports and its ``go.mod``."""
+
+
+def write_tree(root, year=2026):
+    """Write a repository in the layout of a year, and return the folder of its Raft."""
+    prefix, go_mod = LAYOUTS[year]
+    source = root / "src"
+    raft = source / ("raft1" if year >= 2025 else "raft")
+    shutil.copytree(SOURCES / "raft", raft)
+    for package in ("labrpc", "labgob", *["raftapi", "tester1"] * (year >= 2025)):
+        shutil.copytree(SOURCES / package, source / package)
+    if year < 2025:
+        (raft / "server.go").unlink()
+        shutil.copy(SOURCES / "before2025" / "course.go", raft)
+        shutil.copy(SOURCES / "tester1" / "persister.go", raft)
+        edit(raft / "persister.go", "package tester", "package raft")
+        edit(raft / "course.go", '"6.5840/', f'"{prefix}/')
+    if year < 2023:
+        edit(raft / "persister.go", "Save(", "SaveStateAndSnapshot(")
+        edit(raft / "course.go", "Save(", "SaveStateAndSnapshot(")
+    if go_mod:
+        (source / "go.mod").write_text(go_mod)
+    return raft
+
+
+def edit(file, old, new):
+    text = file.read_text()
+    assert old in text
+    file.write_text(text.replace(old, new))
+
+
+def contents(root):
+    """Return the bytes of every file below a folder, and None for every folder."""
+    return {path: path.read_bytes() if path.is_file() else None for path in root.rglob("*")}
+
+
+def place(name):
+    """Return the ``file:line`` of the line that has the comment ``// place: NAME``."""
+    (found,) = (
+        f"{file.name}:{number}"
+        for file in (SOURCES / "raft").iterdir()
+        for number, line in enumerate(file.read_text().splitlines(), 1)
+        if line.endswith(f"// place: {name}")
+    )
+    return found
