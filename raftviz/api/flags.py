@@ -249,10 +249,13 @@ def build_go_lab(folder: Path) -> BuiltLab:
 
 
 def with_measured(settings: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the settings with a program's ``measured`` timeouts, unless they state any."""
+    """Return the settings with a program's ``measured`` timeouts, where they state none."""
     stated = dict(settings)
     measured: dict[str, Any] = stated.pop("measured", {})
-    return stated if stated.keys() & measured.keys() else stated | measured
+    if measured and "election_timeout" in stated:
+        heartbeat = min(measured["heartbeat"], round(0.9 * stated["election_timeout"][0], 3))
+        return {"heartbeat": heartbeat} | stated
+    return measured | stated
 
 
 def resolve_options(settings: Mapping[str, Any], *, on_screen: bool = False) -> LabOptions:

@@ -1,14 +1,15 @@
 """How does the unmodified Go lab of MIT's 6.5840 become a program that a lab can run?
 
-``docs/go-lab.md`` is the manual. The result is an ordinary level 3 program, so nothing outside this
+``docs/go-lab.md``  is the manual. The result is an ordinary level 3 program, so nothing outside this
 package knows about Go.
 
-================  ==========================================================================
-``skeleton``      finds the course's packages around the student's folder
-``overlay``       the files that one build replaces, in Go's library and in the skeleton
-``build``         runs ``go build`` and the study, and caches both
-``findings``      what the study found: timeouts, finished parts, and where the log is
-``time_fake.go``  the clock and the random numbers, inside Go's runtime
-``harness/``      the main package: the protocol, RPCs, a key-value service, and the study
-================  ==========================================================================
+==================  ==========================================================================
+``skeleton``        finds the course's packages around the student's folder
+``overlay``         the files that one build replaces, in Go's library and in the skeleton
+``build``           runs ``go build`` and the study, and caches both
+``findings``        what the study found: timeouts, finished parts, and where the log is
+``time_fake.go``    the clock and the random numbers, inside Go's runtime
+``labrpc_hook.go``  what must happen before the student's package is initialized
+``harness/``        the main package: the protocol, RPCs, a key-value service, and the study
+==================  ==========================================================================
 """

@@ -27,7 +27,8 @@ OLDEST, NEWEST = (1, 22), (1, 26)
 """The releases of Go that are tested."""
 SUPPORTED = "Go {}.{} to {}.{}".format(*OLDEST, *NEWEST)
 KEPT_BINARIES = 40
-STUDY_SECONDS = 10.0
+STUDY_SECONDS = 120.0
+"""A last resort. The study limits its own CPU time, so that a busy host does not cut it short."""
 ON_WINDOWS = "--go-lab needs a simulated clock that Go lacks on Windows; run raftviz in WSL"
 _ENVIRONMENT = {"GOTOOLCHAIN": "local", "GOFLAGS": "-buildvcs=false", "GOWORK": "off"}
 """With these, no file in the student's tree can make Go fetch or start another program."""
@@ -75,7 +76,8 @@ class _Go:
             raise GoLabError(f"--go-lab needs the command `go` ({SUPPORTED}) on the PATH")
         self._skeleton = skeleton
         self._environment = {**os.environ, **_ENVIRONMENT, "CGO_ENABLED": "0"}
-        self._environment["GO111MODULE"] = "on" if skeleton.module else "off"
+        self._environment["GO111MODULE"] = "on" if skeleton.go_mod else "off"
+        self._environment["PWD"] = str(skeleton.raft)  # Go would keep a symbolic link in it
         settings = self._run("env", "GOVERSION", "GOROOT", "GOHOSTOS")
         if settings.returncode:
             raise GoLabError(f"`go env` failed: {settings.stderr.strip()}")
@@ -119,8 +121,8 @@ class _Go:
     def build(self, binary: Path) -> None:
         """Build the program. Raises GoLabError with the compiler's messages."""
         overlay = self._patches | lab_overlay(self._skeleton)
-        if self._skeleton.module:
-            overlay = self._without_requirements(overlay)
+        if self._skeleton.go_mod:
+            overlay = self._without_requirements(overlay, self._skeleton.go_mod)
         result = self._run_with(overlay, "build", "-ldflags=-s", f"-o={binary}", f"./{HARNESS}")
         if result.returncode == 0:
             return
@@ -131,9 +133,8 @@ class _Go:
         )
         raise GoLabError(f"the lab does not compile:\n{messages.rstrip()}")
 
-    def _without_requirements(self, overlay: Overlay) -> Overlay:
+    def _without_requirements(self, overlay: Overlay, go_mod: Path) -> Overlay:
         """Hide the modules in ``go.mod`` unless Raft imports one: they may not be downloaded."""
-        go_mod = self._skeleton.source / "go.mod"
         kept = re.findall(r"^(?:module|go|godebug)\s[^(\n]*\n?", read(go_mod), re.MULTILINE)
         alone = overlay | {go_mod: "".join(kept)}
         errors = self._run_with(alone, "list", "-e", "-deps", "-f={{not .Error}}", ".")

@@ -22,6 +22,8 @@ To correct the log or commitIndex, add a file such as raftviz.go beside raft.go,
 
     func (rf *Raft) RaftvizCommitIndex() int { return rf.commitIndex }"""
 
+_DOUBTED = "not checked: a server seemed to vote twice, or pre-votes look like votes"
+
 
 class StudyFindings:
     """The last complete line that the study printed; see ``findings`` in ``harness/study.go``."""
@@ -62,7 +64,10 @@ class StudyFindings:
             *((f"part {part}", yes if seen else no) for part, (seen, yes, no) in parts.items()),
             ("timeouts", self._timeouts()),
             ("term, role", "from GetState()"),
-            ("votes", "from the replies to RequestVote"),
+            (
+                "votes",
+                _DOUBTED if self._found.get("DoubtsVotes") else "from the replies to RequestVote",
+            ),
             *self._log(),
             ("commitIndex", f"rf.{commit}, confirmed" if commit else "from applyCh"),
         ]

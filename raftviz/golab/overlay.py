@@ -37,6 +37,8 @@ PATCHES = {
     ),
     "no preemption": Patch("runtime/proc.go", r"newm\(sysmon, nil, -1\)", ""),
     "hash key": Patch("runtime/rand.go", r"state\.Init\(\*seed\)", "state.Init([32]byte{})"),
+    # Otherwise a new thread, which may or may not be needed, draws from the order of maps.
+    "new threads": Patch("runtime/rand.go", r"mp\.cheaprand = rand\(\)", "mp.cheaprand = seed[0]"),
     "select": Patch("runtime/select.go", r"cheaprandn\(", "raftvizSelect("),
     "panic": Patch("runtime/panic.go", r"preprintpanics\(&p\)", r"RaftvizOnPanic(p.arg); \g<0>"),
     "math/rand": Patch("math/rand/rand.go", *_OWN_STREAM),
@@ -58,7 +60,6 @@ PATCHES = {
 """The changes that make a program repeatable. A slow test shows that each is necessary."""
 
 _CALL = re.compile(r"^func \((\w+) \*ClientEnd\) Call\((\w+) string, (\w+) .*, (\w+) .*\{", re.M)
-_CALL_HOOK = "\nvar RaftvizCall func(*ClientEnd, string, interface{}, interface{}) bool\n"
 _TESTER_IN_RAFT = ("server.go", "test.go", "proxy.go")
 """The files that have connected the Raft package to the course's tester since 2025."""
 
@@ -82,7 +83,8 @@ def lab_overlay(skeleton: Skeleton) -> Overlay:
     text, count = _CALL.subn(r"\g<0> return RaftvizCall(\1, \2, \3, \4);", read(labrpc))
     if not count:
         raise GoLabError(f"expected the course's method ClientEnd.Call in {labrpc}")
-    overlay: Overlay = {labrpc: text + _CALL_HOOK, **_harness(skeleton)}
+    overlay: Overlay = {labrpc: text, **_harness(skeleton)}
+    overlay[labrpc.with_name("raftviz.go")] = (files(__package__) / "labrpc_hook.go").read_text()
     if tester := skeleton.tester:  # it needs other modules, sockets and signals
         overlay |= {file: None for file in tester.glob("*.go") if file.name != "persister.go"}
         overlay |= {skeleton.raft / name: None for name in _TESTER_IN_RAFT}

@@ -20,8 +20,8 @@ class Skeleton:
     """A student's tree. ``raft`` is the folder of the package, and its parent is ``src``."""
 
     raft: Path
-    module: str | None
-    """The name in ``go.mod``. The skeleton of 2020 has none, and uses relative imports."""
+    go_mod: Path | None
+    """The skeleton of 2020 has none, and uses relative imports."""
 
     @classmethod
     def find(cls, folder: Path) -> Skeleton:
@@ -37,9 +37,9 @@ class Skeleton:
         for package in ("labrpc", "labgob"):
             if not (raft.parent / package / f"{package}.go").is_file():
                 raise GoLabError(f"expected the course's package {package} in {raft.parent}")
-        go_mod = raft.parent / "go.mod"
-        module = _MODULE.search(read(go_mod)) if go_mod.is_file() else None
-        return cls(raft, module[1] if module else None)
+        above = (parent / "go.mod" for parent in raft.parents)
+        go_mod = next((file for file in above if file.is_file()), None)
+        return cls(raft, None if '"../labrpc"' in source_of(raft) else go_mod)
 
     @property
     def source(self) -> Path:
@@ -53,7 +53,9 @@ class Skeleton:
 
     def import_path(self, folder: Path) -> str:
         """Return the path by which a package in a subfolder of ``raft`` imports a package."""
-        return f"{self.module or '../..'}/{folder.name}"
+        if self.go_mod and (module := _MODULE.search(read(self.go_mod))):
+            return f"{module[1]}/{folder.relative_to(self.go_mod.parent).as_posix()}"
+        return f"../../{folder.name}"
 
     def tester_mentions(self, identifier: str) -> bool:
         """Return whether the tester of a skeleton before 2025 uses an identifier."""

@@ -38,7 +38,7 @@ func init() {
 	state := RaftvizSeed
 	raftvizSelects, raftvizNumbers = splitMix(&state), splitMix(&state)
 	getg().m.chacha8.Init64([4]uint64{splitMix(&state)}) // the order of maps
-	faketime += int64(splitMix(&state) % 1e15)           // no two hosts have the same time
+	faketime += int64(splitMix(&state) % 1e6)            // some programs take random numbers from the clock
 }
 
 func splitMix(state *uint64) uint64 {

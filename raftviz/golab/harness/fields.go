@@ -54,10 +54,11 @@ func number(v reflect.Value) (int, bool) {
 
 func isTrue(v reflect.Value) bool { return v.Kind() == reflect.Bool && v.Bool() }
 
-// fieldLike returns the first field of a struct whose name matches, or an invalid Value.
-func fieldLike(value any, name *regexp.Regexp) reflect.Value {
-	if v := indirect(reflect.ValueOf(value)); v.Kind() == reflect.Struct {
-		for i := range v.NumField() {
+// fieldLike returns the first field of a struct that matches the earliest name, or an invalid Value.
+func fieldLike(value any, names ...*regexp.Regexp) reflect.Value {
+	v := indirect(reflect.ValueOf(value))
+	for _, name := range names {
+		for i := 0; v.Kind() == reflect.Struct && i < v.NumField(); i++ {
 			if name.MatchString(v.Type().Field(i).Name) {
 				return v.Field(i)
 			}

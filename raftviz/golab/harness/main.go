@@ -6,12 +6,9 @@ package main
 
 import (
 	"bufio"
-	"bytes"
-	cryptorand "crypto/rand"
 	"encoding/json"
 	"maps"
 	"math"
-	"math/rand"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -90,7 +87,6 @@ func main() {
 	descriptor, _ := syscall.Dup(1) // the runtime redirects what is written to 1
 	stdout = bufio.NewWriter(os.NewFile(uintptr(descriptor), "stdout"))
 	runtime.RaftvizBeforeLock, runtime.RaftvizOnPanic = beforeLock, onPanic
-	cryptorand.Reader = rand.New(rand.NewSource(0))
 	debug.SetGCPercent(-1) // a collection reorders goroutines, so it must wait for the end of a turn
 	debug.SetMemoryLimit(heapLimitBytes)
 
@@ -137,7 +133,8 @@ func newServer(init inputBody) *server {
 	load(os.Args[0]+".json", &s.findings)
 	load(s.file, &s.saved)
 	maps.Copy(origins, s.saved.Origins)
-	now, s.names, s.vote = duration(init.Now), init.Names, s.saved.Vote
+	s.names, s.vote, s.isDue = init.Names, s.saved.Vote, true
+	advance(duration(init.Now))
 	s.node = newNode(slices.Index(s.names, init.Me), len(s.names), s.saved.Disk, init.SnapshotEvery)
 	return s
 }
@@ -172,25 +169,26 @@ func (s *server) handle(in input, b inputBody) {
 
 // campaign runs the server's clock ahead until it starts an election, so no timer needs a name.
 func (s *server) campaign() {
-	n, term := s.node, s.node.witness.term
-	for passed := time.Duration(0); passed < patience && n.witness.term == term && len(n.outbox) == 0; {
+	for passed := time.Duration(0); passed < patience && len(s.node.outbox) == 0; {
 		step := min(nextTimer(), patience)
 		runAhead(step)
-		n.observe()
 		passed += step
 	}
 }
 
 // publish runs the goroutines, and writes the changes of state and then the messages.
 func (s *server) publish(hadInput bool) {
-	n, before := s.node, s.node.witness
+	settle()
+	n := s.node
+	hasActed := len(n.outbox)+len(n.service.output) > 0
+	// Most turns only wake a goroutine that polls. GetState must not be called in those, because it
+	// may wake an event loop that then restarts its timer.
+	if s.isDue = s.isDue || hadInput || hasActed || !n.disk().equals(s.saved.Disk); !s.isDue {
+		return
+	}
 	isObserved := n.observe()
 	packets, current := n.takeOutbox(isObserved), n.disk()
-	hasWritten := !bytes.Equal(current.State, s.saved.Disk.State) || !bytes.Equal(current.Snapshot, s.saved.Disk.Snapshot)
-	hasActed := len(packets)+len(n.service.output) > 0
-	isNew := s.reported == nil || before.term != n.witness.term || before.isLeader != n.witness.isLeader
-	// Most turns only wake a goroutine that polls, and reading the log would be their main cost.
-	if s.isDue = s.isDue || hadInput || hasWritten || hasActed || isNew; s.isDue && isObserved {
+	if isObserved {
 		s.isDue, s.activeAt = false, now
 		s.report()
 	} else if hasActed && s.reported != nil {
@@ -200,7 +198,7 @@ func (s *server) publish(hadInput bool) {
 	if !isObserved && now-n.askedAt >= deadlockTime {
 		exitDeadlocked("GetState() has not returned for " + deadlockTime.String())
 	}
-	if hasWritten || s.vote != s.saved.Vote {
+	if !current.equals(s.saved.Disk) || s.vote != s.saved.Vote {
 		s.saved = stored{current, s.vote, origins}
 		data, _ := json.Marshal(s.saved)
 		if err := os.WriteFile(s.file, data, 0o600); err != nil {

@@ -5,6 +5,7 @@
 package main
 
 import (
+	"bytes"
 	"math/rand"
 	"reflect"
 	"runtime"
@@ -21,8 +22,14 @@ type raftPersister interface {
 	ReadSnapshot() []byte
 }
 
+var applyMsg = reflect.TypeOf(makeRaft).In(3).Elem()
+
 // A disk holds the contents of a Persister.
 type disk struct{ State, Snapshot []byte }
+
+func (d disk) equals(other disk) bool {
+	return bytes.Equal(d.State, other.State) && bytes.Equal(d.Snapshot, other.Snapshot)
+}
 
 type node struct {
 	me        int
@@ -63,14 +70,13 @@ func newNode(me, size int, saved disk, snapshotEvery int) *node {
 		routes[peers[peer]] = route{n, peer}
 	}
 	// The types of the Persister and of ApplyMsg differ between the skeletons.
-	constructor := reflect.ValueOf(makeRaft)
-	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, constructor.Type().In(3).Elem()), 0)
+	applyCh := reflect.MakeChan(reflect.ChanOf(reflect.BothDir, applyMsg), 0)
 	arguments := []reflect.Value{
 		reflect.ValueOf(peers), reflect.ValueOf(me), reflect.ValueOf(n.persister), applyCh,
 	}
 	go n.service.receive(applyCh)
 	go func() {
-		n.rf = constructor.Call(arguments)[0].Interface().(raftPeer)
+		n.rf = reflect.ValueOf(makeRaft).Call(arguments)[0].Interface().(raftPeer)
 		close(n.made)
 	}()
 	return n

@@ -57,6 +57,9 @@ func (r *reporter) doubt(reason string) {
 
 // report adds the changes of state to output. Call it only if GetState has just returned.
 func (r *reporter) report() {
+	if r.reported["term"] == fmt.Sprint(r.node.witness.term) { // a vote precedes the win that it causes
+		r.reportVotes()
+	}
 	state := r.standing()
 	if r.findings.Layout.Log != "" {
 		r.addLog(state)
@@ -85,7 +88,7 @@ func (r *reporter) standing() body {
 func (r *reporter) reportVotes() {
 	w := &r.node.witness
 	for _, vote := range w.granted {
-		if vote.Term == w.term {
+		if vote.Term == w.term && !r.findings.DoubtsVotes {
 			r.vote = vote
 			r.emit(body{"voted_for": r.nameIn(vote)})
 		}
@@ -107,6 +110,8 @@ func (r *reporter) addLog(state body) {
 	log, applied := r.findings.Layout.read(n.rf), n.service.state.Index
 	if !r.findings.IsConfirmed {
 		r.doubt("it was never confirmed")
+	} else if snapshot.Index > 0 {
+		r.doubt(r.findings.Refutation)
 	}
 	r.doubt(log.contradiction(snapshot))
 	if applied != r.applied {

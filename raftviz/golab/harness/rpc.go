@@ -46,8 +46,9 @@ var (
 	routes = map[*clientEnd]route{}
 
 	termField    = regexp.MustCompile(`(?i)^(|current|candidate|leader)term$`)
-	grantedField = regexp.MustCompile(`(?i)^(is)?(vote)?(grant(ed)?|success|accept(ed)?|agreed?|ok)$`)
-	preVoteField = regexp.MustCompile(`(?i)pre($|vot|elect|cand)`)
+	grantedField = regexp.MustCompile(`(?i)grant`)
+	successField = regexp.MustCompile(`(?i)^(is)?(vote)?(success|accept(ed)?|agreed?|ok)$`)
+	preVoteName  = regexp.MustCompile(`(?i)pre($|.*vot|elect|cand)`)
 )
 
 func call(end *clientEnd, method string, args, reply any) bool {
@@ -107,9 +108,9 @@ func (n *node) dispatch(from int, request *packet) {
 
 	reply := *request
 	reply.IsReply, reply.to = true, from
-	// A pre-vote, however it is marked, asks about a term that its sender has not entered.
+	// A pre-vote usually asks about a term that its sender has not entered. The study checks the rest.
 	if request.Kind == requestVote && 0 < request.Term && request.Term <= request.SenderTerm {
-		reply.IsGranted = isTrue(fieldLike(result.Interface(), grantedField))
+		reply.IsGranted = isTrue(fieldLike(result.Interface(), grantedField, successField))
 	}
 	n.send(&reply, result.Interface())
 	n.witness.sent(&reply)
@@ -117,7 +118,7 @@ func (n *node) dispatch(from int, request *packet) {
 
 func kindOf(method string, args any) string {
 	switch name := strings.ToLower(method); {
-	case strings.Contains(name, "prevote") || isTrue(fieldLike(args, preVoteField)):
+	case preVoteName.MatchString(name) || isTrue(fieldLike(args, preVoteName)):
 		return requestPreVote
 	case strings.Contains(name, "vote"):
 		return requestVote

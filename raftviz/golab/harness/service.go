@@ -14,6 +14,8 @@ import (
 
 const notLeader, noSuchKey, otherValue = 11, 20, 22 // Maelstrom's error codes
 
+var snapshotFields = []string{"SnapshotValid", "Snapshot", "SnapshotIndex", "SnapshotTerm"}
+
 // An Op is the command that the service gives to Start. Key, From and Value are JSON text.
 type Op struct {
 	ID                     int
@@ -93,8 +95,7 @@ func (s *service) submit(client string, op Op) {
 
 func (s *service) receive(applyCh reflect.Value) {
 	for m, isOpen := applyCh.Recv(); isOpen; m, isOpen = applyCh.Recv() {
-		// The skeleton of 2020 leaves snapshots to the student, so its service takes none.
-		if isTrue(at(m, "SnapshotValid")) && s.snapshotEvery > 0 {
+		if isTrue(at(m, "SnapshotValid")) && s.takesSnapshots() {
 			index, _ := number(at(m, "SnapshotIndex"))
 			term, _ := number(at(m, "SnapshotTerm"))
 			s.install(index, term, at(m, "Snapshot").Bytes())
@@ -104,6 +105,14 @@ func (s *service) receive(applyCh reflect.Value) {
 			s.apply(index, op)
 		}
 	}
+}
+
+// takesSnapshots is false for the skeleton of 2020, in which each student invents an interface.
+func (s *service) takesSnapshots() bool {
+	return s.snapshotEvery > 0 && !slices.ContainsFunc(snapshotFields, func(name string) bool {
+		_, exists := applyMsg.FieldByName(name)
+		return !exists
+	})
 }
 
 func (s *service) install(index, term int, data []byte) {
@@ -126,7 +135,7 @@ func (s *service) install(index, term int, data []byte) {
 func (s *service) apply(index int, op Op) {
 	// The course tolerates a repeated index, except in the snapshot tests of some years.
 	expected := s.state.Index + 1
-	if index > expected || (index < expected && rejectsRepeats && s.snapshotEvery > 0) {
+	if index > expected || (index < expected && rejectsRepeats && s.takesSnapshots()) {
 		s.violate("Order of Indexes", "sends CommandIndex %d on applyCh, but the service expects %d", index, expected)
 		return
 	}
@@ -148,7 +157,7 @@ func (s *service) apply(index int, op Op) {
 			s.answer(r, failure(notLeader))
 		}
 	}
-	if s.snapshotEvery > 0 && index >= s.snapshotAt+s.snapshotEvery && term > 0 {
+	if index >= s.snapshotAt+s.snapshotEvery && term > 0 && s.takesSnapshots() {
 		s.snapshot()
 	}
 }

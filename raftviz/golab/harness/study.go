@@ -7,15 +7,18 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
 	"hash/crc32"
 	"slices"
+	"syscall"
 	"time"
 )
 
 const (
 	studySize, studyDelay    = 3, time.Millisecond
 	plainRounds, totalRounds = 6, 12 // the later rounds have snapshots
+	cpuSeconds               = 10
 	patience                 = 10 * time.Second
 )
 
@@ -27,23 +30,27 @@ type findings struct {
 	IsConfirmed                         bool   // in the rounds without snapshots
 	Refutation                          string // why the layout failed, in any round
 	Commit                              string
+	DoubtsVotes                         bool // whether a reply that looks like a vote may be none
 	IsComplete                          bool
 	Checksum                            uint32 // of all packets and their times
 }
 
 type study struct {
 	findings
-	nodes    []*node
-	isCut    [studySize]bool
-	heardAt  [studySize]time.Duration // when each server last received a request
-	askedAt  [studySize]time.Duration // when it first sent one after that
-	layouts  []layout
-	commits  []string
-	commands int
-	isIdle   bool
+	nodes             []*node
+	isCut             [studySize]bool
+	heardAt           [studySize]time.Duration // when each server last received a request
+	askedAt           [studySize]time.Duration // when it first sent one after that
+	deliveredAt       [studySize]time.Duration // when it last received any packet
+	layouts           []layout
+	commits           []string
+	commands          int
+	held              []func() // the deliveries of requests for votes
+	isHolding, isIdle bool
 }
 
 func runStudy() {
+	syscall.Setrlimit(syscall.RLIMIT_CPU, &syscall.Rlimit{Cur: cpuSeconds, Max: cpuSeconds})
 	s := &study{}
 	for me := range studySize {
 		s.nodes = append(s.nodes, newNode(me, studySize, disk{}, 0))
@@ -56,7 +63,7 @@ func runStudy() {
 		s.replicate(round)
 		s.IsConfirmed = s.IsConfirmed || (round == plainRounds-1 && s.Applies && len(s.layouts) > 0)
 		s.print()
-		s.expireTimeouts()
+		s.expireTimeouts(round)
 	}
 	s.IsComplete = true
 	s.print()
@@ -76,10 +83,7 @@ func (s *study) replicate(round int) {
 		s.isCut[(s.leader().me+1)%studySize] = round%2 == 1
 	}
 	for range 5 {
-		if leader := s.leader(); leader != nil {
-			s.commands++ // it states no term, so origins gets what Start returns
-			go leader.service.submit("", Op{ID: s.commands, Type: "write", Key: "1", Value: "1"})
-		}
+		s.submit(s.leader())
 		s.run(100*time.Millisecond, nil)
 	}
 	s.isCut = [studySize]bool{}
@@ -89,13 +93,13 @@ func (s *study) replicate(round int) {
 	s.isIdle = false
 	for _, n := range s.nodes {
 		if n.observe() {
-			s.examine(n)
+			s.examine(n, Op{})
 		}
 	}
 }
 
-// examine drops the hypotheses that a server at rest refutes.
-func (s *study) examine(n *node) {
+// examine drops the hypotheses that a server at rest refutes. It may have one command started.
+func (s *study) examine(n *node, started Op) {
 	saved, applied := n.disk(), n.service.state.Index
 	snapshot, isCompacted := decodeSnapshot(saved.Snapshot)
 	s.Applies, s.Compacts = s.Applies || n.service.last.ID > 0, s.Compacts || isCompacted
@@ -104,9 +108,14 @@ func (s *study) examine(n *node) {
 	var refutation string
 	for _, l := range s.layouts {
 		log := l.read(n.rf)
-		problem := log.contradiction(snapshot)
-		if problem == "" {
-			problem = log.lacks(snapshot, applied, n.service.last)
+		startedAt, _ := started.origin()
+		problem := cmp.Or(
+			log.contradiction(snapshot),
+			log.lacks(snapshot, applied, n.service.last),
+			log.lacks(snapshot, startedAt, started),
+		)
+		if next := log.get(applied + 1); next.Op != nil && next.Term < log.get(applied).Term {
+			problem = "it has entries that a later leader has replaced" // or a field holds its length
 		}
 		if problem == "" {
 			survivors = append(survivors, l)
@@ -121,16 +130,31 @@ func (s *study) examine(n *node) {
 			s.Layout = likeliestLayout(n.rf)
 		}
 	}
+	for i, vote := range n.witness.granted { // without crashes, a second vote suggests a misreading
+		isRival := func(other ballot) bool { return other.Term == vote.Term && other != vote }
+		s.DoubtsVotes = s.DoubtsVotes || slices.ContainsFunc(n.witness.granted[:i], isRival)
+	}
 	if n.witness.isLeader && s.Applies {
 		s.commits = slices.DeleteFunc(s.commits, func(p string) bool { return readCommit(n.rf, p) != applied })
 		s.Commit = append(slices.Clone(s.commits), "")[0]
 	}
 }
 
-// expireTimeouts cuts all links until the followers have started elections.
-func (s *study) expireTimeouts() {
+// expireTimeouts cuts all links until the followers have asked for votes, and then lets them compete.
+// Meanwhile the leader gets more commands than its successor will, and cannot commit them.
+func (s *study) expireTimeouts(round int) {
 	leader := s.leader()
-	s.isCut = [studySize]bool{true, true, true}
+	s.isCut, s.isHolding = [studySize]bool{true, true, true}, true
+	if leader != nil && round < plainRounds-1 {
+		var last Op
+		for range 8 {
+			last = s.submit(leader)
+			s.run(studyDelay, nil)
+		}
+		if leader.observe() {
+			s.examine(leader, last)
+		}
+	}
 	s.run(patience, func() bool {
 		return !slices.ContainsFunc(s.nodes, func(n *node) bool { return n != leader && s.askedAt[n.me] == 0 })
 	})
@@ -139,8 +163,20 @@ func (s *study) expireTimeouts() {
 			s.Timeouts = append(s.Timeouts, (s.askedAt[n.me] - s.heardAt[n.me]).Seconds())
 		}
 	}
-	s.isCut = [studySize]bool{}
+	for _, deliver := range s.held {
+		deliver()
+	}
+	s.isCut, s.isHolding, s.held = [studySize]bool{}, false, nil
 	s.run(2*time.Second, nil)
+}
+
+func (s *study) submit(leader *node) Op {
+	s.commands++ // the Op states no term, so origins gets what Start returns
+	op := Op{ID: s.commands, Type: "write", Key: "1", Value: "1"}
+	if leader != nil {
+		go leader.service.submit("", op)
+	}
+	return op
 }
 
 func (s *study) hasLeader() bool { return s.leader() != nil }
@@ -157,8 +193,10 @@ func (s *study) leader() (latest *node) {
 // run lets time pass, and reports whether it stopped early because isDone held.
 func (s *study) run(length time.Duration, isDone func() bool) bool {
 	for end := now + length; now < end; advance(min(nextWake(), end-now)) {
+		settle()
 		for _, n := range s.nodes {
-			for _, p := range n.takeOutbox(n.observe()) {
+			isActive := len(n.outbox) > 0 || s.deliveredAt[n.me] == now // see server.publish
+			for _, p := range n.takeOutbox(isActive && n.observe()) {
 				s.transmit(n.me, p)
 			}
 		}
@@ -174,6 +212,15 @@ func (s *study) transmit(from int, p *packet) {
 	if !p.IsReply && s.askedAt[from] == 0 {
 		s.askedAt[from] = now
 	}
+	deliver := func() {
+		s.deliveredAt[p.to] = now
+		s.nodes[p.to].deliver(from, p)
+	}
+	if p.Kind == requestVote && !p.IsReply && s.isHolding {
+		s.held = append(s.held, deliver)
+		isPreVote := 0 < p.Term && p.Term == s.nodes[from].witness.leader.Term
+		s.DoubtsVotes = s.DoubtsVotes || isPreVote
+	}
 	if s.isCut[from] || s.isCut[p.to] {
 		return
 	}
@@ -183,5 +230,5 @@ func (s *study) transmit(from int, p *packet) {
 		}
 		s.heardAt[p.to], s.askedAt[p.to] = now, 0
 	}
-	time.AfterFunc(studyDelay, func() { s.nodes[p.to].deliver(from, p) })
+	time.AfterFunc(studyDelay, deliver)
 }
