@@ -1,6 +1,6 @@
 """How does the unmodified Go lab of MIT's 6.5840 become a program that a lab can run?
 
-``docs/go-lab.md``  is the manual. The result is an ordinary level 3 program, so nothing outside this
+``docs/go-lab.md`` is the manual. The result is an ordinary level 3 program, so nothing outside this
 package knows about Go.
 
 ==================  ==========================================================================
