@@ -10,7 +10,7 @@ from raftviz.model.events import OperationKind, Outcome
 from raftviz.model.text.events import milliseconds
 from raftviz.model.text.links import end_text
 from raftviz.model.view import Flight, RequestFlight
-from raftviz.tui.draw.canvas import Canvas, Piece, clip, width_of, width_of_pieces
+from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces
 from raftviz.tui.state.messages import look_of, next_due
 from raftviz.tui.state.screen import CommandStatus
 from raftviz.tui.widgets.panel import Panel
@@ -66,9 +66,7 @@ class Status(Panel):
             more = "Enter shows all" if self.state.has_keyboard else "tap for all"
             room -= width_of(more) + 1
             canvas.text(room + 2, 0, more, palette.key)
-        x = 1
-        for text, style in status:
-            x = canvas.text(x, 0, clip(text, max(room + 1 - x, 0)), style)
+        canvas.spans(1, 0, status, room + 1)
 
     def _status(self) -> list[Piece]:
         state, palette = self.state, self.state.palette

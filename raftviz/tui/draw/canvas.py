@@ -34,29 +34,28 @@ class Span(NamedTuple):
 
 
 @lru_cache(maxsize=8192)
-def glyphs(text: str) -> tuple[tuple[str, int], ...]:
-    """Split text into glyphs, each with its width in cells (1 or 2).
+def cells_of(text: str) -> tuple[str, ...]:
+    """Return the content of each cell. The second cell of a wide character is empty.
 
     A zero-width mark joins the preceding character, or a blank if there is none.
     """
-    parts: list[tuple[str, int]] = []
+    if text.isascii() and text.isprintable():
+        return tuple(text)
+    cells: list[str] = []
     for character in printable(text):
-        width = cell_len(character)
-        if width > 0:
-            parts.append((character, width))
-        elif parts:
-            parts[-1] = (parts[-1][0] + character, parts[-1][1])
+        if width := cell_len(character):
+            cells += (character, "")[:width]
+        elif cells:
+            cells[-1 if cells[-1] else -2] += character
         else:
-            parts.append((" " + character, 1))
-    return tuple(parts)
+            cells.append(" " + character)
+    return tuple(cells)
 
 
 @lru_cache(maxsize=8192)
 def width_of(text: str) -> int:
     """Return how many cells ``text`` takes once it is drawn."""
-    if text.isascii() and text.isprintable():
-        return len(text)
-    return sum(width for _, width in glyphs(text))
+    return len(text if text.isascii() and text.isprintable() else cells_of(text))
 
 
 def width_of_pieces(pieces: Pieces) -> int:
@@ -69,21 +68,8 @@ def clip(text: str, width: int) -> str:
     """Shorten ``text`` to ``width`` cells; an ellipsis stands for what is left out."""
     if width_of(text) <= width:
         return text
-    taken, used = [], 0
-    for glyph, cells in glyphs(text):
-        if used + cells > width - 1:
-            break
-        taken.append(glyph)
-        used += cells
-    return "".join(taken) + "…" if width > 0 else ""
-
-
-@lru_cache(maxsize=8192)
-def cells_of(text: str) -> tuple[str, ...]:
-    """Return the content of each cell. The second cell of a wide character is empty."""
-    if text.isascii() and text.isprintable():
-        return tuple(text)
-    return tuple(cell for glyph, width in glyphs(text) for cell in (glyph, "")[:width])
+    _, kept = _inside(cells_of(text), 0, width - 1)
+    return "".join(kept) + "…" if width > 0 else ""
 
 
 def _inside(cells: tuple[str, ...], x: int, width: int) -> tuple[int, tuple[str, ...]]:
@@ -140,10 +126,10 @@ class Canvas:
             styles[start:stop] = (style,) * len(cells)
         return end
 
-    def spans(self, x: int, y: int, spans: Iterable[tuple[str, Style]]) -> int:
-        """Draw pieces of text one after the other; return where they ended."""
+    def spans(self, x: int, y: int, spans: Iterable[Piece], right: int | None = None) -> int:
+        """Draw pieces of text in a row, shortened at column ``right``; return where they ended."""
         for text, style in spans:
-            x = self.text(x, y, text, style)
+            x = self.text(x, y, text, style, None if right is None else right - x)
         return x
 
     def fade(self, ink: Style, filled: Style) -> None:

@@ -72,9 +72,7 @@ class ServerPanel(Panel):
         headline = self._headline(server)
         if note and width_of_pieces(headline) + len(note) + 4 > canvas.width:
             headline = headline[:1]
-        x = 1
-        for text, style in headline:
-            x = canvas.text(x, 0, text, style, width=max(canvas.width - x, 0))
+        canvas.spans(1, 0, headline, canvas.width)
         if note:
             draw_note(canvas, 0, note, palette.dim)
 

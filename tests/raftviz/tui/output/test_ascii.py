@@ -4,7 +4,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from rich.cells import cell_len
 
-from raftviz.tui.draw.canvas import glyphs
+from raftviz.tui.draw.canvas import cells_of
 from raftviz.tui.output.ascii import to_ascii
 
 SYMBOLS = "★✓×●○◇■▲▼◄►…–·─│╭┼━┃╌▀▄█▏"
@@ -18,6 +18,6 @@ def test_every_symbol_of_the_picture_has_a_replacement():
 @given(st.text())
 @example("\u1b35")
 def test_the_width_of_any_drawn_text_is_kept(text):
-    drawn = "".join(glyph for glyph, _ in glyphs(text))
+    drawn = "".join(cells_of(text))
     assert to_ascii(drawn).isascii()
     assert len(to_ascii(drawn)) == sum(map(cell_len, drawn))
