@@ -273,12 +273,8 @@ class Actions:
     def _list_lessons(self) -> None:
         from raftviz.tui.screens.lessons import LessonsScreen
 
-        screen = LessonsScreen(self._panels.progress, is_open=self._panels.lesson is not None)
-        self._app.push_screen(screen, self._lesson_chosen)
-
-    def _lesson_chosen(self, name: str | None) -> None:
-        if name is not None:
-            self.run(f"lesson {name}")
+        is_open = self._panels.lesson is not None
+        self._app.push_screen(LessonsScreen(self._panels.progress, self.run, is_open=is_open))
 
     def _load_lesson(self, name: str, text: str) -> None:
         from raftviz.lesson import LessonError, load

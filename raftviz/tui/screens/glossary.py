@@ -26,17 +26,17 @@ class GlossaryScreen(SearchScreen):
 
     def everything(self, width: int) -> Iterator[Text]:
         if self._mentioned:
-            yield Text("In this step", self._palette.dim)
+            yield Text("In this step", self._state.palette.dim)
             yield from self._entries(self._mentioned, width)
-            yield Text("\nOther terms", self._palette.dim)
+            yield Text("\nOther terms", self._state.palette.dim)
         yield from self._entries((d for d in definitions() if d not in self._mentioned), width)
 
     def matches(self, query: str, width: int) -> list[Text]:
         found = list(self._entries(search(query), width))
-        return [Text(), *(found or [Text("No term matches.", self._palette.dim)])]
+        return [Text(), *(found or [Text("No term matches.", self._state.palette.dim)])]
 
     def _entries(self, entries: Iterable[Definition], width: int) -> Iterator[Text]:
-        palette = self._palette
+        palette = self._state.palette
         for entry in entries:
             yield Text.assemble((entry.term, palette.key), (f"  {entry.section}", palette.dim))
             rows = textwrap.wrap(entry.text, width, initial_indent=INDENT, subsequent_indent=INDENT)

@@ -52,7 +52,7 @@ class HelpScreen(SearchScreen):
 
     @property
     def _symbols(self) -> dict[str, list[Symbol]]:
-        return symbols(self._palette, self._state.view.settings.supports)
+        return symbols(self._state.palette, self._state.view.settings.supports)
 
     def everything(self, width: int) -> Iterator[Text]:
         yield from self._first_page(width)
@@ -60,10 +60,10 @@ class HelpScreen(SearchScreen):
 
     def matches(self, query: str, width: int) -> list[Text]:
         found = list(self._reference(width, query.lower().split()))
-        return found or [Text("\nNo key, command or symbol matches.", self._palette.dim)]
+        return found or [Text("\nNo key, command or symbol matches.", self._state.palette.dim)]
 
     def _first_page(self, width: int) -> Iterator[Text]:
-        palette, shown = self._palette, {key.name: key.shown for key in self._keys}
+        palette, shown = self._state.palette, {key.name: key.shown for key in self._keys}
         keys = [
             Text.assemble((f"{shown[name]:<{KEY_WIDTH}}", palette.strong), text)
             for name, text in FIRST_KEYS.items()
@@ -99,7 +99,7 @@ class HelpScreen(SearchScreen):
             yield f"Commands: {topic}", SYNTAX_WIDTH, [(one.syntax, one.summary) for one in specs]
 
     def _heading(self, text: str) -> Text:
-        return Text(f"\n{text}", self._palette.key)
+        return Text(f"\n{text}", self._state.palette.key)
 
     def _pair(self, left: str, right: str, column: int, width: int) -> Text:
         """Return a term with its description beside it or, if the term is long, below it."""
@@ -109,7 +109,7 @@ class HelpScreen(SearchScreen):
         if len(left) >= column:
             left += "\n" + " " * (column + 2)
         return Text.assemble(
-            (f"  {left:<{column}}", self._palette.strong), (right, self._palette.text)
+            (f"  {left:<{column}}", self._state.palette.strong), (right, self._state.palette.text)
         )
 
 

@@ -19,7 +19,6 @@ from textual.widgets import Static
 from raft.printable import printable
 from raft.wire.frames import JsonMessage
 from raftviz.model.maelstrom import body_of
-from raftviz.tui.draw.theme import Palette
 from raftviz.tui.state.screen import ScreenState
 
 WIDEST = 110
@@ -98,10 +97,6 @@ class SearchScreen(TextScreen):
         self._query: str | None = None
         """The search text, or None if the user is not searching."""
 
-    @property
-    def _palette(self) -> Palette:
-        return self._state.palette
-
     def on_key(self, event: events.Key) -> None:
         """Edit the search text, or close the dialog."""
         query, character = self._query, event.character if event.is_printable else None
@@ -125,7 +120,7 @@ class SearchScreen(TextScreen):
     def lines(self, width: int) -> Iterable[Text]:
         if self._query is None:
             return self.everything(width)
-        field = Text.assemble(("Search: ", self._palette.key), self._query, "█")
+        field = Text.assemble(("Search: ", self._state.palette.key), self._query, "█")
         return field, *self.matches(self._query, width)
 
     def everything(self, width: int) -> Iterable[Text]:

@@ -26,12 +26,12 @@ from raftviz.share.poll import Poll
 from raftviz.tui.bars.guide import Button
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.draw.layout import AUTO
+from raftviz.tui.screens.lessons import StepsScreen
 from raftviz.tui.state.keys import next_in_cycle
 from raftviz.tui.state.screen import SETTING_UP, ScreenState
 from raftviz.tui.teaching.box import Box, BoxPage, Pages, draw_page, paginate, rows_needed
 from raftviz.tui.teaching.sheet import Kind, LessonSheet, next_button, short_title
 from raftviz.tui.teaching.stages import Blocks, Parts, Reading, Stage, block, closing, for_reader
-from raftviz.tui.teaching.steps import StepsScreen
 from raftviz.tui.widgets.panel import Panel
 
 MAX_TITLE, MAX_NOTES = 100, 1200
@@ -331,11 +331,7 @@ class LessonPanel(Panel):
     def jump(self) -> None:
         """Let the user choose a step."""
         if self._run is not None:
-            self.app.push_screen(StepsScreen(self._run), self._jump_to)
-
-    def _jump_to(self, index: int | None) -> None:
-        if index is not None:
-            self._go(index)
+            self.app.push_screen(StepsScreen(self._run, self._go))
 
     def _go(self, index: int) -> None:
         """Open a step at its first stage or, if it is done, at its explanation."""
