@@ -32,7 +32,6 @@ from raftviz.model.text.messages import message_text
 from raftviz.model.view import Flight
 from raftviz.tui.file_actions import FileActions
 from raftviz.tui.panels import Panels
-from raftviz.tui.scene.wires.faults import has_fault
 from raftviz.tui.screens.help import HelpScreen
 from raftviz.tui.screens.main import COPIED
 from raftviz.tui.screens.messages import MessagesScreen
@@ -352,11 +351,6 @@ class Actions:
         else:
             self._state.chosen = server
             self._appearance.hide_invitation()  # k no longer means the leader
-
-    def toggle_link(self, one: ServerId, two: ServerId) -> None:
-        """Heal a link that has a fault in either direction; otherwise cut it both ways."""
-        verb = "heal" if has_fault(self._state.view, one, two) else "cut"
-        self.run(f"{verb} {one} {two}")
 
     # --- Keys --------------------------------------------------------------------------------
 

@@ -50,13 +50,11 @@ from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
 from raftviz.tui.widgets.cluster import ClusterPanel
 from raftviz.tui.widgets.panel import Panel
-from raftviz.tui.widgets.timeline.panel import Timeline
 
 if TYPE_CHECKING:
     from raftviz.lesson import Lesson
     from raftviz.lesson.progress import ProgressStore
     from raftviz.script.walkthrough import Walkthrough
-    from raftviz.tui.teaching.lesson import LessonPanel
 
 BATCH_SIZE, BATCHES_PER_TICK = 200, 25
 """The limits on applying the lab's events: events per batch, and batches per timer tick.
@@ -457,17 +455,11 @@ class Explorer(ObservedApp):
     def on_panel_explain_requested(self, event: Panel.ExplainRequested) -> None:
         self.actions.explain(event.event)
 
-    def on_cluster_panel_link_clicked(self, event: ClusterPanel.LinkClicked) -> None:
-        self.actions.toggle_link(event.one, event.two)
+    def on_panel_commanded(self, event: Panel.Commanded) -> None:
+        self.actions.run(event.text)
 
     def on_cluster_panel_message_clicked(self, event: ClusterPanel.MessageClicked) -> None:
         self.actions.point_at_message(event.flight)
-
-    def on_lesson_panel_followed(self, event: LessonPanel.Followed) -> None:
-        self.actions.run(f"lesson {event.name}")
-
-    def on_timeline_chosen(self, event: Timeline.Chosen) -> None:
-        self.run_worker(self.travel.seek(event.event), group="travel", exclusive=True)
 
     # --- The command line --------------------------------------------------------------------
 

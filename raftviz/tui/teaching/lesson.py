@@ -3,12 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Sequence
-from dataclasses import dataclass
 from functools import lru_cache, partial
 from string import ascii_uppercase
 
 from textual.geometry import Offset
-from textual.message import Message
 
 from raft.printable import abridged, printable
 from raftviz.api.lab import Lab
@@ -71,12 +69,6 @@ class LessonPanel(Panel):
     """The step to open at, counted from 1. With 0, the saved progress decides."""
     paged = True
     """Whether the reader sees this panel's pages, and not the whole ``sheet`` elsewhere."""
-
-    @dataclass
-    class Followed(Message):
-        """A Textual message that reports that the reader asked for the next lesson."""
-
-        name: str
 
     def __init__(
         self, state: ScreenState, lesson: Lesson, progress: ProgressStore | None, *, id: str
@@ -273,7 +265,7 @@ class LessonPanel(Panel):
             self._turn_to(page + 1)
         elif self._finished:
             if self._next is not None:
-                self.post_message(self.Followed(self._next.name))
+                self.post_message(self.Commanded(f"lesson {self._next.name}"))
         elif not self._error and self._advance(run):
             self._turned = (), 0
         elif run.index + 1 < len(self._lesson.steps):

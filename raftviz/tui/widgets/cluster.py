@@ -8,7 +8,6 @@ from dataclasses import dataclass
 from textual.geometry import Offset, Size
 from textual.message import Message
 
-from raft.core.messages import ServerId
 from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.boundary import arrow_to, draw_dashes, draw_label, draw_overview, draw_title
@@ -21,6 +20,7 @@ from raftviz.tui.scene.frame import Frame
 from raftviz.tui.scene.legend import draw_legend, draw_summary
 from raftviz.tui.scene.seats import Seating, seating
 from raftviz.tui.scene.sides import Side, groups_of, sides_of
+from raftviz.tui.scene.wires.faults import has_fault
 from raftviz.tui.scene.wires.paint import (
     draw_chips,
     draw_client_wire,
@@ -43,13 +43,6 @@ class ClusterPanel(Panel):
     ALLOW_SELECT = False
     FADES = True
     MOVES = True
-
-    @dataclass
-    class LinkClicked(Message):
-        """A link was clicked."""
-
-        one: ServerId
-        two: ServerId
 
     @dataclass
     class MessageClicked(Message):
@@ -158,7 +151,7 @@ class ClusterPanel(Panel):
         return layer
 
     def clicked(self, point: Offset) -> None:
-        """Report a click on a server, a message or a link, in that order of priority."""
+        """Report a click on a server or else on a message. One on a link cuts or heals it."""
         frame = self._frame(self._seating(self.content_size))
         hits = (
             server for server, place in self._glide.places.items() if place.contains_point(point)
@@ -168,4 +161,5 @@ class ClusterPanel(Panel):
         elif (flight := message_at(frame, point.x, point.y)) is not None:
             self.post_message(self.MessageClicked(flight))
         elif (link := link_at(frame, point.x, point.y)) is not None:
-            self.post_message(self.LinkClicked(*link))
+            verb = "heal" if has_fault(frame.view, *link) else "cut"
+            self.post_message(self.Commanded(f"{verb} {link[0]} {link[1]}"))

@@ -55,6 +55,12 @@ class Panel(Widget):
         name: str
 
     @dataclass
+    class Commanded(Message):
+        """A click or a key stands for this command."""
+
+        text: str
+
+    @dataclass
     class ExplainRequested(Message):
         """The user asked for the causes of an event."""
 
@@ -129,8 +135,7 @@ class Panel(Widget):
     def cell_at(self, point: Offset) -> Offset:
         """Return the content cell that is nearest to a point on the screen."""
         inside = self.content_region
-        x = min(max(point.x, inside.x), inside.right - 1) - inside.x
-        return Offset(x, min(max(point.y, inside.y), inside.bottom - 1) - inside.y)
+        return (point - inside.offset).clamp(*inside.size)
 
     def selection_updated(self, selection: Selection | None) -> None:
         self.repaint()

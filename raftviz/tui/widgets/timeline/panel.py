@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from itertools import takewhile
 
 from textual.geometry import Offset, Region
-from textual.message import Message
 
 from raftviz.model.explain.timeline import Mark
 from raftviz.model.presentation import MarkKind
@@ -25,12 +23,6 @@ class Timeline(Panel):
     """Shows the run so far and the moment on screen. A click travels to that time."""
 
     ALLOW_SELECT = False
-
-    @dataclass
-    class Chosen(Message):
-        """The user clicked the point of the numbered event."""
-
-        event: int
 
     def __init__(self, state: ScreenState, travel: TimeTravel, *, id: str) -> None:
         super().__init__(state, id=id)
@@ -73,17 +65,18 @@ class Timeline(Panel):
         return sorted(marks, key=lambda mark: mark.kind)
 
     def clicked(self, at: Offset) -> None:
-        """Travel to the sign that was clicked, or else to that time."""
+        self.app.run_worker(self._travel.seek(self._event_at(at)), group="travel", exclusive=True)
+
+    def _event_at(self, at: Offset) -> int:
+        """Return the event of the sign in a cell, or else the event at that time."""
         (width, height), live = self.content_size, self.state.live
         axis = TimeAxis(live.view.time, width)
         if not (lanes := self._lanes(axis, height)):
-            self.post_message(self.Chosen(self._row(width).event_at(at.x)))
-            return
-        time = axis.time_at(at.x)
+            return self._row(width).event_at(at.x)
         marks = {axis.column(mark.time): mark.event for mark in self._earlier_marks()}
         signed = lanes[at.y].event_at(at.x) if at.y in lanes else marks.get(at.x)
         before = max((event for x, event in marks.items() if x <= at.x), default=live.roles.first)
-        self.post_message(self.Chosen(signed or live.roles.event_at(time) or before))
+        return signed or live.roles.event_at(axis.time_at(at.x)) or before
 
     def draw(self, canvas: Canvas) -> None:
         """Draw a lane per server if they fit, and otherwise one row."""

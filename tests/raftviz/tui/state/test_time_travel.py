@@ -20,7 +20,6 @@ from raftviz.tui.state.messages import LINGER
 from raftviz.tui.state.moment import Moment
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.state.time_travel import TimeTravel
-from raftviz.tui.widgets.timeline.panel import Timeline
 from tests.fake_lab import FakeLab, Stream, cluster
 from tests.raftviz.tui import scenes
 from tests.raftviz.tui.harness import NARROW, WIDE, explorer, lab_of, show, text_of
@@ -106,7 +105,7 @@ async def test_one_can_ask_what_if_a_command_had_not_been_given():
     async with explorer(lab, NARROW) as pilot:
         await press(pilot, "F")
         assert lab.commands == []
-        pilot.app.on_timeline_chosen(Timeline.Chosen(lab.sequence))
+        await pilot.app.travel.seek(lab.sequence)
         await press(pilot, "F")
         assert lab.commands == ["fork now without 7"]
         assert pilot.app.state.last_command.text == "compare"

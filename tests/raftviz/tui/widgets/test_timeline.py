@@ -58,12 +58,10 @@ def lines(panel, width, height):
 
 
 def clicked(timeline, size, x, y):
-    chosen = []
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Timeline, "content_size", Size(*size))
-        patch.setattr(timeline, "post_message", chosen.append)
-        timeline.clicked(Offset(x, y))
-    return next(event for event in events() if event.sequence == chosen[0].event)
+        chosen = timeline._event_at(Offset(x, y))
+    return next(event for event in events() if event.sequence == chosen)
 
 
 def go_back(state, time):
