@@ -273,13 +273,13 @@ class Explorer(ObservedApp):
 
     async def _switch_lesson(self, lesson: Lesson | Walkthrough | None) -> None:
         await self.screen_stack[0].remove_children(self.panels.guide_widgets)
-        panel = self.panels.set_lesson(lesson)
-        if panel is None and self.actions.lab is not None:
-            await self.actions.lab.command("teach off")
-        if panel is not None:
+        self.panels.set_lesson(lesson)
+        if (panel := self.panels.lesson) is not None:
             await self.screen_stack[0].mount_all(self.panels.guide_widgets)
             if self.actions.lab is not None:
                 panel.start(self.actions.lab)
+        elif self.actions.lab is not None:
+            await self.actions.lab.command("teach off")
         self.panels.arrange()
         self.panels.repaint()
         self._check_simulation(getattr(lesson, "simulation", SIMULATION_VERSION), "lesson")

@@ -93,7 +93,6 @@ class Panels:
         self._arranged_for: tuple[Size, Situation] | None = None
         self._needs: dict[tuple[str, int], int] = {}
         """The rows that each panel wanted, by name and width, at the last arrangement."""
-        self._title = ""
         self.cluster = ClusterPanel(state, id="cluster")
         self.logs = LogsPanel(state, id="logs")
         self.feed = Feed(state, id="feed")
@@ -142,10 +141,8 @@ class Panels:
         """The widgets of the lesson or the walkthrough, which come and go with it."""
         return [one for one in (self._scenes_bar, self.lesson) if one is not None]
 
-    def set_lesson(
-        self, lesson: Lesson | Walkthrough | None
-    ) -> LessonPanel | WalkthroughPanel | None:
-        """Replace the lesson or walkthrough, and return its panel. The caller mounts it."""
+    def set_lesson(self, lesson: Lesson | Walkthrough | None) -> None:
+        """Replace the lesson or walkthrough. The caller mounts its ``guide_widgets``."""
         self._panels = [panel for panel in self._panels if panel not in self.guide_widgets]
         self._scenes_bar = None
         self.lesson = None if lesson is None else self._panel_for(lesson)
@@ -153,7 +150,6 @@ class Panels:
         self._keys.guide = self._header.guide = self.lesson
         self.state.in_walkthrough = self._scenes_bar is not None
         self.tab = self.state.enlarged = None
-        return self.lesson
 
     def _panel_for(self, lesson: Lesson | Walkthrough) -> LessonPanel | WalkthroughPanel:
         from raftviz.script.walkthrough import Walkthrough
@@ -224,8 +220,8 @@ class Panels:
         title = ENDED_TITLE if ended else FROZEN_TITLE if frozen else TITLE
         if past:
             title = PAST_TITLE if self.state.can_fork else WATCHED_PAST_TITLE
-        if title != self._title:
-            self._title = self.cluster.border_title = title
+        if title != self.cluster.border_title:
+            self.cluster.border_title = title
             self.cluster.screen.set_class(frozen, "frozen")
         write(self.cluster, [run for panel in drawn for run in panel.changes()])
         self._rearrange()
