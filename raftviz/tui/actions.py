@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Coroutine
-from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from textual.actions import SkipAction
@@ -53,10 +52,7 @@ PAST = "this is the past: f forks from here, Esc returns to the present"
 WATCHED_PAST = "this is the past: Esc returns to the present"
 _TYPED_ONLY = cmd.Share | cmd.ShareCommands | cmd.Save | ScreenCommand
 """The commands that open a port or write a file, which no lesson, link or guest may run."""
-
-
-def _nothing() -> None:
-    pass
+_KEYS = {key.name: key for key in (*LESSON_KEYS, *KEYS, *PROGRAM_KEYS)}
 
 
 class Actions:
@@ -95,7 +91,6 @@ class Actions:
 
         The first is the event that the user forked from, or 0 if the user gave a time instead.
         """
-        self._keys = {key.name: key for key in (*LESSON_KEYS, *KEYS, *PROGRAM_KEYS)}
 
     # --- Commands ----------------------------------------------------------------------------
 
@@ -115,16 +110,16 @@ class Actions:
             case command if isinstance(command, ScreenCommand):
                 self._run_on_screen(command)
             case _:
-                self._run(line.value, partial(self.run_typed, *more) if more else _nothing)
+                self._run(line.value, lambda: self.run_typed(*more) if more else None)
                 return
         if more:
             self.run_typed(*more)
 
-    def run(self, text: str, then: Callable[[], object] = _nothing) -> None:
+    def run(self, text: str, then: Callable[[], object] = lambda: None) -> None:
         """Run a command, and call ``then`` unless the lab refuses it. Raises CommandError."""
         self._run(CommandText(text), then)
 
-    def _run(self, line: CommandText, then: Callable[[], object] = _nothing) -> None:
+    def _run(self, line: CommandText, then: Callable[[], object] = lambda: None) -> None:
         text = line.text
         match command := line.parsed:
             case CommandError():
@@ -356,8 +351,7 @@ class Actions:
 
     def press(self, name: str) -> None:
         """Execute the key with this name: run its command, or act on the screen."""
-        key = self._keys.get(name)
-        if key is None:
+        if (key := _KEYS.get(name)) is None:
             return
         pending_cut, self._state.pending_cut = self._state.pending_cut, None
         if name == "leave" and pending_cut is not None:
@@ -496,16 +490,12 @@ class Actions:
         elif self._state.listing is Listing.PRINTS:
             self._press_stderr()
         else:
-            if self._state.past is None:
-                self._restore_or_dismiss()
+            if self._state.past is None and self._state.enlarged is None:
+                self._appearance.dismiss_invitation()
+            elif self._state.past is None:
+                self._state.enlarged = None
+                self._panels.arrange()
             self._show_present()
-
-    def _restore_or_dismiss(self) -> None:
-        if self._state.enlarged is None:
-            self._appearance.dismiss_invitation()
-        else:
-            self._state.enlarged = None
-            self._panels.arrange()
 
     # --- The past ----------------------------------------------------------------------------
 
@@ -545,14 +535,11 @@ class Actions:
         """Fork from the moment on screen."""
         if "fork" in self._state.refused_verbs:
             self._state.notice = "a run in real time cannot be forked"
-            return
-        if self._state.past is None and not self._state.recorded:
+        elif self._state.past is None and not self._state.recorded:
             self._state.notice = "go to a moment of the past first, with , or <"
-            return
-        if not (event := self._travel.position):  # the recording is still loading
-            return
-        self._show_present()
-        self.run(f"fork event {event}")
+        elif event := self._travel.position:  # 0 while a recording is still loading
+            self._show_present()
+            self.run(f"fork event {event}")
 
     async def _fork_without_command(self) -> None:
         """Replay the run without the last command before the moment on screen."""

@@ -309,17 +309,14 @@ class TimeTravel:
     async def to_mark(self, step: int) -> None:
         """Seek to the next (1) or previous (-1) election, fault or violation."""
         events = _mark_stops(self.marks)
-        if step > 0:
-            ahead = [event for event in events if event > self.position]
-            if ahead and self.in_past:
-                await self.seek(ahead[0])
-            else:
-                self.leave()
-            return
-        if behind := [event for event in events if event < self.position]:
+        if step < 0 and (behind := [event for event in events if event < self.position]):
             await self.seek(behind[-1])
-        else:
+        elif step < 0:
             self._state.notice = NO_PAST
+        elif self.in_past and (ahead := [event for event in events if event > self.position]):
+            await self.seek(ahead[0])
+        else:
+            self.leave()
 
     async def until(self, condition: Condition) -> None:
         """Go back to the last moment at which a condition held."""
