@@ -99,9 +99,10 @@ def do(context: click.Context, command: tuple[str, ...], lab: str | None) -> Non
 def _open(lab: str | None, *, watching: bool) -> int:
     require_terminal("raftviz do COMMAND, or raftviz watch --plain")
     socket = _find_socket(lab)
+    from raftviz.api.client import LabClient
     from raftviz.tui import app
 
-    return app.attach(socket, watching=watching, overrides=overrides())
+    return app.show(LabClient.attach(socket, watching=watching), overrides=overrides())
 
 
 def _find_socket(name: str | None) -> Path:

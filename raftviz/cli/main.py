@@ -28,12 +28,6 @@ from raftviz.cli.usage import SectionedGroup, examples
 from raftviz.model.simulation import SIMULATION_VERSION
 
 
-def _show_version(context: click.Context, parameter: click.Parameter, wanted: bool) -> None:
-    if wanted:
-        click.echo(f"raftviz {__version__} (simulation {SIMULATION_VERSION})")
-        context.exit()
-
-
 @click.group(
     cls=SectionedGroup,
     sections={
@@ -53,14 +47,7 @@ def _show_version(context: click.Context, parameter: click.Parameter, wanted: bo
         ("raftviz run --help", "read about one command"),
     ),
 )
-@click.option(
-    "--version",
-    is_flag=True,
-    is_eager=True,
-    expose_value=False,
-    callback=_show_version,
-    help="Show the version and exit.",
-)
+@click.version_option(__version__, message=f"raftviz %(version)s (simulation {SIMULATION_VERSION})")
 @appearance_options
 @lab_options
 @click.pass_context

@@ -8,7 +8,6 @@ import gc
 import os
 import sys
 from collections.abc import Callable, Coroutine
-from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from raft.printable import printable
@@ -20,6 +19,7 @@ from raftviz.api.lab import Lab, Past
 from raftviz.api.options import LabOptions
 from raftviz.api.trust import Trusted
 from raftviz.lesson.progress import ProgressStore
+from raftviz.model.simulation import SIMULATION_VERSION
 from raftviz.tui.state.preferences.document import NO_PREFERENCES, Preferences
 
 if TYPE_CHECKING:
@@ -44,29 +44,25 @@ def run(
     ``overrides`` replaces saved settings for this session. Every process that was started has
     exited on return, however the explorer ended.
     """
-    return run_loop(
-        _explore(
-            start(options),
-            lesson=lesson,
-            overrides=overrides,
-            in_class=in_class,
-            first=first,
-            simulation=options.simulation,
-        )
-    )
-
-
-def attach(socket: Path, *, watching: bool = False, overrides: Preferences = NO_PREFERENCES) -> int:
-    """Show a lab that is already running, as ``run`` does. The lab keeps running afterwards."""
-    return show(LabClient.attach(socket, watching=watching), overrides=overrides)
+    lab = start(options)
+    return run_loop(_explore(lab, overrides, lesson, first, options.simulation, in_class=in_class))
 
 
 def show(lab: Coroutine[Any, Any, Lab], *, overrides: Preferences = NO_PREFERENCES) -> int:
-    """Show the lab that a coroutine returns, as ``run`` does."""
-    return run_loop(_explore(lab, overrides=overrides, invite=False))
+    """Show the lab that a coroutine returns, as ``run`` does. An attached lab keeps running."""
+    return run_loop(_explore(lab, overrides, invite=False))
 
 
-async def _explore(start: Coroutine[Any, Any, Lab], **options: Any) -> int:
+async def _explore(
+    start: Coroutine[Any, Any, Lab],
+    overrides: Preferences,
+    lesson: Lesson | Walkthrough | None = None,
+    first: Trusted[str] | None = None,
+    simulation: int = SIMULATION_VERSION,
+    *,
+    in_class: bool = False,
+    invite: bool | None = None,
+) -> int:
     """Run an ``Explorer`` with these options on the terminal, and return its exit status."""
     for name in ("COLUMNS", "LINES"):
         # Some shells export a stale terminal size, which Textual would prefer to the real one.
@@ -85,13 +81,18 @@ async def _explore(start: Coroutine[Any, Any, Lab], **options: Any) -> int:
     gc.enable()
     explorer = Explorer(
         lab,
+        lesson,
         progress=ProgressStore(),
         preferences=SettingsFile(),
         is_utf8=codecs.lookup(terminal.encoding()).name == "utf-8",
         pace=FrameRate(),
         before_exit=end_within,
         driver=driver,
-        **options,
+        overrides=overrides,
+        invite=invite,
+        in_class=in_class,
+        first=first,
+        simulation=simulation,
     )
     if terminal.is_classic_console():
         explorer.appearance.default_to_ascii()
@@ -111,9 +112,9 @@ async def _explore(start: Coroutine[Any, Any, Lab], **options: Any) -> int:
 def _driver() -> type[Driver]:
     """Import the driver for this platform's terminals."""
     if terminal.IS_WINDOWS_CONSOLE:
-        from raftviz.tui.output.console import WindowsConsole
+        from textual.drivers.windows_driver import WindowsDriver
 
-        return WindowsConsole
+        return WindowsDriver
     from raftviz.tui.output.terminal import Terminal
 
     return Terminal

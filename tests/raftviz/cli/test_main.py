@@ -44,9 +44,9 @@ class Screen(ModuleType):
         self.in_class, self.first, self.overrides = in_class, first, overrides
         return 7
 
-    def attach(self, socket: Path, *, watching: bool = False, overrides) -> int:
+    def show(self, lab, *, overrides) -> int:
         self.overrides = overrides
-        self.attached.append((socket, watching))
+        self.attached.append(lab)
         return 7
 
 
@@ -444,6 +444,9 @@ def test_a_lab_that_runs_is_opened_or_watched(
 ) -> None:
     labs: dict[str, Path] = {}
     monkeypatch.setattr("raftviz.lab.backends.run_directory.running_labs", lambda: labs)
+    monkeypatch.setattr(
+        "raftviz.api.client.LabClient.attach", lambda socket, watching: (socket, watching)
+    )
     nothing = raftviz("attach")
     assert (nothing.exit_code, nothing.stderr) == (
         2,
