@@ -271,10 +271,10 @@ class LessonRun:
 
     async def _freeze(self) -> None:
         with suppress(LabError, SceneError):  # the event stream reports a lab that is gone
-            await self._catch_up(await self._lab.command("freeze"))
+            await self.catch_up(await self._lab.command("freeze"))
             self._judge()
             if not self.goal_met:
-                await self._catch_up(await self._lab.command("thaw"))
+                await self.catch_up(await self._lab.command("thaw"))
 
     def _reach_goal(self) -> None:
         self.goal_met, self.lost = True, None
@@ -432,11 +432,11 @@ class LessonRun:
         """Run a script in the lab and wait until the view has its events. Raises SceneError."""
         script = "".join(f"{on_one_line(line)}\n" for line in lines)
         answer = await self._lab.command(script)
-        await self._catch_up(answer)
+        await self.catch_up(answer)
         if not answer.ok:
             raise self._error(answer.text)
 
-    async def _catch_up(self, answer: Answer) -> None:
+    async def catch_up(self, answer: Answer) -> None:
         """Wait until the view has the events of a command."""
         while self._view.sequence < answer.sequence:
             self._changed.clear()

@@ -73,4 +73,4 @@ class _Replay(ChallengeRun):
 
     async def _until_idle(self) -> None:
         """Wait until the view has all events of this instant, with a command that has no effect."""
-        await self._catch_up(await self._lab.command("links"))
+        await self.catch_up(await self._lab.command("links"))

@@ -124,7 +124,7 @@ class _Attempt(HeadlessRun):
 
     async def _send(self, line: str) -> bool:
         answer = await self._lab.command(f"{line}\n")
-        await self._catch_up(answer)
+        await self.catch_up(answer)
         await self.settle()
         if (notice := self.notice) is not None:
             self.problems.append(notice.problem)

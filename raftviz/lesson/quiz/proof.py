@@ -24,7 +24,7 @@ OBSERVATIONS = Expect, Until, Wait
 
 
 class Proof:
-    """One playback of the current step's solution. Call ``view_changed`` after each batch."""
+    """One playback of the current step's solution."""
 
     def __init__(
         self, run: LessonRun, lab: Lab, view: ClusterView, pause: float = ANNOUNCE_SECONDS
@@ -33,11 +33,6 @@ class Proof:
         """The solution's actions so far, including the one that is announced."""
         self._run, self._lab, self._view = run, lab, view
         self._pause = pause * UNHURRIED_LINES / max(len(run.step.solution), UNHURRIED_LINES)
-        self._changed = asyncio.Event()
-
-    def view_changed(self) -> None:
-        """Report that events were applied to the view."""
-        self._changed.set()
 
     async def play(self) -> bool:
         """Play the solution on the step's new scene. Return whether it reached the goal."""
@@ -73,9 +68,7 @@ class Proof:
     async def _send(self, line: str) -> bool:
         """Run a command until its events are in the view. Return whether it succeeded."""
         answer = await self._lab.command(line)
-        while self._view.sequence < answer.sequence:
-            self._changed.clear()
-            await self._changed.wait()
+        await self._run.catch_up(answer)
         return answer.ok
 
 

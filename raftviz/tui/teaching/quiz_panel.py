@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
 from dataclasses import replace
 
 from raftviz.api.lab import Lab
@@ -14,7 +13,6 @@ from raftviz.lesson.homework import SavedAnswers
 from raftviz.lesson.quiz.proof import ANNOUNCE_SECONDS, Proof
 from raftviz.lesson.quiz.questions import Quiz
 from raftviz.lesson.quiz.score import Score
-from raftviz.model.events import Event
 from raftviz.tui.bars.guide import Button
 from raftviz.tui.state.screen import ScreenState
 from raftviz.tui.teaching.lesson import AGAIN, SETTING_SCENE, LessonPanel
@@ -47,11 +45,6 @@ class QuizPanel(LessonPanel):
         """Whether the last proof ended before its goal."""
 
     # --- Navigation --------------------------------------------------------------------------
-
-    def view_changed(self, events: Sequence[Event]) -> None:
-        super().view_changed(events)
-        if self._proof is not None:
-            self._proof.view_changed()
 
     def _choose(self, run: LessonRun, choice: int) -> None:
         question = run.step.question

@@ -63,7 +63,7 @@ def played(index, *lines, then=lambda run: run, **changes):
     async def main(lab):
         async with attempting(lesson, 0, lab) as run:
             for line in lines:
-                await run._catch_up(await lab.command(line))
+                await run.catch_up(await lab.command(line))
             if not lines:
                 await run.solve()
             return then(run)
@@ -134,7 +134,7 @@ async def test_a_solution_on_real_processes_at_the_pace_of_the_host_replays_exac
         try:
             async with attempting(lesson, DEPOSE, lab) as run:
                 for line in (*lines, "run until leader == 3"):
-                    await run._catch_up(await lab.command(line))
+                    await run.catch_up(await lab.command(line))
                 await run.settle()
                 elected = run._view.time
         finally:

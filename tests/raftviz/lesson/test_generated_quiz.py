@@ -127,7 +127,6 @@ async def prove(question):
                 for event in events:
                     view.apply(event)
                 run.view_changed(events)
-                proof.view_changed()
                 if run.ready:
                     history.append(Cluster(view))
 

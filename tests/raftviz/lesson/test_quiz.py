@@ -29,7 +29,7 @@ async def prove(quiz):
     """Play every proof. Return each result, with the cluster's size, seed and initial rate."""
 
     async def main(lab):
-        view, proofs, results = ClusterView(), [], []
+        view, results = ClusterView(), []
         run = LessonRun(quiz, lab, view)
 
         async def follow():
@@ -37,16 +37,14 @@ async def prove(quiz):
                 for event in events:
                     view.apply(event)
                     run.view_changed([event])
-                for proof in proofs[-1:]:
-                    proof.view_changed()
 
         following = asyncio.create_task(follow())
         for index in range(len(quiz.steps)):
             await run.go(index)
             run.pass_by()
             rate = view.clock.rate
-            proofs.append(Proof(run, lab, view))
-            results.append((await proofs[-1].play(), len(view.servers), view.settings.seed, rate))
+            proof = Proof(run, lab, view)
+            results.append((await proof.play(), len(view.servers), view.settings.seed, rate))
         await asyncio.sleep(0.1)  # simulated: the run's last freeze must finish before the lab
         following.cancel()
         return results
