@@ -118,7 +118,7 @@ def _open(
 ) -> int:
     """Run the explorer with a lesson and return the exit status."""
     from raftviz.lesson import LessonError
-    from raftviz.lesson.options import with_lesson
+    from raftviz.lesson.library import with_lesson
 
     options = resolve_options(settings)
     protect_input(name, options)

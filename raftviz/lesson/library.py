@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import difflib
+from dataclasses import replace
 from importlib.resources import files
 from importlib.resources.abc import Traversable
 from pathlib import Path
 
+from raftviz.api.options import LabOptions
 from raftviz.lesson.lesson import Lesson, LessonError, Outline
 from raftviz.lesson.parser import MAX_PLACE, outline, parse
+from raftviz.model.pace import StatedRate, rate_fields
 from raftviz.script.text_file import KIB, TextError, text_of
 
 MAX_BYTES = 256 * KIB
@@ -66,6 +69,22 @@ def load(name: str) -> Lesson:
         right = f"did you mean {near[0]}?" if near else f"there are {', '.join(known)}"
         raise LessonError(name, 1, "no such lesson", right + " (a file's name ends in .md)")
     return _open(name, folder() / (name + SUFFIX), name + SUFFIX)
+
+
+def with_lesson(
+    options: LabOptions, name: str, rate: StatedRate | None = None
+) -> tuple[LabOptions, Lesson]:
+    """Load a lesson and return it with the options of its lab. Raises LessonError.
+
+    A seed in ``options`` overrides the lesson's seed, and a nonzero ``rate`` overrides its rate.
+    """
+    lesson = load(name)
+    if options.seed is not None:
+        lesson = replace(lesson, seed=options.seed, simulation=options.simulation)
+    if rate:
+        lesson = replace(lesson, **rate_fields(rate))
+    options = replace(options, seed=lesson.seed, simulation=lesson.simulation)
+    return replace(options, servers=lesson.servers), lesson
 
 
 def folder() -> Traversable:

@@ -166,8 +166,7 @@ class Panels:
 
         if isinstance(lesson, Quiz):
             from raftviz.lesson.homework import SavedAnswers
-            from raftviz.tui.teaching.challenges_panel import ChallengesPanel
-            from raftviz.tui.teaching.quiz_panel import HomeworkPanel, QuizPanel
+            from raftviz.tui.teaching.quiz_panel import ChallengesPanel, HomeworkPanel, QuizPanel
 
             if isinstance(lesson.answers, SavedAnswers):
                 of_challenges = lesson.answers.hand_in.assignment.of_challenges

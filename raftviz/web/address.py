@@ -307,7 +307,7 @@ def _lesson(
     options: LabOptions, name: str, rate: StatedRate | None = None
 ) -> tuple[LabOptions, Lesson]:
     from raftviz.lesson import LessonError
-    from raftviz.lesson.options import with_lesson
+    from raftviz.lesson.library import with_lesson
 
     try:
         return with_lesson(options, _listed(name), rate)

@@ -24,7 +24,7 @@ from raftviz.commands.language import parse
 from raftviz.commands.scripts import Expect, Until, Wait
 from raftviz.commands.time import Freeze, Rate, RunUntil, StepCommand, StepUntil, Thaw
 from raftviz.lesson import outlines
-from raftviz.lesson.options import with_lesson
+from raftviz.lesson.library import with_lesson
 from raftviz.model.conditions.condition import Condition
 from tests.bench.machine import describe
 from tests.bench.watch import watched

@@ -22,7 +22,7 @@ from raftviz import scenarios
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lesson import load, names
-from raftviz.lesson.options import with_lesson
+from raftviz.lesson.library import with_lesson
 from raftviz.lesson.run import LessonRun
 from raftviz.model import simulation
 from raftviz.model.events import LabStarted

@@ -9,7 +9,7 @@ from itertools import groupby
 from raftviz.api.options import LabOptions
 from raftviz.lab.launch.batch import run_batch
 from raftviz.lab.launch.embedded import EmbeddedLab
-from raftviz.lesson.options import with_lesson
+from raftviz.lesson.library import with_lesson
 from raftviz.model.events import CommandGiven
 from raftviz.script.loader import load_script
 from raftviz.script.walkthrough import parse_walkthrough

@@ -11,7 +11,7 @@ import pytest
 from raftviz.api.client import LabClient
 from raftviz.api.options import LabOptions
 from raftviz.lab.cluster.operations import OPERATION_SECONDS
-from raftviz.lesson.options import with_lesson
+from raftviz.lesson.library import with_lesson
 from raftviz.model.pace import AUTO, rate_fields
 from raftviz.tui.explorer import Explorer
 from raftviz.tui.output.frame_rate import FrameRate
