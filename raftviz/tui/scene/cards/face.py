@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from raft.core.events import ConfigurationChanged, Role, TimerKind
@@ -51,15 +51,9 @@ class CardStatus(enum.Enum):
         self.label = f"{mark} {word}".strip()
 
 
-@value
-class Note:
-    """A remark on the edge of a card, in several ``forms``, longest first."""
-
-    forms: tuple[str, ...]
-    is_fault: bool = False
-
-
-BROKEN = tuple(Note((text, "broken"), is_fault=True) for text in ("breaks a rule", "breaks rules"))
+Note = tuple[str, ...]
+"""A remark on the edge of a card, in several forms, longest first."""
+BROKEN = ("breaks a rule", "broken"), ("breaks rules", "broken")
 """The notes on a server that breaks one rule, and on one that breaks several."""
 
 
@@ -73,8 +67,8 @@ class Face:
     is_paused: bool
     has_timer: bool
     tally: tuple[Count, ...]
-    notes: tuple[Note, ...]
-    """Faults first."""
+    faults: tuple[Note, ...]
+    activities: tuple[Note, ...]
     is_subject: bool
     doubt: str = ""
     """The mark after a role or term that is a guess; otherwise empty."""
@@ -96,10 +90,6 @@ class Face:
         term = f"{self.term}{self.doubt}"
         return (f"term {term}", f"t{term}") if self.shows_term else ("", "")
 
-    @property
-    def faults(self) -> int:
-        return sum(note.is_fault for note in self.notes)
-
 
 def faces_of(view: ClusterView, subjects: Collection[ServerId]) -> list[Face]:
     """Return what each server's card says."""
@@ -110,10 +100,9 @@ def faces_of(view: ClusterView, subjects: Collection[ServerId]) -> list[Face]:
 def without(face: Face, hidden: Collection[str]) -> Face:
     """Return a face without the parts that a lesson hides."""
     if "roles" in hidden and face.status.body is not Body.DASHED:
-        faults = face.notes[: face.faults]
-        face = replace(face, status=CardStatus.SERVER, tally=(), notes=faults)
+        face = replace(face, status=CardStatus.SERVER, tally=(), activities=())
     if "broken" in hidden:
-        face = replace(face, notes=tuple(note for note in face.notes if note not in BROKEN))
+        face = replace(face, faults=tuple(note for note in face.faults if note not in BROKEN))
     has_timer = face.has_timer and "timers" not in hidden
     return replace(face, has_timer=has_timer, shows_term="terms" not in hidden) if hidden else face
 
@@ -135,7 +124,8 @@ def _face(
         is_paused=server.paused,
         has_timer=has_timer and status is not CardStatus.LEADER and not server.is_guessed,
         tally=tally_of(server, view),
-        notes=(*_faults(server), *_activities(server, view, latest)),
+        faults=tuple(_faults(server)),
+        activities=tuple(_activities(server, view, latest)) if server.alive else (),
         is_subject=is_subject,
         doubt=doubt_of(server),
     )
@@ -146,13 +136,6 @@ def doubt_of(*servers: ServerView) -> str:
     return "?" if any(server.is_guessed for server in servers) else ""
 
 
-_ACTIVE = {
-    Role.LEADER: CardStatus.LEADER,
-    Role.CANDIDATE: CardStatus.CANDIDATE,
-    Role.PRE_CANDIDATE: CardStatus.PRE_CANDIDATE,
-}
-
-
 def status_of(server: ServerView) -> CardStatus:
     """Return the server's status. Membership is judged by the server's own configuration."""
     if not server.alive:
@@ -160,7 +143,7 @@ def status_of(server: ServerView) -> CardStatus:
             return CardStatus.STARTING
         return CardStatus.STOPPED if server.has_stopped else CardStatus.CRASHED
     if server.role is not Role.FOLLOWER:
-        return _ACTIVE[server.role]
+        return CardStatus[server.role.name]
     known = server.configuration
     if not known.voters or server.id in known.voters or server.id in known.outgoing:
         return CardStatus.FOLLOWER
@@ -184,37 +167,33 @@ def time_left(server: ServerView, virtual: float) -> float:
     return min(max((server.timer_deadline - virtual) / server.timer_interval, 0.0), 1.0)
 
 
-def _faults(server: ServerView) -> list[Note]:
-    found: list[tuple[str, ...]] = []
+def _faults(server: ServerView) -> Iterator[Note]:
     if server.broken:
-        found.append(BROKEN[len(server.broken) > 1].forms)
+        yield BROKEN[len(server.broken) > 1]
     if server.forgotten:
-        found.append(("lost its state", "state lost", "wiped"))
+        yield "lost its state", "state lost", "wiped"
     if server.disk is not None:
-        found.append((disk_mark(server.disk), "disk fault", "disk"))
+        yield disk_mark(server.disk), "disk fault", "disk"
     if server.clock != 1:
-        found.append((f"clock ×{server.clock:g}", "clock"))
-    return [Note(forms, is_fault=True) for forms in found]
+        yield f"clock ×{server.clock:g}", "clock"
 
 
-def _activities(server: ServerView, view: ClusterView, latest: ConfigurationChanged) -> list[Note]:
-    """Return notes on what a live server is in the middle of, the most important first."""
-    if not server.alive:
-        return []
-    found: list[tuple[str, ...]] = []
+def _activities(
+    server: ServerView, view: ClusterView, latest: ConfigurationChanged
+) -> Iterator[Note]:
+    """Yield notes on what a live server is in the middle of, the most important first."""
     if (target := server.transferee) is not None:
-        found.append((f"transfer to S{target}", f"► S{target}"))
+        yield f"transfer to S{target}", f"► S{target}"
     if (share := view.snapshot_received(server.id)) is not None:
-        found.append((f"snapshot {share:.0%}", f"snap {share:.0%}", "snap"))
+        yield f"snapshot {share:.0%}", f"snap {share:.0%}", "snap"
     if _is_removed(server, latest):
-        found.append(("removed",))
+        yield ("removed",)
     if server.role is Role.CANDIDATE:
         for voter, outcome in reversed(server.votes.items()):
             if not isinstance(outcome, Granted):
-                found.append((f"× S{voter}: {short_vote_refusal(outcome)}", f"× S{voter}"))
+                yield f"× S{voter}: {short_vote_refusal(outcome)}", f"× S{voter}"
     elif server.leader is None and (vote := server.voted_for) not in (None, server.id):
-        found.append((f"voted for S{vote}", f"voted S{vote}", f"for S{vote}"))
-    return [Note(forms) for forms in found]
+        yield f"voted for S{vote}", f"voted S{vote}", f"for S{vote}"
 
 
 def _is_removed(server: ServerView, latest: ConfigurationChanged) -> bool:

@@ -128,15 +128,13 @@ def tally_spans(face: Face, styles: CardStyles, width: int) -> Pieces:
 
 def note_spans(face: Face, palette: Palette, width: int) -> Pieces:
     """Return the first note. A fault is a red badge, with the number of further faults."""
-    if not face.notes:
+    if not (notes := face.faults or face.activities):
         return ()
-    note = face.notes[0]
-    more = f" +{face.faults - 1}" if face.faults > 1 else ""
-    forms = [f"{pad}{form}{more}{pad}" for form in note.forms for pad in (" ", "")]
-    if note.is_fault:
+    more = f" +{len(face.faults) - 1}" if face.faults[1:] else ""
+    forms = [f"{pad}{form}{more}{pad}" for form in notes[0] for pad in (" ", "")]
+    if face.faults:
         return [(fitting([*forms, f"!{more}", "!"], width), palette.fill_bad)]
-    styles = card_styles(face, palette)
-    return [(fitting(forms, width), styles.term)]
+    return [(fitting(forms, width), card_styles(face, palette).term)]
 
 
 def bar(share: float, width: int) -> str:
