@@ -25,8 +25,12 @@ def draw_title(canvas: Canvas, y: int, palette: Palette) -> None:
     canvas.text(len(DASH) - 2, y, TITLE, palette.bad_bold)
 
 
-def draw_label(canvas: Canvas, region: Region, side: Side, arrow: str, palette: Palette) -> None:
-    """Draw a side's count: green for a majority, otherwise red."""
+def draw_label(
+    canvas: Canvas, region: Region, side: Side, cards: Sequence[Region], palette: Palette
+) -> None:
+    """Draw a side's count, with an arrow to its cards: green for a majority, otherwise red."""
+    is_below = all(card.bottom <= region.y for card in cards)
+    arrow = "▲" if is_below else "▼" if all(card.y > region.y for card in cards) else ""
     forms = [form for label in side.labels for form in (f"{arrow} {label}".strip(), label)]
     text = fitting(forms, region.width)
     style = palette.style("success" if side.is_majority else "error", bold=True)
@@ -43,10 +47,3 @@ def draw_overview(canvas: Canvas, region: Region, sides: Sequence[Side], palette
     x = canvas.text(region.x, region.y, f"{len(sides)} sides, ", palette.bad_bold)
     style = palette.style("success" if majorities else "error", bold=True)
     canvas.text(x, region.y, "; ".join(majorities) or "no majority", style, region.right - x)
-
-
-def arrow_to(label: Region, cards: Sequence[Region]) -> str:
-    """Return the arrow that points from a label to the cards of its side."""
-    if all(card.bottom <= label.y for card in cards):
-        return "▲"
-    return "▼" if all(card.y > label.y for card in cards) else ""

@@ -41,10 +41,6 @@ class Frame:
             return look
         return in_plain_words(flight.message, look, is_labelled="roles" not in self.hidden)
 
-    def progress(self, flight: Flight) -> float:
-        """Return the fraction of its path at which a message is drawn."""
-        return self.pull.progress(flight, self.virtual)
-
     @property
     def followable(self) -> bool:
         """Whether time runs slowly enough to read what a message says."""

@@ -33,7 +33,7 @@ NO_FAILURE = "The failure did not occur this time: the program has changed or is
 MAX_ROWS = 8
 COMMAND_INTERVAL = 0.7
 """The real seconds for which the effect of a scene's command is shown before the next one."""
-_LEAD = re.compile(r".*?[:.?!](?= |$)|.*")
+_END_OF_LEAD = re.compile(r"(?<=[:.?!])(?= )|$")
 
 
 class _Caption(NamedTuple):
@@ -212,9 +212,8 @@ class WalkthroughPanel(Panel):
     def _caption(self) -> _Caption:
         run, walkthrough, scene = self._run, self._walkthrough, self._scene
         if run is None or not run.position:
-            problem = "".join(walkthrough.problems[:1])
-            if problem:
-                return _Caption(f"{problem}.", is_error=True)
+            if walkthrough.problems:
+                return _Caption(f"{walkthrough.problems[0]}.", is_error=True)
             return _Caption(walkthrough.title, "Press n to start.")
         if run.failed and run.answer is not None:
             reason = run.answer.text.partition("\n")[0]
@@ -300,10 +299,8 @@ def _roles(view: ClusterView) -> object:
 
 def _split(text: str) -> tuple[str, str]:
     """Split a caption into its first clause or sentence, and the rest."""
-    text = printable(text).strip()
-    lead = _LEAD.match(text)
-    assert lead is not None
-    return lead[0], text[lead.end() :]
+    lead, rest = _END_OF_LEAD.split(printable(text).strip(), maxsplit=1)
+    return lead, rest
 
 
 @lru_cache(maxsize=64)

@@ -10,7 +10,7 @@ from textual.message import Message
 
 from raftviz.model.view import Flight
 from raftviz.tui.draw.canvas import Canvas
-from raftviz.tui.scene.boundary import arrow_to, draw_dashes, draw_label, draw_overview, draw_title
+from raftviz.tui.scene.boundary import draw_dashes, draw_label, draw_overview, draw_title
 from raftviz.tui.scene.cards.deck import draw_card, draw_timer
 from raftviz.tui.scene.cards.face import Face, faces_of, time_left, without
 from raftviz.tui.scene.cards.glide import Glide
@@ -135,7 +135,7 @@ class ClusterPanel(Panel):
         for side, label in zip(sides, seats.labels, strict=False):
             if label:
                 cards = [seats.cards[server] for server in side.servers]
-                draw_label(layer, label, side, arrow_to(label, cards), palette)
+                draw_label(layer, label, side, cards, palette)
         for client in clients:
             draw_client(layer, client, palette)
         if seats.legend and len(sides) > 1 and not seats.boundaries:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import math
+from bisect import bisect_left
 from collections.abc import Sequence
 from functools import lru_cache
 from itertools import accumulate, islice
@@ -52,11 +54,10 @@ class Feed(Panel):
     def scroll(self, lines: int) -> None:
         """Move back (positive) or towards the newest line, which is then followed."""
         self.screen.clear_selection()  # a panel with a selection is not redrawn
-        shown = [line.sequence for line in self._lines()]
-        if not shown:
+        if not (shown := self._lines()):
             return
         bottom = max(self._bottom(shown) - lines, self._first_page() - 1, 0)
-        self._pinned = None if bottom >= len(shown) - 1 else shown[bottom]
+        self._pinned = None if bottom >= len(shown) - 1 else shown[bottom].sequence
         self.repaint()
 
     def scroll_pages(self, pages: int) -> None:
@@ -89,12 +90,10 @@ class Feed(Panel):
             verbose=state.verbose, search=state.search, only=state.feed_filter
         )
 
-    def _bottom(self, shown: list[int]) -> int:
+    def _bottom(self, lines: Sequence[FeedLine]) -> int:
         """Return the index of the bottom line."""
-        if self._pinned is None:
-            return len(shown) - 1
-        pinned = self._pinned
-        return next((i for i, number in enumerate(shown) if number >= pinned), len(shown) - 1)
+        pinned = math.inf if self._pinned is None else self._pinned
+        return min(bisect_left(lines, pinned, key=lambda line: line.sequence), len(lines) - 1)
 
     @property
     def bottom_event(self) -> int:
@@ -113,8 +112,7 @@ class Feed(Panel):
         if self._pinned_in != (listed := (id(self.state.shown.history), self.state.feed_filter)):
             self._pinned_in, self._pinned = listed, None
         lines = self._lines()
-        newest = len(lines) - 1
-        bottom = newest if self._pinned is None else self._bottom([line.sequence for line in lines])
+        newest, bottom = len(lines) - 1, self._bottom(lines)
         indent = _indent(lines, canvas.width)
         is_reading = self._pinned is not None or self.state.verbose or bool(self.state.search)
         is_reading |= not self.state.feed_filter.has_events
@@ -171,18 +169,11 @@ def _time_text(line: FeedLine) -> str:
 
 def _mark_style(line: FeedLine, palette: Palette) -> Style:
     """Return the style of a line's glyph."""
-    match line.tone:
-        case Tone.LEADS | Tone.CAMPAIGNS:
-            return palette.term(line.term, bold=True)
-        case Tone.GOOD | Tone.STARTS:
-            return palette.good
-        case Tone.BAD:
-            return palette.bad
-        case Tone.GIVEN:
-            return palette.key
-        case Tone.CHANGED:
-            return palette.warn
-    return palette.faint
+    if line.tone in (Tone.LEADS, Tone.CAMPAIGNS):
+        return palette.term(line.term, bold=True)
+    styles = {Tone.GOOD: palette.good, Tone.STARTS: palette.good, Tone.BAD: palette.bad}
+    styles |= {Tone.GIVEN: palette.key, Tone.CHANGED: palette.warn}
+    return styles.get(line.tone, palette.faint)
 
 
 def _is_json(line: FeedLine) -> bool:

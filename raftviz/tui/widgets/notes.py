@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from textwrap import wrap
-
-from rich.style import Style
 
 from raft.printable import printable
 from raftviz.tui.draw.canvas import Canvas
@@ -18,14 +15,12 @@ class NotesPanel(Panel):
     BORDER_TITLE = "teacher's notes"
 
     def draw(self, canvas: Canvas) -> None:
-        for y, (row, style) in enumerate(self._rows(canvas.width)):
-            canvas.text(0, y, row, style)
-
-    def _rows(self, width: int) -> Iterator[tuple[str, Style]]:
         palette, taught = self.state.palette, self.state.live.view.lesson_step
         if taught is None:
             return
-        notes = ((line, palette.text) for line in taught.notes.splitlines())
+        notes, top = ((line, palette.text) for line in taught.notes.splitlines()), 0
         for text, style in ((taught.lesson, palette.dim), (taught.step, palette.strong), *notes):
-            yield from ((row, style) for row in wrap(printable(text), max(width, 10)))
-            yield "", style
+            rows = wrap(printable(text), max(canvas.width, 10))
+            for y, row in enumerate(rows, top):
+                canvas.text(0, y, row, style)
+            top += len(rows) + 1

@@ -18,7 +18,7 @@ from raftviz.model.text.events import exit_text, milliseconds
 from raftviz.model.text.faults import disk_text
 from raftviz.tui.draw.canvas import Canvas, Piece, width_of, width_of_pieces
 from raftviz.tui.scene.cards.face import face_of, time_left
-from raftviz.tui.scene.cards.parts import bar, timer_style
+from raftviz.tui.scene.cards.parts import bar
 from raftviz.tui.widgets.logs import NO_STATE
 from raftviz.tui.widgets.panel import Panel, draw_note
 
@@ -221,8 +221,9 @@ class ServerPanel(Panel):
             (f" of {whole} ", palette.dim),
         ]
         cells = min(room - width_of_pieces(spans), BAR)
-        drawn = [(bar(share, cells), timer_style(server.term, palette))] if cells > 3 else []
-        return [*spans, *drawn]
+        colours = palette.colours(server.term)
+        style = palette.style(colours.bar, on=colours.track)
+        return [*spans, (bar(share, cells), style)] if cells > 3 else spans
 
     def _votes(self, server: ServerView, room: int) -> list[Item]:
         palette = self.state.palette

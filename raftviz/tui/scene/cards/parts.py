@@ -143,12 +143,6 @@ def bar(share: float, width: int) -> str:
     return ("█" * full + (_EIGHTHS[part] if part else "")).ljust(width)
 
 
-def timer_style(term: int, palette: Palette) -> Style:
-    """Return the style of a ``bar`` that shows an election timer."""
-    colours = palette.colours(term)
-    return palette.style(colours.bar, on=colours.track)
-
-
 @value
 class Timer:
     """The place and look of a card's election timer."""

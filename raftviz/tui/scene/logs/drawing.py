@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from raft.core.messages import Entry
+from raft.core.words import entries_text
 from raftviz.script.subject import NO_SUBJECT
 from raftviz.tui.draw.canvas import Canvas
 from raftviz.tui.scene.boundary import draw_dashes
@@ -150,9 +151,8 @@ class _Painter:
         if table.columns and last >= table.columns[0].log_index:
             return
         behind = table.logs.newest - last
-        entries = "entry" if behind == 1 else "entries"
         wordings = (
-            f"◄ ends at index {last} (t{term}), {behind} {entries} behind",
+            f"◄ ends at index {last} (t{term}), {entries_text(behind)} behind",
             f"◄ ends at {last} (t{term}), {behind} behind",
             f"◄ ends at {last} (t{term})",
             f"◄ ends at {last}",

@@ -87,10 +87,8 @@ def draw_client_wire(canvas: Canvas, frame: Frame, client: Region, wire: Wire) -
 
 def message_at(frame: Frame, x: int, y: int) -> Flight | None:
     """Return the message in flight whose chip is at a cell, or None."""
-    for chip in traffic_of(frame).chips:
-        if chip.stands_for and chip.place and chip.place.contains(x, y):
-            return chip.flight
-    return None
+    chips = (chip for chip in traffic_of(frame).chips if chip.stands_for)
+    return next((chip.flight for chip in chips if chip.place and chip.place.contains(x, y)), None)
 
 
 def link_at(frame: Frame, x: int, y: int) -> Pair | None:

@@ -7,7 +7,7 @@ side of a partition share a wire that ends on the boundary.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property, lru_cache, reduce
 from itertools import combinations, pairwise
@@ -179,16 +179,13 @@ class Wiring:
     def _find(self, servers: Sequence[ServerId], starts: Ports, ends: Ports) -> Path | None:
         """Return a path for these servers' wire. One between two needs room for chips."""
         own = (used for pair, used in self._footprints.items() if {*pair} & {*servers})
-        related, others = _union(own).union(self._reserved), _union(self._footprints.values())
+        related = reduce(Footprint.union, own, self._reserved)
+        others = reduce(Footprint.union, self._footprints.values(), Footprint())
         return self._router.best(starts, ends, related, others, has_chips=len(servers) == 2)
 
     def _distance(self, pair: Pair) -> float:
         (x1, y1), (x2, y2) = (self.seating.cards[server].center for server in pair)
         return abs(x2 - x1) + 2 * abs(y2 - y1)
-
-
-def _union(used: Iterable[Footprint]) -> Footprint:
-    return reduce(Footprint.union, used, Footprint())
 
 
 def _both_ways(path: Path) -> tuple[Route, Route]:

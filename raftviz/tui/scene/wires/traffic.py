@@ -235,7 +235,8 @@ class _Planner:
             labels = (*(f"■ held {label}" for label in labels[:-1]), *(f"■ {x}" for x in labels))
         elif look.is_copy:
             labels = (*(f"{label} copy" for label in labels), "copy")
-        share = self._frame.progress(flight) if self._frame.animated else 0.5
+        frame = self._frame
+        share = frame.pull.progress(flight, frame.virtual) if frame.animated else 0.5
         place = self._placer.place_message(route, _hub(flight, look), labels, share)
         if place is None:
             self.traffic.counted += bundle
